@@ -16,14 +16,14 @@ export class ChunkTree {
 
   /** Undefined if there is no chunk with this number yet, or any more. */
   at(number: number): Chunk | undefined {
-    return number < 2 ** (this.#top + FAN_BITS) ? getAt(this.#root, this.#top, number) : undefined;
+    return number < this.end ? getAt(this.#root, this.#top, number) : undefined;
   }
 
   /** The tree with another chunk for this number, or without one. */
   with(number: number, chunk: Chunk | undefined): ChunkTree {
     let root = this.#root;
     let top = this.#top;
-    for (; number >= 2 ** (top + FAN_BITS); top += FAN_BITS) root = raise(root);
+    for (; (number >>> top) >>> FAN_BITS > 0; top += FAN_BITS) root = raise(root);
     return new ChunkTree(setAt(root, top, number, chunk), top, Math.max(this.end, number + 1));
   }
 

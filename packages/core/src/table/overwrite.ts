@@ -3,13 +3,14 @@
  * fast as gathering the rows one by one, and does for columns of numbers and text, where no row comes or
  * goes. Most changes leave most columns of a row as they were, so buffers with the right values are shared.
  */
+
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
 import { clearBit, copyBits, fillBits, isBitSet, newBitmap, setBit } from "./bitmap.ts";
 import { type BufferArray, newArray } from "./build-data.ts";
 import { utf8 } from "./bytes-codec.ts";
+import { assertAddressable } from "./copy-buffers.ts";
 import type { KeptRow } from "./kept-rows.ts";
 import { makeColumn } from "./make-batch.ts";
-import { eachOf } from "./radix-tree.ts";
 import { type Chunk, DELETED } from "./row-chunk.ts";
 
 const NONE = new Uint8Array(0);
@@ -55,12 +56,12 @@ function isSimple(schema: Schema): boolean {
 }
 
 /** Undefined if a row was deleted or added, or is not plain. */
-function changesOf({ changed, top, rows: count }: Chunk): Changes | undefined {
+function changesOf(chunk: Chunk): Changes | undefined {
   const places: number[] = [];
   const rows: KeptRow[] = [];
   let isInPlace = true;
-  eachOf(changed, top, (row, place) => {
-    isInPlace &&= row !== DELETED && row.row < 0 && place < count;
+  chunk.eachChanged((row, place) => {
+    isInPlace &&= row !== DELETED && row.row < 0 && place < chunk.rows;
     places.push(place);
     rows.push(row.source as KeptRow);
   });
@@ -126,6 +127,7 @@ function textOf(
     const row = start + places[i]!;
     size += texts[i]!.length - (old[row + 1]! - old[row]!);
   }
+  assertAddressable(column.type, size);
   const offsets = new Int32Array(rows + 1);
   const bytes = new Uint8Array(size);
   let next = 0;

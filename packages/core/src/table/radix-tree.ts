@@ -1,5 +1,5 @@
 /**
- * An immutable map from small integers to values, for places of rows and numbers of chunks. It is a radix
+ * An immutable map from small integers to values, for the chunks of a table. It is a radix
  * tree with 16 slots to a node. A change copies the nodes on the path to the value and shares all others, as
  * persistent vectors do (Bagwell and Rompf 2011).
  *
@@ -12,11 +12,6 @@ export const FAN_BITS = 4;
 const FAN = 1 << FAN_BITS;
 const SLOT = FAN - 1;
 const EMPTY: RadixTree<never> = new Array(FAN).fill(undefined);
-
-/** The `top` of a tree for integers of so many bits. */
-export function topFor(bits: number): number {
-  return Math.max(0, Math.ceil(bits / FAN_BITS) - 1) * FAN_BITS;
-}
 
 export function getAt<T>(tree: RadixTree<T> | undefined, top: number, at: number): T | undefined {
   let node: unknown = tree;
@@ -57,8 +52,8 @@ export function eachOf<T>(
   if (tree === undefined) return;
   for (let slot = 0; slot < FAN; slot++) {
     const node = tree[slot];
-    const at = base + slot * 2 ** top;
-    if (node === undefined || at + 2 ** top <= from) continue;
+    const at = base + (slot << top);
+    if (node === undefined || at + (1 << top) <= from) continue;
     if (top === 0) visit(node as T, at);
     else eachOf(node as RadixTree<T>, top - FAN_BITS, visit, from, at);
   }

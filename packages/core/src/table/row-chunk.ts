@@ -1,14 +1,15 @@
 /**
  * The rows of some thousand neighbouring places of a table. Most of them stand in columns; those that were
- * changed since the columns were written hang beside them in a tree.
+ * changed since the columns were written stand beside them in a log.
  *
  * What a chunk holds never changes. How it holds it does: `renewal.ts` gives it new columns, for all
  * versions of the table that share the chunk.
  */
+
 import type { RecordBatch } from "apache-arrow";
+import { ChangeLog } from "./change-log.ts";
 import type { KeptRow } from "./kept-rows.ts";
 import type { KeyReader, KeyValue } from "./key-value.ts";
-import { eachOf, getAt, type RadixTree, setAt } from "./radix-tree.ts";
 
 /** Columns that chunks share. Each chunk has a part of their rows. */
 export class Columns {
@@ -43,6 +44,9 @@ export class ChangedRow {
 /** Stands at the place of a row that was deleted. */
 export const DELETED = new ChangedRow(null, {}, -1);
 
+/** A log may have so many overwritten entries, and one more for each that counts. */
+const OVERWRITTEN_MAX = 32;
+
 export class Chunk {
   columns: Columns | undefined;
   /** Its first row in the columns. */
@@ -51,33 +55,25 @@ export class Chunk {
   rows: number;
   /** How many of these stand before each place; undefined if the first places have one each. */
   ranks: Uint16Array | undefined;
-  changed: RadixTree<ChangedRow> | undefined;
-  /** The number of places in `changed`. */
-  changes: number;
-  /** The `top` of `changed`. */
-  readonly top: number;
+  /** The number of places that have a changed row. */
+  changes = 0;
+  #log: ChangeLog<ChangedRow> | undefined = undefined;
+  /** How many entries of the log are those of this chunk. Later ones belong to its copies. */
+  #logged = 0;
 
-  constructor(
-    top: number,
-    columns: Columns | undefined,
-    start: number,
-    rows: number,
-    ranks?: Uint16Array,
-    changed?: RadixTree<ChangedRow>,
-    changes = 0,
-  ) {
-    this.top = top;
+  constructor(columns: Columns | undefined, start: number, rows: number, ranks?: Uint16Array) {
     this.columns = columns;
     this.start = start;
     this.rows = rows;
     this.ranks = ranks;
-    this.changed = changed;
-    this.changes = changes;
   }
 
   copy(): Chunk {
-    const { top, columns, start, rows, ranks, changed, changes } = this;
-    return new Chunk(top, columns, start, rows, ranks, changed, changes);
+    const copy = new Chunk(this.columns, this.start, this.rows, this.ranks);
+    copy.changes = this.changes;
+    copy.#log = this.#log;
+    copy.#logged = this.#logged;
+    return copy;
   }
 
   /**
@@ -88,7 +84,13 @@ export class Chunk {
   put(place: number, row: ChangedRow): boolean {
     const isNew = this.changedAt(place) === undefined;
     if (isNew) this.changes++;
-    this.changed = setAt(this.changed, this.top, place, row);
+    let log = this.#log;
+    // Another copy may have added to the log, such as one of a transaction that did not commit.
+    if (log?.length !== this.#logged || this.#logged >= 2 * this.changes + OVERWRITTEN_MAX)
+      log = this.#newLog();
+    log.add(place, row);
+    this.#log = log;
+    this.#logged = log.length;
     return isNew;
   }
 
@@ -105,13 +107,19 @@ export class Chunk {
     this.columns = columns;
     this.start = start;
     this.rows = rows;
-    this.changed = undefined;
+    this.#log = undefined;
+    this.#logged = 0;
     this.changes = 0;
   }
 
   /** The changed row of a place, which may be `DELETED`; undefined if the place is as in the columns. */
   changedAt(place: number): ChangedRow | undefined {
-    return this.changed === undefined ? undefined : getAt(this.changed, this.top, place);
+    return this.#log?.at(place, this.#logged);
+  }
+
+  /** Visits the changed rows, in the order of their places. */
+  eachChanged(visit: (row: ChangedRow, place: number) => void): void {
+    this.#log?.each(this.#logged, visit);
   }
 
   /** The row of a place in the columns, or -1. It does not count where the place was changed. */
@@ -145,16 +153,12 @@ export class Chunk {
     const upTo = (rank: number) => {
       if (rank > next) onColumns(columns!, start + next, rank - next);
     };
-    eachOf(
-      this.changed,
-      this.top,
-      (row, place) => {
-        upTo(rankOf(place));
-        next = rankOf(place + 1);
-        if (row !== DELETED) onChanged(row);
-      },
-      from,
-    );
+    this.eachChanged((row, place) => {
+      if (place < from) return;
+      upTo(rankOf(place));
+      next = rankOf(place + 1);
+      if (row !== DELETED) onChanged(row);
+    });
     upTo(rows);
   }
 
@@ -170,12 +174,18 @@ export class Chunk {
     return missing;
   }
 
+  #newLog(): ChangeLog<ChangedRow> {
+    const log = new ChangeLog<ChangedRow>();
+    this.eachChanged((row, place) => log.add(place, row));
+    return log;
+  }
+
   /** Whether the chunk's rows, of which there are so many, stand at its first places without a gap. */
   #isDense(rows: number): boolean {
     if (this.ranks !== undefined) return false;
     let end = this.rows;
     let hasDeletions = false;
-    eachOf(this.changed, this.top, (row, place) => {
+    this.eachChanged((row, place) => {
       hasDeletions ||= row === DELETED;
       end = Math.max(end, place + 1);
     });
@@ -186,7 +196,7 @@ export class Chunk {
   #newRanks(places: number): Uint16Array | undefined {
     const ranks = new Uint16Array(places + 1);
     for (let place = 0; place < places; place++) ranks[place + 1] = this.columnRowAt(place) < 0 ? 0 : 1;
-    eachOf(this.changed, this.top, (row, place) => {
+    this.eachChanged((row, place) => {
       ranks[place + 1] = row === DELETED ? 0 : 1;
     });
     for (let place = 0; place < places; place++) ranks[place + 1]! += ranks[place]!;

@@ -2,7 +2,8 @@
  * A table whose rows are found, changed and deleted by key, for the price of those rows.
  *
  * - Each row has a place, which never changes: its number, counted from the first row. Neighbouring places
- *   form a chunk (`row-chunk.ts`). The chunks stand in a tree, so a change copies the path to one row.
+ *   form a chunk (`row-chunk.ts`). The chunks stand in a tree, so a change copies the path to one chunk
+ *   (`table-contents.ts`).
  * - An index gives the place of a key (`key-places.ts`). All versions of the table share it.
  * - A chunk of which one row in 32 has changed gets new columns (`renewal.ts`). So a change never pays for
  *   more than two chunks, and nothing runs in the background. Only a table with dictionaries gets new columns
@@ -10,52 +11,35 @@
  *
  * The rows of a version never change. What it remembers does: its index, and columns that were written anew.
  */
+
 import type { RecordBatch, Schema } from "apache-arrow";
+import { appended, NONE } from "../isolation/growing-list.ts";
 import { loadOf } from "./capacity.ts";
 import { checkRows } from "./check-rows.ts";
-import { ChunkTree } from "./chunk-tree.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import type { KeyValue } from "./key-value.ts";
-import { topFor } from "./radix-tree.ts";
-import { batchesOf, columnsOver, renew, renewSome } from "./renewal.ts";
-import { retypeBatch } from "./retype.ts";
-import { type ChangedRow, Chunk, DELETED } from "./row-chunk.ts";
+import { batchesOf, renew } from "./renewal.ts";
+import { type ChangedRow, DELETED } from "./row-chunk.ts";
 import type { RowFormat } from "./row-format.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
 import { assertSchemaFits } from "./schema.ts";
+import {
+  type Contents,
+  chunkAt,
+  nextNumber,
+  noContents,
+  Origin,
+  rowsAt,
+  rowsFrom,
+  withColumns,
+  withRows,
+} from "./table-contents.ts";
 import { isWithinLimits, type TableLoad, tableLoad, withBatch, withWrite } from "./table-load.ts";
-import { changesMaxOf, type Layout, layoutFor, shapeOf, type TableShape } from "./table-shape.ts";
-import { withUsedDictionaries } from "./used-dictionaries.ts";
-
-/** The rows of one version. */
-export interface Contents {
-  readonly chunks: ChunkTree;
-  /** How many places there are, with those of deleted rows. */
-  readonly places: number;
-  readonly numRows: number;
-  /** One number for all versions that came from each other by adding rows. */
-  readonly lineage: number;
-  /** Invariant: the rows fit into one batch. */
-  readonly load: TableLoad;
-}
-
-interface Origin extends TableChanges {
-  /** The number of the version that was changed, which must not be kept in memory. */
-  readonly base: number;
-}
-
-/** Numbers versions and lineages. */
-let lastNumber = 0;
-
-export function nextNumber(): number {
-  return ++lastNumber;
-}
-
-const NOTHING: readonly never[] = [];
+import { type Layout, layoutFor, shapeOf, type TableShape } from "./table-shape.ts";
 
 /** The tables over single batches: a batch that is written to a key becomes the same table each time. */
 const rowsOfBatch = new WeakMap<RecordBatch, Rows>();
@@ -66,26 +50,17 @@ export class Rows implements KeyedPlaces, RowTable {
   #index: KeyPlaces;
   /** The rows of the places before this one are in the index. */
   #indexed: number;
-  /** Changed rows since the last time that all chunks got new columns. It matters only with dictionaries. */
-  #changes: number;
   #batches: readonly RecordBatch[] | undefined = undefined;
   #origin: Origin | undefined = undefined;
   /** As `#origin`, for a version that several steps of one transaction have made. */
   #span: (ChangedPlaces & Pick<Origin, "base">) | undefined = undefined;
   readonly #number = nextNumber();
 
-  private constructor(
-    shape: TableShape,
-    contents: Contents,
-    index: KeyPlaces,
-    indexed: number,
-    changes: number,
-  ) {
+  private constructor(shape: TableShape, contents: Contents, index: KeyPlaces, indexed: number) {
     this.#shape = shape;
     this.#contents = contents;
     this.#index = index;
     this.#indexed = indexed;
-    this.#changes = changes;
   }
 
   /**
@@ -98,8 +73,7 @@ export class Rows implements KeyedPlaces, RowTable {
     if (known !== undefined && known.column === column) return known;
     const shape = shapeOf(batch, column, layout ?? layoutFor(batch));
     const load = tableLoad(batch.schema, loadOf(batch));
-    const nothing = { chunks: new ChunkTree(), places: 0, numRows: 0, lineage: nextNumber(), load };
-    const empty = new Rows(shape, nothing, KeyPlaces.for(batch.numRows), 0, 0);
+    const empty = new Rows(shape, noContents(load), KeyPlaces.for(batch.numRows), 0);
     const rows = empty.#addColumns(batch, load);
     rows.#batches = [batch];
     rowsOfBatch.set(batch, rows);
@@ -108,7 +82,7 @@ export class Rows implements KeyedPlaces, RowTable {
 
   /** A table whose rows have been at their places before. */
   static restore(shape: TableShape, contents: Contents): Rows {
-    return new Rows(shape, contents, KeyPlaces.for(contents.numRows), 0, 0);
+    return new Rows(shape, contents, KeyPlaces.for(contents.numRows), 0);
   }
 
   get schema(): Schema {
@@ -125,7 +99,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   get keyColumn(): string {
-    return this.schema.fields[this.column]!.name;
+    return this.#shape.keyColumn;
   }
 
   get places(): number {
@@ -133,7 +107,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   get chunkPlaces(): number {
-    return 2 ** this.#shape.chunkBits;
+    return 1 << this.#shape.chunkBits;
   }
 
   /**
@@ -148,7 +122,7 @@ export class Rows implements KeyedPlaces, RowTable {
 
   keyAt(place: number): KeyValue | null | undefined {
     const { chunkBits } = this.#shape;
-    return this.#contents.chunks.at(place >>> chunkBits)?.keyAt(place & (2 ** chunkBits - 1));
+    return this.#contents.chunks.at(place >>> chunkBits)?.keyAt(place & ((1 << chunkBits) - 1));
   }
 
   /**
@@ -178,10 +152,10 @@ export class Rows implements KeyedPlaces, RowTable {
       if (place >= 0) places.push(place);
       (place < 0 ? added : replacing).push(rows.rowAt(row, key));
     }
-    if (2 * added.length < this.chunkPlaces) return this.#change(places, replacing, added, load, NOTHING);
-    const replaced = this.#change(places, replacing, NOTHING, load, NOTHING);
+    if (2 * added.length < this.chunkPlaces) return this.#change(places, replacing, added, load, NONE);
+    const replaced = this.#change(places, replacing, NONE, load, NONE);
     const columns = added.length === rows.length ? batch : this.#write(added);
-    return replaced.#addColumns(columns, load).#cameFrom(this, places, NOTHING);
+    return replaced.#addColumns(columns, load).#cameFrom(this, places, NONE);
   }
 
   /**
@@ -193,26 +167,26 @@ export class Rows implements KeyedPlaces, RowTable {
    */
   apply(writes: readonly RowWrite[], name: string): Rows {
     const index = this.#indexUpToDate(name);
-    if (writes.length === 1) {
-      const write = writes[0]!;
-      const place = write.key === null ? -1 : index.find(write.key, this);
-      if (place >= 0) return this.#replace(place, write);
-    }
-    const places: number[] = [];
-    const replacing: ChangedRow[] = [];
-    const added: ChangedRow[] = [];
-    const deletedKeys: unknown[] = [];
-    for (const { key, row, plainKey } of writes) {
+    const places = new Array<number>(writes.length);
+    const replacing = new Array<ChangedRow>(writes.length);
+    let found = 0;
+    let added: readonly ChangedRow[] = NONE;
+    let deletedKeys: readonly unknown[] = NONE;
+    let { load } = this.#contents;
+    for (let i = 0; i < writes.length; i++) {
+      const write = writes[i]!;
+      const { key, row } = write;
       const place = key === null ? -1 : index.find(key, this);
       if (place >= 0) {
-        places.push(place);
-        replacing.push(row);
-        if (row === DELETED) deletedKeys.push(plainKey);
+        places[found] = place;
+        replacing[found++] = row;
+        if (row === DELETED) deletedKeys = appended(deletedKeys, write.plainKey);
       } else if (row !== DELETED) {
-        added.push(row);
+        added = appended(added, row);
       }
+      load = withWrite(load, this.schema, write);
     }
-    const load = writes.reduce((sum, write) => withWrite(sum, this.schema, write), this.#contents.load);
+    if (found < writes.length) places.length = replacing.length = found;
     return this.#change(places, replacing, added, load, deletedKeys);
   }
 
@@ -227,7 +201,7 @@ export class Rows implements KeyedPlaces, RowTable {
     const load = withBatch(this.#contents.load, this.schema, batch);
     const isFew = 2 * batch.numRows < this.chunkPlaces;
     const next = isFew ? this.#add(this.#rowsOf(batch), load, false) : this.#addColumns(batch, load);
-    return next.#cameFrom(this, NOTHING, NOTHING);
+    return next.#cameFrom(this, NONE, NONE);
   }
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of this schema do not fit */
@@ -265,15 +239,7 @@ export class Rows implements KeyedPlaces, RowTable {
   addedTo(base: Rows): readonly RecordBatch[] | undefined {
     const { lineage, places } = base.#contents;
     if (lineage !== this.#contents.lineage || places > this.places) return undefined;
-    if (places === this.places) return NOTHING;
-    const gathering = new Gathering(this.#shape);
-    const first = places >>> this.#shape.chunkBits;
-    const from = places & (this.chunkPlaces - 1);
-    this.#contents.chunks.each(
-      (chunk, number) => gathering.addChunk(chunk, number === first ? from : 0),
-      first,
-    );
-    return [gathering.write()];
+    return places === this.places ? NONE : [rowsFrom(this.#shape, this.#contents, places)];
   }
 
   /** What was changed in the version before to make this one. */
@@ -328,7 +294,7 @@ export class Rows implements KeyedPlaces, RowTable {
     const { chunkBits } = this.#shape;
     const chunk = this.#contents.chunks.at(place >>> chunkBits);
     if (chunk === undefined) return undefined;
-    const at = place & (2 ** chunkBits - 1);
+    const at = place & ((1 << chunkBits) - 1);
     const changed = chunk.changedAt(at);
     if (changed === undefined) {
       const row = chunk.columnRowAt(at);
@@ -344,28 +310,11 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   rowsAt(places: readonly number[]): RecordBatch {
-    const { chunkBits } = this.#shape;
-    const gathering = new Gathering(this.#shape);
-    for (const place of places) {
-      const chunk = this.#contents.chunks.at(place >>> chunkBits);
-      if (chunk === undefined || !gathering.addPlace(chunk, place & (this.chunkPlaces - 1))) {
-        throw new RangeError(`no row at place ${place}`);
-      }
-    }
-    return this.#forStorage(gathering);
+    return rowsAt(this.#shape, this.#contents, places);
   }
 
   chunk(number: number): TableChunk | undefined {
-    const chunk = this.#contents.chunks.at(number);
-    if (chunk === undefined) return undefined;
-    const gathering = new Gathering(this.#shape);
-    if (gathering.addChunk(chunk) === 0) return undefined;
-    return { number, rows: this.#forStorage(gathering), missing: chunk.missing(this.chunkPlaces) };
-  }
-
-  #forStorage(gathering: Gathering): RecordBatch {
-    const rows = gathering.write();
-    return this.#shape.hasDictionaries ? withUsedDictionaries(rows) : rows;
+    return chunkAt(this.#shape, this.#contents, number);
   }
 
   #rowsOf(batch: RecordBatch): ChangedRow[] {
@@ -398,20 +347,14 @@ export class Rows implements KeyedPlaces, RowTable {
     load: TableLoad,
     deletedKeys: readonly unknown[],
   ): Rows {
-    let next: Rows = this;
-    if (places.length > 0) {
-      const numRows = this.numRows - deletedKeys.length;
-      next = this.#put(places, rows, { places: this.places, numRows, lineage: nextNumber(), load });
-    }
+    let next = places.length === 0 ? this : this.#put(places, rows, load);
     if (added.length > 0) next = next.#add(added, load, true);
     return next === this ? this : next.#cameFrom(this, places, deletedKeys);
   }
 
   #cameFrom(base: Rows, changed: readonly number[], deletedKeys: readonly unknown[]): Rows {
     const hasSamePlaces = base.#shape === this.#shape;
-    this.#origin = hasSamePlaces
-      ? { base: base.#number, changed, addedFrom: base.places, deletedKeys }
-      : undefined;
+    this.#origin = hasSamePlaces ? new Origin(base.#number, changed, base.places, deletedKeys) : undefined;
     return this;
   }
 
@@ -419,11 +362,11 @@ export class Rows implements KeyedPlaces, RowTable {
   #add(rows: readonly ChangedRow[], load: TableLoad, isIndexed: boolean): Rows {
     const roomy = this.#withRoomFor(rows.length);
     if (roomy !== this) return roomy.#add(rows, load, false);
-    const { places, numRows, lineage } = this.#contents;
+    const { places } = this;
     const next = this.#put(
       rows.map((_, i) => places + i),
       rows,
-      { places: places + rows.length, numRows: numRows + rows.length, lineage, load },
+      load,
     );
     if (!isIndexed) return next;
     for (const [i, { key }] of rows.entries()) {
@@ -438,30 +381,14 @@ export class Rows implements KeyedPlaces, RowTable {
   /** The table with the rows of the batch at its end. Only those that fill the last chunk are copied. */
   #addColumns(batch: RecordBatch, load: TableLoad): Rows {
     if (batch.numRows === 0) return this;
-    const size = this.chunkPlaces;
-    const free = -this.places & (size - 1);
+    const free = -this.places & (this.chunkPlaces - 1);
     if (free > 0) {
       const filled = this.#add(this.#rowsOf(batch.slice(0, free)), load, false);
       return filled.#addColumns(batch.slice(free), load);
     }
     const roomy = this.#withRoomFor(batch.numRows);
     if (roomy !== this) return roomy.#addColumns(batch, load);
-    const shape = this.#shape;
-    const { places, numRows, lineage } = this.#contents;
-    const columns = columnsOver(shape, retypeBatch(batch, shape), Math.ceil(batch.numRows / size));
-    columns.next = places / size;
-    let { chunks } = this.#contents;
-    for (let start = 0; start < batch.numRows; start += size) {
-      const rows = Math.min(size, batch.numRows - start);
-      chunks = chunks.with((places + start) / size, new Chunk(topFor(shape.chunkBits), columns, start, rows));
-    }
-    return this.#next({
-      chunks,
-      places: places + batch.numRows,
-      numRows: numRows + batch.numRows,
-      lineage,
-      load,
-    });
+    return this.#next(withColumns(this.#shape, this.#contents, batch, load));
   }
 
   /** This table, or where places run out one with the same rows in new places. */
@@ -471,47 +398,8 @@ export class Rows implements KeyedPlaces, RowTable {
     return isFull ? Rows.over(this.toBatch(), column, this.#shape) : this;
   }
 
-  /** The same as `#change` for one row that is there. */
-  #replace(place: number, write: RowWrite): Rows {
-    const { chunkBits, changesMax, hasDictionaries } = this.#shape;
-    const { chunks, places, numRows, load } = this.#contents;
-    const { row } = write;
-    const isDeletion = row === DELETED;
-    const number = place >>> chunkBits;
-    const chunk = chunks.at(number)!.copy();
-    const isNew = chunk.put(place & (2 ** chunkBits - 1), row);
-    const next = this.#next({
-      chunks: chunks.with(number, chunk),
-      places,
-      numRows: isDeletion ? numRows - 1 : numRows,
-      lineage: nextNumber(),
-      load: withWrite(load, this.schema, write),
-    });
-    if (isNew) next.#changes++;
-    if (hasDictionaries || chunk.changes >= changesMax) next.#renewDue(new Map([[number, chunk]]));
-    return next.#cameFrom(this, [place], isDeletion ? [write.plainKey] : NOTHING);
-  }
-
-  #put(places: readonly number[], rows: readonly ChangedRow[], contents: Omit<Contents, "chunks">): Rows {
-    const { chunkBits } = this.#shape;
-    const copies = new Map<number, Chunk>();
-    let changes = this.#changes;
-    for (let i = 0; i < places.length; i++) {
-      const place = places[i]!;
-      const number = place >>> chunkBits;
-      let chunk = copies.get(number);
-      if (chunk === undefined) {
-        chunk = this.#contents.chunks.at(number)?.copy() ?? new Chunk(topFor(chunkBits), undefined, 0, 0);
-        copies.set(number, chunk);
-      }
-      if (chunk.put(place & (2 ** chunkBits - 1), rows[i]!)) changes++;
-    }
-    let { chunks } = this.#contents;
-    for (const [number, chunk] of copies) chunks = chunks.with(number, chunk);
-    const next = this.#next({ ...contents, chunks });
-    next.#changes = changes;
-    next.#renewDue(copies);
-    return next;
+  #put(places: readonly number[], rows: readonly ChangedRow[], load: TableLoad): Rows {
+    return this.#next(withRows(this.#shape, this.#contents, places, rows, load));
   }
 
   /**
@@ -520,31 +408,11 @@ export class Rows implements KeyedPlaces, RowTable {
    * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if its rows do not fit into one batch
    */
   #next(contents: Contents): Rows {
-    const next = new Rows(this.#shape, contents, this.#index, this.#indexed, this.#changes);
+    const next = new Rows(this.#shape, contents, this.#index, this.#indexed);
     if (isWithinLimits(contents.load)) return next;
     // The bound counts replaced rows too, so the rows themselves may fit.
     next.#contents = { ...contents, load: tableLoad(this.schema, loadOf(next.toBatch())) };
     return next;
-  }
-
-  /** Gives new columns to chunks that have too many changed rows, and removes those without any row. */
-  #renewDue(changed: ReadonlyMap<number, Chunk>): void {
-    const shape = this.#shape;
-    const { chunks } = this.#contents;
-    if (shape.hasDictionaries) {
-      if (this.#changes < changesMaxOf(this.numRows)) return;
-      renew(shape, chunks.all());
-      this.#changes = 0;
-      return;
-    }
-    const due: Chunk[] = [];
-    for (const chunk of changed.values()) if (chunk.changes >= shape.changesMax) due.push(chunk);
-    if (due.length === 0) return;
-    renewSome(shape, chunks, due);
-    for (const [number, chunk] of changed) {
-      if (chunk.rows > 0 || chunk.changes > 0) continue;
-      this.#contents = { ...this.#contents, chunks: this.#contents.chunks.with(number, undefined) };
-    }
   }
 
   #write(rows: readonly ChangedRow[]): RecordBatch {

@@ -8,16 +8,22 @@ import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { DELETED } from "./row-chunk.ts";
 import type { RowWrite } from "./row-write.ts";
 
-export interface TableLoad {
+export class TableLoad {
   readonly load: Load;
   /** How much each column can take beside `load`. */
   readonly room: number;
   /** What plain rows have added to any column since `load` was measured. */
   readonly plain: number;
+
+  constructor(load: Load, room: number, plain: number) {
+    this.load = load;
+    this.room = room;
+    this.plain = plain;
+  }
 }
 
 export function tableLoad(schema: Schema, load: Load): TableLoad {
-  return { load, room: roomBeside(schema, load), plain: 0 };
+  return new TableLoad(load, roomBeside(schema, load), 0);
 }
 
 /** Whether the rows fit into one batch. If not, the bound may be too high. */
@@ -43,10 +49,10 @@ export function withWrite(before: TableLoad, schema: Schema, { row }: RowWrite):
 
 function withPlain(before: TableLoad, amount: number): TableLoad {
   if (amount === 0) return before;
-  return { load: before.load, room: before.room, plain: before.plain + amount };
+  return new TableLoad(before.load, before.room, before.plain + amount);
 }
 
 function withLoad({ load, plain }: TableLoad, schema: Schema, added: Load): TableLoad {
   const sum = addLoads(load, added);
-  return { load: sum, room: roomBeside(schema, sum), plain };
+  return new TableLoad(sum, roomBeside(schema, sum), plain);
 }

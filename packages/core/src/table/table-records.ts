@@ -7,12 +7,12 @@ import { concatBatches } from "./concat.ts";
 import { Gathering } from "./gathering.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import { keyReader } from "./key-value.ts";
-import { topFor } from "./radix-tree.ts";
 import { columnsOver, renew } from "./renewal.ts";
 import { retypeBatch } from "./retype.ts";
 import { ChangedRow, Chunk, type Columns, DELETED } from "./row-chunk.ts";
 import type { TableChunk } from "./row-table.ts";
-import { nextNumber, Rows } from "./rows.ts";
+import { Rows } from "./rows.ts";
+import { Contents, nextNumber } from "./table-contents.ts";
 import { tableLoad } from "./table-load.ts";
 import { PLACES_MAX, shapeOf, type TableShape } from "./table-shape.ts";
 
@@ -86,7 +86,7 @@ export function tableOf(records: TableRecords, key: string): Rows {
   if (rowBatch !== undefined) batches.push(rowBatch);
   if (shape.hasDictionaries && batches.length > 1) renew(shape, chunks.all());
   const load = tableLoad(shape.schema, batches.map((batch) => loadOf(batch)).reduce(addLoads));
-  return Rows.restore(shape, { chunks, places, numRows, lineage: nextNumber(), load });
+  return Rows.restore(shape, new Contents(chunks, places, numRows, nextNumber(), load));
 }
 
 interface Source {
@@ -97,17 +97,16 @@ interface Source {
 
 /** Places without a row stand in the records of changed rows, so they may be missing here. */
 function fromSegments(shape: TableShape, sources: readonly Source[], first: number, end: number): Chunk {
-  const top = topFor(shape.chunkBits);
   const used: Source[] = [];
   for (const source of sources) {
     if (source.first >= end) break;
     used.push(source);
   }
   const [source] = used;
-  if (source === undefined) return new Chunk(top, undefined, 0, 0);
+  if (source === undefined) return new Chunk(undefined, 0, 0);
   if (used.length === 1 && source.first <= first) {
     source.columns.users++;
-    return new Chunk(top, source.columns, first - source.first, Math.min(end, source.end) - first);
+    return new Chunk(source.columns, first - source.first, Math.min(end, source.end) - first);
   }
   const gathering = new Gathering(shape);
   let next = first;
@@ -117,7 +116,7 @@ function fromSegments(shape: TableShape, sources: readonly Source[], first: numb
     gathering.addRows(columns.batch, next - begin, upTo - next);
     next = upTo;
   }
-  return new Chunk(top, columnsOver(shape, gathering.write(), 1), 0, next - first);
+  return new Chunk(columnsOver(shape, gathering.write(), 1), 0, next - first);
 }
 
 function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: number): Chunk {
@@ -131,7 +130,7 @@ function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: num
       ranks[place + 1] = ranks[place]! + (isThere ? 1 : 0);
     }
   }
-  return new Chunk(topFor(shape.chunkBits), columns, 0, rows.numRows, ranks);
+  return new Chunk(columns, 0, rows.numRows, ranks);
 }
 
 /** The changed rows by the numbers of their chunks. */

@@ -9,6 +9,7 @@ export interface TableShape extends Model {
   readonly struct: Struct;
   /** The position of the key column. */
   readonly column: number;
+  readonly keyColumn: string;
   /** A chunk has 2 to this power places. */
   readonly chunkBits: number;
   /** Before a table needs more places, its rows get new ones. Places are stored in 32 bits. */
@@ -24,7 +25,7 @@ export interface TableShape extends Model {
 export type Layout = Pick<TableShape, "chunkBits" | "placesMax">;
 
 const CHUNK_BITS_MIN = 6;
-const CHUNK_BITS_MAX = 12;
+export const CHUNK_BITS_MAX = 12;
 /** About as many bytes are copied when a chunk gets new columns. */
 const CHUNK_BYTES = 2 ** 17;
 export const PLACES_MAX = 2 ** 31 - 2 ** CHUNK_BITS_MAX;
@@ -40,6 +41,7 @@ export function shapeOf({ schema, metadata }: Model, column: number, layout: Lay
     metadata,
     struct: new Struct(schema.fields),
     column,
+    keyColumn: schema.fields[column]!.name,
     chunkBits,
     placesMax,
     changesMax: changesMaxOf(2 ** chunkBits),
