@@ -34,18 +34,21 @@ export function bytesCodec(type: DataType): ValueCodec {
 
 /** Up to here a loop over the bytes is faster than the platform's decoder. */
 const SHORT_TEXT_MAX = 24;
+/** A list of each length, for the characters of the text that is being read. */
+const CODES = Array.from({ length: SHORT_TEXT_MAX + 1 }, (_, length) => Array.from({ length }, () => 0));
 
 /** A short text of ASCII characters; undefined for any other. */
 function textAt({ values, valueOffsets }: Data, row: number): string | undefined {
   const from = Number(valueOffsets[row]);
   const to = Number(valueOffsets[row + 1]);
-  if (to - from > SHORT_TEXT_MAX) return undefined;
-  let text = "";
-  for (let at = from; at < to; at++) {
-    if (values[at] > 0x7f) return undefined;
-    text += String.fromCharCode(values[at]);
+  const codes = CODES[to - from];
+  if (codes === undefined) return undefined;
+  for (let i = 0; i < codes.length; i++) {
+    const code = values[from + i];
+    if (code > 0x7f) return undefined;
+    codes[i] = code;
   }
-  return text;
+  return String.fromCharCode.apply(null, codes);
 }
 
 /** Offsets and bytes of the pieces, one after the other; bytes that were given are copied. */

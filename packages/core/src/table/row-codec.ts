@@ -81,7 +81,9 @@ export class RowCodec<R extends object = Row> {
     if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);
     this.format.checkSchema(batch.schema);
     const kept = keptRowsOf(batch);
-    return (kept === undefined ? this.format.read(batch.data.children, index) : { ...kept[index] }) as R;
+    return (
+      kept === undefined ? this.format.read(batch.data.children, index) : this.format.copy(kept[index]!)
+    ) as R;
   }
 
   /** All rows in order. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */

@@ -2,18 +2,23 @@
  * Turns the rows of one schema into plain objects that are kept as they are, and reads rows out of columns as
  * the same kind of objects.
  */
+
 import type { Data, Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import type { ColumnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
 import { codecsOf } from "./plain-columns.ts";
+import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
+
+/** Compiling costs as much as some hundred rows, so a format that makes fewer does without. */
+const COMPILED_FROM_ROWS = 256;
 
 export class RowFormat {
   readonly schema: Schema;
   readonly names: readonly string[];
   readonly columns: readonly ColumnCodec[];
-  /** A row with all properties. Copies of it have one shape, which is faster than adding properties. */
-  readonly #blank: Readonly<Record<string, unknown>>;
+  #makers: RowMakers;
+  #rowsUntilCompiled = COMPILED_FROM_ROWS;
   /** The schema that was checked last. Its rows can be read. */
   #lastSchema: Schema;
 
@@ -29,7 +34,7 @@ export class RowFormat {
       throw new KhonsuError("KHONSU_INVALID_BATCH", "Cannot make rows: columns have names, one each");
     }
     this.columns = codecsOf(schema);
-    this.#blank = Object.fromEntries(this.names.map((name) => [name, null]));
+    this.#makers = loopingMakers(this.names, this.columns);
   }
 
   /**
@@ -38,18 +43,24 @@ export class RowFormat {
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value
    */
   keep(row: Readonly<Record<string, unknown>>): KeptRow {
-    const { names, columns } = this;
-    const kept: Record<string, unknown> = { ...this.#blank };
-    for (let i = 0; i < names.length; i++) kept[names[i]!] = columns[i]!.keep(row[names[i]!]);
-    return kept;
+    return this.#makersForRow().keep(row);
   }
 
   /** Row `index` of the columns, which are those of a schema that was checked. */
   read(columns: readonly Data[], index: number): Record<string, unknown> {
-    const { names } = this;
-    const row: Record<string, unknown> = { ...this.#blank };
-    for (let i = 0; i < names.length; i++) row[names[i]!] = this.columns[i]!.read(columns[i]!, index);
-    return row;
+    return this.#makersForRow().read(columns, index);
+  }
+
+  /** A copy of a row that was kept, which the caller may change. */
+  copy(row: KeptRow): Record<string, unknown> {
+    return this.#makers.copy(row);
+  }
+
+  #makersForRow(): RowMakers {
+    if (this.#rowsUntilCompiled > 0 && --this.#rowsUntilCompiled === 0) {
+      this.#makers = compiledMakers(this.names, this.columns) ?? this.#makers;
+    }
+    return this.#makers;
   }
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of this schema have other columns */

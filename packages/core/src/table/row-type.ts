@@ -105,8 +105,9 @@ export class RowType<R extends object, K extends keyof R & string = keyof R & st
    */
   checkNames(row: object): void {
     const { names } = this.format;
+    let position = 0;
     for (const name in row) {
-      if (names.includes(name)) continue;
+      if (name === names[position++] || names.includes(name)) continue;
       throw new KhonsuError(
         "KHONSU_INVALID_BATCH",
         `Cannot write the row: there is no column ${JSON.stringify(name)}, only ${names.join(", ")}`,

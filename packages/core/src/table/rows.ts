@@ -18,6 +18,7 @@ import { loadOf } from "./capacity.ts";
 import { checkRows } from "./check-rows.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
+import type { KeptRow } from "./kept-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import type { KeyValue } from "./key-value.ts";
@@ -302,7 +303,7 @@ export class Rows implements KeyedPlaces, RowTable {
     }
     if (changed === DELETED) return undefined;
     const { source, row } = changed;
-    return row < 0 ? { ...source } : format.read((source as RecordBatch).data.children, row);
+    return row < 0 ? format.copy(source as KeptRow) : format.read((source as RecordBatch).data.children, row);
   }
 
   has(place: number): boolean {
