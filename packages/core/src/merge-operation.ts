@@ -19,10 +19,13 @@ export class MergeOperation {
   readonly kind = "merge";
   readonly #key: string;
   readonly #steps: readonly Step[];
+  /** The steps before `lastChanges`; undefined if there are none. */
+  readonly #beforeChanges: MergeOperation | undefined;
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
   #last: { readonly base: StoredValue | undefined; readonly result: StoredValue } | undefined = undefined;
 
-  private constructor(key: string, steps: readonly Step[]) {
+  private constructor(key: string, steps: readonly Step[], beforeChanges?: MergeOperation) {
+    this.#beforeChanges = beforeChanges;
     this.#key = key;
     this.#steps = steps;
   }
@@ -54,10 +57,25 @@ export class MergeOperation {
   followedByChanges(keyColumn: string, schema: Schema, changes: RowChange[]): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
     if (last instanceof RowsOperation && last.keyColumn === keyColumn) {
-      return new MergeOperation(this.#key, [...this.#steps.slice(0, -1), last.with(changes, schema)]);
+      return new MergeOperation(
+        this.#key,
+        [...this.#steps.slice(0, -1), last.with(changes, schema)],
+        this.#beforeChanges,
+      );
     }
     const step = new RowsOperation(this.#key, keyColumn, schema, changes);
-    return new MergeOperation(this.#key, [...this.#steps, step]);
+    return new MergeOperation(this.#key, [...this.#steps, step], this);
+  }
+
+  /** The last step, if it changes single rows. */
+  get lastChanges(): RowsOperation | undefined {
+    const last = this.#steps[this.#steps.length - 1];
+    return last instanceof RowsOperation ? last : undefined;
+  }
+
+  /** As `merge` without `lastChanges`. The result is remembered while more rows are changed. */
+  mergeBeforeChanges(base: StoredValue | undefined): StoredValue | undefined {
+    return this.#beforeChanges === undefined ? base : this.#beforeChanges.merge(base);
   }
 
   /**

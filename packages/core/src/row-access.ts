@@ -1,8 +1,12 @@
 /** Reads single rows of a table for a transaction, with its own writes. */
+
+import type { RecordBatch } from "apache-arrow";
+import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted, readOwn, readValue } from "./reads.ts";
 import { noteRowRead } from "./row-names.ts";
 import { visibleValue } from "./row-writes.ts";
-import { RowsOperation } from "./rows-operation.ts";
+import { type RowChange, RowsOperation } from "./rows-operation.ts";
+import type { KeptRow } from "./table/kept-rows.ts";
 import { keyColumnIndex } from "./table/key-column.ts";
 import type { KeyValue } from "./table/key-value.ts";
 import { DELETED } from "./table/row-chunk.ts";
@@ -20,14 +24,16 @@ export function readRow<R extends object>(
 ): R | undefined {
   const entry = state.entry(table);
   const operation = entry?.operation;
-  if (operation instanceof RowsOperation) {
-    const own = operation.keyColumn === type.keyColumn ? operation.find(key) : undefined;
-    if (own !== undefined) {
-      own.isReadBack = true;
-      if (own.row === DELETED) return undefined;
-      const { source, row } = own.row;
-      return (row < 0 ? { ...source } : type.row(own.row.source as never, row)) as R;
-    }
+  if (operation instanceof RowsOperation && operation.keyColumn === type.keyColumn) {
+    const own = operation.find(key);
+    if (own !== undefined) return ownRow(operation, own, type);
+  } else if (operation instanceof MergeOperation && operation.lastChanges?.keyColumn === type.keyColumn) {
+    // To merge all changes for each read would cost the square of their number.
+    entry!.isReadBack = true;
+    const before = operation.mergeBeforeChanges(readCommitted(state, table)?.value);
+    const found = rowOf(before, table, type, key);
+    const own = operation.lastChanges.find(key);
+    return own === undefined ? found : ownRow(operation.lastChanges, own, type);
   } else if (entry !== undefined && operation!.kind !== "ensure") {
     return rowOf(readOwn(state, entry), table, type, key);
   }
@@ -38,6 +44,19 @@ export function readRow<R extends object>(
   }
   noteRowRead(state, table, key);
   return rowOf(value, table, type, key);
+}
+
+/** The row as the transaction has changed it. It counts as read back. */
+function ownRow<R extends object>(
+  { schema }: RowsOperation,
+  own: RowChange,
+  type: RowType<R>,
+): R | undefined {
+  type.format.checkSchema(schema);
+  own.isReadBack = true;
+  if (own.row === DELETED) return undefined;
+  const { source, row } = own.row;
+  return row < 0 ? (type.format.copy(source as KeptRow) as R) : type.row(source as RecordBatch, row);
 }
 
 /** The row with this key in a value, as a plain object that the caller may change. */

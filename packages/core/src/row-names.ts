@@ -70,7 +70,7 @@ export function certifiedEntries(state: TransactionState): readonly Entry[] {
   for (const entry of entries) {
     const { operation, key, policy } = entry;
     if (operation instanceof RowsOperation) {
-      rowNames.push(...namesWritten(entry, operation));
+      for (const name of namesWritten(entry, operation)) rowNames.push(name);
     } else if (isTable(state, key)) {
       const write = operation.kind === "ensure" ? ENSURE : ({ kind: "touch any", whole: entry } as const);
       tableNames.push(new WriteEntry(anyRowOf(key), write, undefined, policy));

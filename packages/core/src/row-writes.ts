@@ -68,10 +68,12 @@ export function changeRows(
   const table = isNamed ? namedTable(state, key, keyColumn) : undefined;
   table?.checkSchema(schema, key);
   const isReadCommitted = state.active.level === "read-committed";
-  const changes = writes.map((write) => {
+  const changes = new Array<RowChange>(writes.length);
+  for (let i = 0; i < writes.length; i++) {
+    const write = writes[i]!;
     const baselines = isReadCommitted ? baselinesOf(state, key, write, old) : undefined;
-    return new RowChange(write, policy, baselines);
-  });
+    changes[i] = new RowChange(write, policy, baselines);
+  }
   const operation =
     table === undefined
       ? wholeWrite(state, former, key, keyColumn, schema, changes)

@@ -2,11 +2,13 @@
  * The rows of one table that a transaction changes. They are merged into the table at the commit. Each row
  * keeps its conflict policy, and conflicts by itself (RW-3 in docs/spec/isolation.md).
  */
+
 import type { Schema } from "apache-arrow";
 import type { ConflictPolicy } from "./conflict-resolution.ts";
 import type { CommitTimestamp } from "./isolation/timestamp.ts";
 import { rebuildBatch } from "./table/concat.ts";
 import { keyColumnIndex } from "./table/key-column.ts";
+import { isSameKey } from "./table/key-places.ts";
 import type { KeyValue } from "./table/key-value.ts";
 import { DELETED } from "./table/row-chunk.ts";
 import type { RowWrite } from "./table/row-write.ts";
@@ -87,7 +89,11 @@ export class RowsOperation {
     const isLast = this.#changes.length === this.#length;
     const all = isLast ? this.#changes : this.#changes.slice(0, this.#length);
     for (const change of changes) all.push(change);
-    return new RowsOperation(this.#table, this.#keyColumn, schema, all);
+    const next = new RowsOperation(this.#table, this.#keyColumn, schema, all);
+    // The map goes to the next operation. This one needs it again only after a return to a savepoint.
+    next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
+    this.#lastByKey = undefined;
+    return next;
   }
 
   /** The last change of the row with this key. */
@@ -103,7 +109,7 @@ export class RowsOperation {
   /** One change for each row, in the order in which the rows were first written. */
   effective(): readonly RowChange[] {
     const changes = this.#own();
-    if (changes.length === 1) return changes;
+    if (changes.length <= SEARCHED_MAX && areOfDifferentRows(changes)) return changes;
     const byKey = this.#byKey();
     const withoutKey = changes.filter(({ key }) => key === null);
     return withoutKey.length === 0 ? [...byKey.values()] : [...byKey.values(), ...withoutKey];
@@ -159,11 +165,7 @@ export class RowsOperation {
   }
 
   #byKey(): Map<KeyValue, RowChange> {
-    if (this.#lastByKey === undefined) {
-      const byKey = new Map<KeyValue, RowChange>();
-      for (const change of this.#own()) if (change.key !== null) byKey.set(change.key, change);
-      this.#lastByKey = byKey;
-    }
+    this.#lastByKey ??= withChanges(new Map(), this.#own());
     return this.#lastByKey;
   }
 }
@@ -172,6 +174,20 @@ function isIgnored(change: RowChange): boolean {
   return change.isIgnored;
 }
 
-function isSameKey(a: KeyValue | null, b: KeyValue): boolean {
-  return a === b || (Number.isNaN(a) && Number.isNaN(b));
+function withChanges(
+  byKey: Map<KeyValue, RowChange>,
+  changes: readonly RowChange[],
+): Map<KeyValue, RowChange> {
+  for (const change of changes) if (change.key !== null) byKey.set(change.key, change);
+  return byKey;
+}
+
+/** Whether all have keys, and no two the same. */
+function areOfDifferentRows(changes: readonly RowChange[]): boolean {
+  for (let i = 0; i < changes.length; i++) {
+    const { key } = changes[i]!;
+    if (key === null) return false;
+    for (let j = 0; j < i; j++) if (isSameKey(changes[j]!.key, key)) return false;
+  }
+  return true;
 }

@@ -2,6 +2,7 @@
 import { Int16, Int32, Int64, Utf8 } from "apache-arrow";
 import { expect, expectTypeOf, test } from "vitest";
 import { isKhonsuError, Khonsu, KhonsuError, optional, rowType } from "../src/index.ts";
+import { RowType } from "../src/table/row-type.ts";
 
 const Flight = rowType({ id: new Int32(), delay: new Int16(), gate: optional(new Utf8()) }, { key: "id" });
 const flight = (id: number, delay = 0, gate: string | null = null) => ({ id, delay, gate });
@@ -304,4 +305,69 @@ test("a full disk takes no more rows, and rows can be deleted", async () => {
   await expect(adding).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
   await db.transact((tx) => tx.table("flights", Flight).delete(2));
   expect(await all(db)).toEqual([flight(1)]);
+});
+
+test("a transaction sees its own changes through another key column", async () => {
+  await using db = await airport(1);
+  const ByDelay = new RowType<ReturnType<typeof flight>, "delay">(Flight.schema, "delay");
+  await db.transact((tx) => {
+    tx.table("flights", Flight).update(1, { delay: 5 });
+    expect(tx.table("flights", ByDelay).get(5)).toEqual(flight(1, 5));
+    expect(tx.table("flights", ByDelay).get(0)).toBeUndefined();
+  });
+});
+
+test.each(["absent", "written whole", "changed by key"])(
+  "reading and changing many rows of a table that was %s takes a few steps for each",
+  async (kind) => {
+    const ids = Array.from({ length: 1000 }, (_, id) => id);
+    await using db = await airport(...(kind === "changed by key" ? ids : []));
+    if (kind === "written whole") {
+      await db.transact((tx) => tx.write("flights", Flight.toBatch(ids.map((id) => flight(id)))));
+    }
+    const tx = db.begin();
+    const flights = tx.table("flights", Flight);
+    const { set } = Map.prototype;
+    let steps = 0;
+    Map.prototype.set = function (key, value) {
+      steps++;
+      return set.call(this, key, value);
+    };
+    try {
+      for (const id of [...ids, ...ids]) flights.upsert(flight(id, (flights.get(id)?.delay ?? 0) + 1));
+    } finally {
+      Map.prototype.set = set;
+    }
+    await tx.commit();
+    expect(steps).toBeLessThan(10 * ids.length);
+    expect(await all(db)).toEqual(ids.map((id) => flight(id, 2)));
+  },
+);
+
+test("a nested transaction that fails takes back its rows among many", async () => {
+  await using db = await airport(1);
+  await db.transact(async (tx) => {
+    const flights = tx.table("flights", Flight);
+    for (let id = 1; id < 20; id++) flights.upsert(flight(id, flights.get(id)?.delay ?? 1));
+    await tx.orElse(
+      (inner) => {
+        inner.table("flights", Flight).update(5, { delay: 9 });
+        inner.table("flights", Flight).upsert(flight(99));
+        return inner.retry();
+      },
+      () => {},
+    );
+    expect([flights.get(5), flights.get(99)]).toEqual([flight(5, 1), undefined]);
+  });
+  expect(await all(db)).toHaveLength(19);
+});
+
+test("more rows than a call takes arguments commit beside an open transaction", async () => {
+  await using db = await airport(1);
+  using _reader = db.begin();
+  await db.transact((tx) => {
+    const flights = tx.table("flights", Flight);
+    for (let id = 0; id < 150_000; id++) flights.upsert(flight(id));
+  });
+  expect(await db.transact((tx) => tx.readTable("flights")!.numRows)).toBe(150_000);
 });

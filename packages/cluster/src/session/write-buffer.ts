@@ -91,7 +91,13 @@ export function withChanges(
   const rows = new RowsOperation(key, keyColumn, schema, changes);
   if (former === undefined || former.kind === "ensure") return { kind: "rows", rows };
   if (former.kind === "merge" || former.kind === "rows") {
-    return { kind: "merge", steps: [...stepsOf(former), rows] };
+    const steps = stepsOf(former);
+    const last = steps.at(-1);
+    const isContinued = last instanceof RowsOperation && last.keyColumn === keyColumn;
+    return {
+      kind: "merge",
+      steps: isContinued ? steps.with(-1, last.with(changes, schema)) : [...steps, rows],
+    };
   }
   const value = rows.merge(former.kind === "put" ? former.value : undefined);
   return value === undefined ? { kind: "delete" } : { kind: "put", value };
