@@ -1,7 +1,7 @@
 /**
  * CRC-32C (Castagnoli), and the checksums of entries and of the log that are built from it.
  *
- * The computation takes eight bytes at a time (slicing by eight, Kounavis & Berry 2005). The package has its
+ * The computation takes sixteen bytes at a time (slicing, Kounavis & Berry 2005). The package has its
  * own implementation because it uses no dependency and no platform API. Tests check it against the published
  * test vectors.
  */
@@ -9,10 +9,12 @@ import type { Entry } from "./entry.ts";
 import type { Slot } from "./slot.ts";
 
 const POLYNOMIAL = 0x82f63b78;
+/** V8 keeps so many bytes without an `ArrayBuffer`. A view would make it allocate one. */
+const UNBUFFERED_BYTES_MAX = 64;
 const TABLES = makeTables();
 
 function makeTables(): Int32Array {
-  const tables = new Int32Array(8 * 256);
+  const tables = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
@@ -31,21 +33,33 @@ function makeTables(): Int32Array {
  */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
   const t = TABLES;
-  const aligned = bytes.length & ~7;
   let crc = ~previous;
   let i = 0;
-  while (i < aligned) {
-    const low = crc ^ (bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24));
-    crc =
-      t[1792 + (low & 0xff)]! ^
-      t[1536 + ((low >>> 8) & 0xff)]! ^
-      t[1280 + ((low >>> 16) & 0xff)]! ^
-      t[1024 + (low >>> 24)]! ^
-      t[768 + bytes[i + 4]!]! ^
-      t[512 + bytes[i + 5]!]! ^
-      t[256 + bytes[i + 6]!]! ^
-      t[bytes[i + 7]!]!;
-    i += 8;
+  if (bytes.length > UNBUFFERED_BYTES_MAX) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    for (const last = bytes.length - 16; i <= last; i += 16) {
+      const a = crc ^ view.getInt32(i, true);
+      const b = view.getInt32(i + 4, true);
+      const c = view.getInt32(i + 8, true);
+      const d = view.getInt32(i + 12, true);
+      crc =
+        t[768 + (d & 0xff)]! ^
+        t[512 + ((d >>> 8) & 0xff)]! ^
+        t[256 + ((d >>> 16) & 0xff)]! ^
+        t[d >>> 24]! ^
+        t[1792 + (c & 0xff)]! ^
+        t[1536 + ((c >>> 8) & 0xff)]! ^
+        t[1280 + ((c >>> 16) & 0xff)]! ^
+        t[1024 + (c >>> 24)]! ^
+        t[2816 + (b & 0xff)]! ^
+        t[2560 + ((b >>> 8) & 0xff)]! ^
+        t[2304 + ((b >>> 16) & 0xff)]! ^
+        t[2048 + (b >>> 24)]! ^
+        t[3840 + (a & 0xff)]! ^
+        t[3584 + ((a >>> 8) & 0xff)]! ^
+        t[3328 + ((a >>> 16) & 0xff)]! ^
+        t[3072 + (a >>> 24)]!;
+    }
   }
   while (i < bytes.length) crc = (crc >>> 8) ^ t[(crc ^ bytes[i++]!) & 0xff]!;
   return ~crc >>> 0;

@@ -3,7 +3,7 @@
  * O(columns), and does not read offsets or indices in the middle of a buffer. apache-arrow does not check
  * them at all, so values of a buffer that is too short would read as undefined or null much later.
  */
-import type { Data, DataType, Dictionary, RecordBatch } from "apache-arrow";
+import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { checkType } from "./check-type.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
@@ -14,7 +14,7 @@ const checked = new WeakSet<RecordBatch>();
 
 /** Whether the batch has passed `checkBatch`. */
 export function isChecked(batch: unknown): boolean {
-  return (batch as Partial<MadeBatch> | undefined)?.[CHECKED] === true || checked.has(batch as RecordBatch);
+  return (batch as Partial<MadeBatch> | undefined)?.[CHECKED] ?? checked.has(batch as RecordBatch);
 }
 
 /** Marks a batch as checked. For batches that were made of checked columns. */
@@ -36,21 +36,38 @@ export function checkBatch(batch: RecordBatch): void {
   const columns = batch.data.children;
   if (fields.length === 0) throw invalid("it has no columns");
   if (columns.length !== fields.length) throw invalid(`it has ${columns.length} of ${fields.length} columns`);
-  const names = new Set<string>();
-  for (const [i, field] of fields.entries()) {
-    if (names.has(field.name)) throw invalid(`two columns are named ${JSON.stringify(field.name)}`);
-    names.add(field.name);
+  const names = labelsOf(batch);
+  for (let i = 0; i < fields.length; i++) {
+    const field = fields[i]!;
     const column = columns[i]!;
-    const name = `column ${JSON.stringify(field.name)}`;
+    const name = names[i]!;
     if (column.length !== batch.numRows) {
       throw invalid(`${name} has ${column.length} rows and the batch has ${batch.numRows}`);
     }
     if (column.type.typeId !== field.type.typeId)
       throw invalid(`${name} is ${column.type} instead of ${field.type}`);
-    checkType(field.type);
     checkData(column, field.type, name);
   }
   assertChecked(batch);
+}
+
+const labelsOfSchema = new WeakMap<Schema, readonly string[]>();
+
+/** Checks the names and types of a schema, once. Returns what messages call its columns. */
+function labelsOf(batch: RecordBatch): readonly string[] {
+  const { schema } = batch;
+  const known = labelsOfSchema.get(schema);
+  if (known !== undefined) return known;
+  const names = new Set<string>();
+  const labels = schema.fields.map(({ name, type }) => {
+    if (names.has(name)) throw invalid(`two columns are named ${JSON.stringify(name)}`);
+    names.add(name);
+    checkType(type);
+    return `column ${JSON.stringify(name)}`;
+  });
+  // apache-arrow gives each of its batches a schema of its own, which is not worth an entry.
+  if (isMade(batch)) labelsOfSchema.set(schema, labels);
+  return labels;
 }
 
 function checkData(data: Data, type: DataType, name: string): void {
@@ -99,8 +116,8 @@ function checkData(data: Data, type: DataType, name: string): void {
       for (const chunk of data.dictionary.data) checkData(chunk, (type as Dictionary).dictionary, name);
       break;
   }
-  for (const [i, child] of childTypes(type).entries())
-    checkData(childrenOf(data, type, name)[i]!, child, name);
+  const types = childTypes(type);
+  for (let i = 0; i < types.length; i++) checkData(childrenOf(data, type, name)[i]!, types[i]!, name);
 }
 
 function checkOffsets(data: Data, available: number, name: string): void {

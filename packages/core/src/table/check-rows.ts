@@ -9,8 +9,11 @@ import { childTypes, type Layout, layoutOf, strideOf } from "./layout.ts";
 
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` */
 export function checkRows(batch: RecordBatch): void {
-  for (const [i, field] of batch.schema.fields.entries()) {
-    checkData(batch.data.children[i]!, field.type, `column ${JSON.stringify(field.name)}`);
+  const { fields } = batch.schema;
+  for (let i = 0; i < fields.length; i++) {
+    const { name, type } = fields[i]!;
+    if (type.typeId === Type.Int || type.typeId === Type.Float) continue;
+    checkData(batch.data.children[i]!, type, `column ${JSON.stringify(name)}`);
   }
 }
 

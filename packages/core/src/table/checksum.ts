@@ -3,11 +3,11 @@
  * is no protection against forged data. It needs only 32-bit arithmetic, which is fast on every platform.
  */
 
-const PRIME_1 = 0x9e3779b1;
-const PRIME_2 = 0x85ebca77;
-const PRIME_3 = 0xc2b2ae3d;
-const PRIME_4 = 0x27d4eb2f;
-const PRIME_5 = 0x165667b1;
+const PRIME_1 = 0x9e3779b1 | 0;
+const PRIME_2 = 0x85ebca77 | 0;
+const PRIME_3 = 0xc2b2ae3d | 0;
+const PRIME_4 = 0x27d4eb2f | 0;
+const PRIME_5 = 0x165667b1 | 0;
 
 /** The xxHash32 of the bytes, as an unsigned number. */
 export function xxHash32(bytes: Uint8Array, seed = 0): number {
@@ -20,26 +20,29 @@ export function xxHash32(bytes: Uint8Array, seed = 0): number {
     let b = (seed + PRIME_2) | 0;
     let c = seed | 0;
     let d = (seed - PRIME_1) | 0;
+    // A bundler turns the constants of a module into variables, which the loop would load again and again.
+    const prime1 = PRIME_1;
+    const prime2 = PRIME_2;
     for (; at + 16 <= length; at += 16) {
-      a = round(a, view.getUint32(at, true));
-      b = round(b, view.getUint32(at + 4, true));
-      c = round(c, view.getUint32(at + 8, true));
-      d = round(d, view.getUint32(at + 12, true));
+      a = (a + Math.imul(view.getInt32(at, true), prime2)) | 0;
+      b = (b + Math.imul(view.getInt32(at + 4, true), prime2)) | 0;
+      c = (c + Math.imul(view.getInt32(at + 8, true), prime2)) | 0;
+      d = (d + Math.imul(view.getInt32(at + 12, true), prime2)) | 0;
+      a = Math.imul((a << 13) | (a >>> 19), prime1);
+      b = Math.imul((b << 13) | (b >>> 19), prime1);
+      c = Math.imul((c << 13) | (c >>> 19), prime1);
+      d = Math.imul((d << 13) | (d >>> 19), prime1);
     }
-    hash = rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18);
+    hash = (rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18)) | 0;
   }
   hash = (hash + length) | 0;
   for (; at + 4 <= length; at += 4) {
-    hash = Math.imul(rotate((hash + Math.imul(view.getUint32(at, true), PRIME_3)) | 0, 17), PRIME_4);
+    hash = Math.imul(rotate((hash + Math.imul(view.getInt32(at, true), PRIME_3)) | 0, 17), PRIME_4);
   }
   for (; at < length; at++) {
     hash = Math.imul(rotate((hash + Math.imul(view.getUint8(at), PRIME_5)) | 0, 11), PRIME_1);
   }
   return avalanche(hash);
-}
-
-function round(lane: number, word: number): number {
-  return Math.imul(rotate((lane + Math.imul(word, PRIME_2)) | 0, 13), PRIME_1);
 }
 
 function rotate(word: number, bits: number): number {

@@ -115,6 +115,7 @@ function keyColumns(value: StoredValue, rows: RecordBatch, keyColumn: string, ke
 
 /** The rows of `chunks`, at least one, as one value. */
 export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
+  if (chunks.length === 1) return chunks[0]!;
   const [first, ...rest] = chunks;
   if (first === undefined) throw new Error("Invariant: a value has at least one chunk");
   return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);

@@ -33,6 +33,7 @@ export function isWithinLimits({ plain, room }: TableLoad): boolean {
 
 /** The load with the rows of a batch. */
 export function withBatch(before: TableLoad, schema: Schema, batch: RecordBatch): TableLoad {
+  if (before.load.length === 0) return before;
   const rows = keptRowsOf(batch);
   if (rows === undefined) return withLoad(before, schema, loadOf(batch));
   return withPlain(
