@@ -113,7 +113,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-11-only-read-skipped",
     description: "A shard that was only read is no participant of a writer.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/shard-transactions.ts"),
     search: "for (const shard of isSerializable ? tx.reads.shards() : [])",
     replace: "for (const shard of isSerializable && tx.writes.size === 0 ? tx.reads.shards() : [])",
     profile: "skew",
@@ -215,7 +215,7 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-25-baseline-from-commit",
     description:
       "Under read committed, what a write replaces is not what was read but what is there at commit.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/shard-transactions.ts"),
     search: '  if (typeof basis === "number") return basis;',
     replace: '  if (typeof basis === "number" && tx.isolation !== "read-committed") return basis;',
     profile: "updates",

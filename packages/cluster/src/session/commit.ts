@@ -1,38 +1,22 @@
 /**
- * The commit of a transaction, on the client's side: what each shard has to certify, and which error a
+ * The commit of a transaction, on the client's side: what is sent again, and which error a
  * refusal becomes. A transaction without writes is validated instead.
  */
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { ConflictDetail, WriteConflict } from "@khonsu/core";
-import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import {
-  type Baseline,
-  byCodeUnits,
-  type Commitment,
-  type Operation,
-  type ShardTransaction,
-  type Write,
-} from "../shard/transaction.ts";
+import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { TurnBoard } from "../turns/turn-board.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { toRowsOperation } from "./row-steps.ts";
-import {
-  applyIntent,
-  isOfRows,
-  mergeBy,
-  namedResolution,
-  toOperation,
-  upsertedRows,
-  type WriteIntent,
-} from "./write-buffer.ts";
+import { shardTransactions } from "./shard-transactions.ts";
+import { applyIntent } from "./write-buffer.ts";
 
 /** The longest pause before a transaction is divided anew because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
@@ -131,96 +115,6 @@ export async function commitWrites(
   }
 }
 
-/** What each participant certifies: the writes, and under serializable the reads. */
-async function shardTransactions(tx: ClusterState): Promise<Map<number, ShardTransaction>> {
-  const { clock, shards } = tx.host;
-  const keys = tx.followKeys();
-  const placement = keys ?? shards.placement;
-  const isSerializable = tx.isolation === "serializable";
-  const byShard = new Map<number, WriteIntent[]>();
-  for (const shard of isSerializable ? tx.reads.shards() : []) byShard.set(shard, []);
-  for (const intent of tx.writes.values()) {
-    const shard = placement.shardOf(intent.key);
-    byShard.set(shard, [...(byShard.get(shard) ?? []), intent]);
-  }
-  const proposed = clock.next();
-  // A transaction that has read nothing can take its snapshot now.
-  const snapshot =
-    tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
-  const requests = new Map<number, ShardTransaction>();
-  for (const [shard, intents] of byShard) {
-    const writes = await Promise.all(intents.map((intent) => toWrite(tx, intent, shard)));
-    writes.sort((a, b) => byCodeUnits(a.key, b.key));
-    requests.set(shard, {
-      isolation: tx.isolation,
-      snapshot,
-      proposed,
-      observed: tx.observed,
-      reads: isSerializable ? tx.reads.readsOf(shard) : [],
-      ranges: isSerializable ? tx.reads.rangesOf(shard) : [],
-      rows: isSerializable ? tx.reads.rowsOf(shard) : undefined,
-      writes,
-      readBack: writes.map(({ key }) => key).filter((key) => tx.writes.get(key)?.isReadBack === true),
-      edition: keys?.editionOf(shard),
-    });
-  }
-  return requests;
-}
-
-async function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Promise<Write> {
-  const { intent, isReadBack, key, policy, expected } = write;
-  const common = {
-    key,
-    onConflict: namedResolution(policy.onConflict),
-    mergeBy: mergeBy(policy),
-    isConditional: expected !== undefined,
-  };
-  if (isOfRows(write) && (await tx.takesRows(key))) {
-    const baseline = await baselineOf(tx, write, shard);
-    const operation =
-      intent.kind === "rows"
-        ? toRowsOperation(intent.rows, baseline, isReadBack)
-        : upsertedRows(intent, { onConflict: common.onConflict, baseline, isReadBack });
-    return { ...common, operation, baseline: undefined };
-  }
-  // This may read the key, on which the baseline depends.
-  const operation = await wholeOperation(tx, write);
-  return { ...common, operation, baseline: expected ?? (await baselineOf(tx, write, shard)) };
-}
-
-async function wholeOperation(tx: ClusterState, { intent, key }: WriteIntent): Promise<Operation> {
-  const operation = toOperation(intent);
-  if (operation !== undefined) return operation;
-  const value = await tx.applied(intent, key);
-  return value === undefined ? { kind: "delete" } : toOperation({ kind: "put", value })!;
-}
-
-/**
- * The version that a write replaces (TX-25): the one that the transaction read, or the one at its snapshot.
- * Under read committed, a write of a key that was not read replaces whatever is there. At the other levels,
- * a transaction that has read nothing can be ordered right before its commit, so that it replaces the version
- * of that moment. Resolutions other than `fail` and `replace` need the version itself, so the shard is asked.
- */
-async function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Promise<Baseline> {
-  const { key, intent, policy } = write;
-  const basis = write.basis ?? tx.reads.basisOf(shard, key);
-  if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined) return "snapshot";
-  if (basis === "not found") return identityOfAbsence(tx, key);
-  if (intent.kind === "merge" || tx.isolation === "read-committed") return undefined;
-  const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
-  return isIndifferent ? undefined : tx.newestIdentity(key);
-}
-
-/**
- * The baseline of a key that a scan did not find. The scan does not tell whether the key was deleted or never
- * written, so the shard is asked. A key that is there by now is a conflict with any baseline but its own.
- */
-async function identityOfAbsence(tx: ClusterState, key: string): Promise<Baseline> {
-  const { version, value } = await tx.readNewest(key);
-  return value === undefined ? version : BEFORE_ANY;
-}
-
 /**
  * Chooses the home of the transaction, whose shard holds no locks. It is the shard of the key that most other
  * transactions want. Among equals the key that was written first decides, and without writes the lowest
@@ -231,6 +125,7 @@ function homeOf(
   requests: ReadonlyMap<number, ShardTransaction>,
   session: CommitHost,
 ): number {
+  if (requests.size === 1) return requests.keys().next().value!;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.values()) {
     const wanted = session.turnBoard.wanted(key);

@@ -83,10 +83,11 @@ export class ReadLog {
 
   /** The shards that were read, ascending. */
   shards(): number[] {
-    const shards = new Set(this.#ranges.keys());
-    for (const { shard } of this.#keys.values()) shards.add(shard);
-    for (const key of this.rows.keys()) shards.add(this.#shardOf(key));
-    return [...shards].sort((a, b) => a - b);
+    const shards = this.#ranges.size === 0 ? [] : [...this.#ranges.keys()];
+    const add = (shard: number) => shards.includes(shard) || shards.push(shard);
+    for (const { shard } of this.#keys.values()) add(shard);
+    for (const key of this.rows.keys()) add(this.#shardOf(key));
+    return shards.length > 1 ? shards.sort((a, b) => a - b) : shards;
   }
 
   readsOf(shard: number): PointRead[] {

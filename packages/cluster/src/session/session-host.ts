@@ -155,7 +155,7 @@ export class SessionHost implements ClusterHost, CommitHost {
         return state.snapshot ?? state.observed;
       }
       const { timestamp, ignored } = await commitWrites(state, this, attempt);
-      state.ignoredKeys = [...state.ignoredKeys, ...ignored];
+      if (ignored.length > 0) state.ignoredKeys = [...state.ignoredKeys, ...ignored];
       this.clock.merge(timestamp);
       state.observe(timestamp);
       for (const { key } of state.writes.values()) {

@@ -1,0 +1,137 @@
+import { BEFORE_ANY } from "@khonsu/core/isolation";
+import {
+  type Baseline,
+  byCodeUnits,
+  type Operation,
+  type ShardTransaction,
+  type Write,
+} from "../shard/transaction.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import { toRowsOperation } from "./row-steps.ts";
+import {
+  isOfRows,
+  mergeBy,
+  namedResolution,
+  toOperation,
+  upsertedRows,
+  type WriteIntent,
+} from "./write-buffer.ts";
+
+/** What each participant certifies: the writes, and under serializable the reads. */
+export async function shardTransactions(tx: ClusterState): Promise<Map<number, ShardTransaction>> {
+  const { clock, shards } = tx.host;
+  const keys = tx.followKeys();
+  const placement = keys ?? shards.placement;
+  const isSerializable = tx.isolation === "serializable";
+  const byShard = new Map<number, WriteIntent[]>();
+  for (const shard of isSerializable ? tx.reads.shards() : []) byShard.set(shard, []);
+  for (const intent of tx.writes.values()) {
+    const shard = placement.shardOf(intent.key);
+    const intents = byShard.get(shard);
+    if (intents === undefined) byShard.set(shard, [intent]);
+    else intents.push(intent);
+  }
+  const proposed = clock.next();
+  // A transaction that has read nothing can take its snapshot now.
+  const snapshot =
+    tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
+  const requests = new Map<number, ShardTransaction>();
+  for (const [shard, intents] of byShard) {
+    const made = intents.map((intent) => toWrite(tx, intent, shard));
+    const writes = made.some((write) => write instanceof Promise)
+      ? await Promise.all(made)
+      : (made as Write[]);
+    if (writes.length > 1) writes.sort((a, b) => byCodeUnits(a.key, b.key));
+    requests.set(shard, {
+      isolation: tx.isolation,
+      snapshot,
+      proposed,
+      observed: tx.observed,
+      reads: isSerializable ? tx.reads.readsOf(shard) : [],
+      ranges: isSerializable ? tx.reads.rangesOf(shard) : [],
+      rows: isSerializable ? tx.reads.rowsOf(shard) : undefined,
+      writes,
+      readBack: intents
+        .filter(({ isReadBack }) => isReadBack)
+        .map(({ key }) => key)
+        .sort(),
+      edition: keys?.editionOf(shard),
+    });
+  }
+  return requests;
+}
+
+/** Most writes need no question to a shard, and then no promise. An error is a rejection in either case. */
+function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | Promise<Write> {
+  const { intent, expected } = write;
+  if (intent.kind === "rows" || intent.kind === "merge") return toWriteOfRows(tx, write, shard);
+  try {
+    const operation = toOperation(intent)!;
+    const baseline = expected ?? baselineOf(tx, write, shard);
+    return baseline instanceof Promise
+      ? baseline.then((found) => writeOf(write, operation, found))
+      : writeOf(write, operation, baseline);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+async function toWriteOfRows(tx: ClusterState, write: WriteIntent, shard: number): Promise<Write> {
+  const { intent, isReadBack, key, policy, expected } = write;
+  if (isOfRows(write) && (await tx.takesRows(key))) {
+    const baseline = await baselineOf(tx, write, shard);
+    const operation =
+      intent.kind === "rows"
+        ? toRowsOperation(intent.rows, baseline, isReadBack)
+        : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
+    return writeOf(write, operation, undefined);
+  }
+  // This may read the key, on which the baseline depends.
+  const operation = await wholeOperation(tx, write);
+  return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
+}
+
+function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, baseline: Baseline): Write {
+  const onConflict = namedResolution(policy.onConflict);
+  return {
+    key,
+    operation,
+    onConflict,
+    baseline,
+    mergeBy: mergeBy(policy),
+    isConditional: expected !== undefined,
+  };
+}
+
+async function wholeOperation(tx: ClusterState, { intent, key }: WriteIntent): Promise<Operation> {
+  const operation = toOperation(intent);
+  if (operation !== undefined) return operation;
+  const value = await tx.applied(intent, key);
+  return value === undefined ? { kind: "delete" } : toOperation({ kind: "put", value })!;
+}
+
+/**
+ * The version that a write replaces (TX-25): the one that the transaction read, or the one at its snapshot.
+ * Under read committed, a write of a key that was not read replaces whatever is there. At the other levels,
+ * a transaction that has read nothing can be ordered right before its commit, so that it replaces the version
+ * of that moment. Resolutions other than `fail` and `replace` need the version itself, so the shard is asked.
+ */
+function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseline | Promise<Baseline> {
+  const { key, intent, policy } = write;
+  const basis = write.basis ?? tx.reads.basisOf(shard, key);
+  if (typeof basis === "number") return basis;
+  if (tx.snapshot !== undefined) return "snapshot";
+  if (basis === "not found") return identityOfAbsence(tx, key);
+  if (intent.kind === "merge" || tx.isolation === "read-committed") return undefined;
+  const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
+  return isIndifferent ? undefined : tx.newestIdentity(key);
+}
+
+/**
+ * The baseline of a key that a scan did not find. The scan does not tell whether the key was deleted or never
+ * written, so the shard is asked. A key that is there by now is a conflict with any baseline but its own.
+ */
+async function identityOfAbsence(tx: ClusterState, key: string): Promise<Baseline> {
+  const { version, value } = await tx.readNewest(key);
+  return value === undefined ? version : BEFORE_ANY;
+}
