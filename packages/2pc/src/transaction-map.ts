@@ -20,7 +20,7 @@ export class TransactionMap<T> {
   }
 
   get(id: TransactionId): T | undefined {
-    return this.#size === 0 ? undefined : this.#slotOf(id)?.value;
+    return this.#slotOf(id)?.value;
   }
 
   set(id: TransactionId, value: T): void {
@@ -64,7 +64,7 @@ export class TransactionMap<T> {
   }
 
   #slotOf({ birth, random, home }: TransactionId): Slot<T> | undefined {
-    let slot = this.#slots.get(birth);
+    let slot = this.#size === 0 ? undefined : this.#slots.get(birth);
     while (slot !== undefined && !(slot.id.random === random && slot.id.home === home)) slot = slot.next;
     return slot;
   }

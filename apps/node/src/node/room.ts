@@ -56,10 +56,10 @@ export class Room {
 /** @returns a coordinator that commits what adds data only while there is room */
 export function withinRoom(inner: CommitCoordinator, room: Pick<Room, "refusal">): CommitCoordinator {
   return {
-    commit: async (id, requests) => {
-      const refusal = [...requests.values()].some(addsData) ? room.refusal() : undefined;
-      if (refusal !== undefined) throw refusal;
-      return inner.commit(id, requests);
+    commit: (id, requests) => {
+      const refusal = room.refusal();
+      const isRefused = refusal !== undefined && [...requests.values()].some(addsData);
+      return isRefused ? Promise.reject(refusal) : inner.commit(id, requests);
     },
     recover: (id, participants) => inner.recover(id, participants),
   };

@@ -13,12 +13,12 @@ const BYTES_PER_CODE_UNIT = 3;
 /** @param bytesMax the limit for the part of a transaction in one shard */
 export function limited(inner: CommitCoordinator, bytesMax: number): CommitCoordinator {
   return {
-    commit: async (id, requests) => {
+    commit: (id, requests) => {
       for (const [shard, request] of requests) {
         const bytes = bytesOf(request);
         if (bytes <= bytesMax) continue;
         const message = `Cannot commit: what the transaction does in shard ${shard} takes up to ${bytes} bytes, and limits.messageBytes is ${bytesMax}`;
-        throw new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message);
+        return Promise.reject(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
       }
       return inner.commit(id, requests);
     },

@@ -62,6 +62,7 @@ export class KeyMap implements KeyPlacement {
   }
 
   shardOf(key: string): number {
+    if (this.#all.length === 1) return this.#all[0]!;
     return this.#table === undefined
       ? this.#map.shardOf(this.#encode(key))
       : this.#table.ownerOf(this.hashOf(key));

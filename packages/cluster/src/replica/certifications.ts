@@ -36,7 +36,7 @@ const JOINED_MS = 5000;
 
 interface UnderWay {
   readonly since: number;
-  /** Undefined only for the moment between creating the entry and proposing the request. */
+  /** Undefined before the request is proposed, and once it has ended. */
   status: Promise<ShardStatus> | undefined;
 }
 
@@ -58,6 +58,7 @@ export class Certifications {
     const entry: UnderWay = { since: now, status: undefined };
     this.#underWay.set(id, entry);
     const end = () => {
+      entry.status = undefined;
       if (this.#underWay.get(id) === entry) this.#underWay.delete(id);
     };
     entry.status = proposed.then(

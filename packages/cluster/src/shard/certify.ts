@@ -4,7 +4,9 @@
  * replace the version that it was based on, or resolve the conflict. No other prepared transaction may hold
  * one of the keys.
  */
+
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
@@ -176,7 +178,7 @@ export function resolveWrites(
   { conflicts, dropped }: Resolved,
   versions: Versions,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
-  const installs: Install[] = [];
+  let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const write of writes) {
     const { key, operation } = write;
@@ -193,11 +195,11 @@ export function resolveWrites(
         if (changes.length === 0) continue;
         const isByKey = base?.keyColumn === operation.keyColumn;
         const value = ShardValue.change(base, changes, key);
-        installs.push({ key, value, isChange: true, changes: isByKey ? changes : undefined });
+        installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
       const value = resultOf(write, isConflict, base);
-      installs.push({ key, value, isChange: operation.kind !== "ensure" });
+      installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       if (!(error instanceof RowError)) throw error;
       return { kind: "unmergeable", key, code: error.cause.code };

@@ -359,10 +359,10 @@ export class ShardStateMachine {
     participants: readonly number[],
     timestamp: CommitTimestamp,
   ): Applied["installed"] {
-    const commit = this.#certified === undefined ? this.#free(id) : { ...this.#certified, participants };
-    const { installs } = commit;
+    const prepared = this.#certified === undefined ? this.#free(id) : undefined;
+    const { installs } = prepared ?? this.#certified!;
     // While a transaction was prepared, others may have changed other rows of the same tables.
-    const isPrepared = this.#certified === undefined;
+    const isPrepared = prepared !== undefined;
     const installed = installs.map((install) => {
       const { changes, key } = install;
       if (isPrepared && changes !== undefined) {
@@ -372,7 +372,7 @@ export class ShardStateMachine {
       return install;
     });
     this.#raiseClock(timestamp);
-    return { timestamp, participants: commit.participants, installs: installed };
+    return { timestamp, participants: prepared?.participants ?? participants, installs: installed };
   }
 
   /**

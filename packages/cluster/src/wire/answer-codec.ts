@@ -96,7 +96,8 @@ const rangeResult: Codec<RangeResult> = {
     writer.bool(3, isCut);
   },
   read: (reader) => {
-    let [seen, isCut] = [0, false];
+    let seen = 0;
+    let isCut = false;
     let covered: KeyRange | undefined;
     const entries: ReadEntry[] = [];
     for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -125,7 +126,9 @@ const rows: Codec<Kind<"read">> = {
     for (const each of found ?? []) writeNested(writer, 5, foundRows, each);
   },
   read: (reader) => {
-    let [seen, at, isNewest] = [0, 0, false];
+    let seen = 0;
+    let at = 0;
+    let isNewest = false;
     const entries: ReadEntry[] = [];
     const ranges: RangeResult[] = [];
     const found: FoundRows[] = [];

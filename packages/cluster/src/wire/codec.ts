@@ -33,8 +33,11 @@ export interface Field<T> {
 
 export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 
-/** The value of every absent list. `append` makes a new list from it. */
-const NO_ITEMS: readonly never[] = Object.freeze([]);
+/**
+ * The value of every absent list. `append` makes a new list from it. It is not frozen, since a loop that
+ * meets a frozen list becomes slow for all lists.
+ */
+export const NO_ITEMS: readonly never[] = [];
 const NO_BYTES: Uint8Array = new Uint8Array();
 
 /** Branded numbers such as `Slot` are plain numbers to a codec. */
@@ -241,7 +244,8 @@ function packed<T extends number>(
   };
 }
 
-function append<T>(before: readonly T[], item: T): readonly T[] {
+/** Adds an item to a list that is being read. A first `push` would make room for 17. */
+export function append<T>(before: readonly T[], item: T): readonly T[] {
   if (before === NO_ITEMS) return [item];
   // The list was made here, by the line above, so no one else has it yet.
   (before as T[]).push(item);

@@ -1,20 +1,21 @@
 /** Encodes and decodes the entries of a shard's log (proto/khonsu/shard/v1/entry.proto). */
+import type { TransactionId } from "@khonsu/2pc";
 import { ClusterError } from "../errors.ts";
 import type { Command } from "../shard/command.ts";
+import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import {
   type Codec,
   checked,
   constant,
-  type Field,
   list,
   nested,
   oneOf,
-  optional,
   record,
   uint,
   uint32s,
+  writeNested,
 } from "./codec.ts";
-import { decode, encode, itself, malformed, rising } from "./fields.ts";
+import { decode, encode, itself, malformed, once, rising } from "./fields.ts";
 import { outcome } from "./outcome-codec.ts";
 import { forget, give, receive, take, withdraw } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
@@ -76,33 +77,39 @@ const prepare: Codec<Kind<"prepare">> = checked(
   },
 );
 
-/** A commit whose only participant is its home does not list it. */
-const others: Field<readonly number[]> = {
-  ...uint32s(3),
-  write: (writer, participants) => {
-    if (participants.length > 1) uint32s(3).write(writer, participants);
-  },
-};
+const participantsOfCommit = uint32s(3);
 
-const commit: Codec<Kind<"commit">> = checked(
-  record<Kind<"commit">>("a commit", {
-    kind: constant("commit"),
-    id: nested(1, transactionId),
-    request: nested(2, transaction),
-    participants: others,
-    votes: optional(nested(4, commitment)),
-  }),
-  (command) => {
-    const { id, participants, votes } = command;
-    const isAlone = participants.length === 0;
-    if (isAlone !== (votes === undefined) || participants.length === 1) {
+/** By hand, because most entries are commits. One whose only participant is its home does not list it. */
+const commit: Codec<Kind<"commit">> = {
+  write: (writer, { id, request, participants, votes }) => {
+    writeNested(writer, 1, transactionId, id);
+    writeNested(writer, 2, transaction, request);
+    if (participants.length > 1) participantsOfCommit.write(writer, participants);
+    if (votes !== undefined) writeNested(writer, 4, commitment, votes);
+  },
+  read: (reader) => {
+    let seen = 0;
+    let id: TransactionId | undefined;
+    let request: ShardTransaction | undefined;
+    let votes: Commitment | undefined;
+    const listed: number[] = [];
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      if (field !== 3) seen = once(reader, seen, field, "a commit");
+      if (field === 1) id = reader.nested(transactionId.read);
+      else if (field === 2) request = reader.nested(transaction.read);
+      else if (field === 3) reader.uint32s(listed);
+      else if (field === 4) votes = reader.nested(commitment.read);
+      else throw reader.unsupported(`a commit has field ${field}`);
+    }
+    if (id === undefined || request === undefined) throw malformed("a commit has no id or no request");
+    const isAlone = listed.length === 0;
+    if (isAlone !== (votes === undefined) || listed.length === 1) {
       throw malformed("votes are those of the other participants");
     }
-    if (isAlone) return { ...command, participants: [id.home] };
-    checkParticipants(participants, id.home);
-    return command;
+    if (!isAlone) checkParticipants(listed, id.home);
+    return { kind: "commit", id, participants: isAlone ? [id.home] : listed, request, votes };
   },
-);
+};
 
 const decide: Codec<Kind<"decide">> = record("a decision", {
   kind: constant("decide"),

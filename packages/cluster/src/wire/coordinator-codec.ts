@@ -5,22 +5,8 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitResult } from "../ports/shard-access.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import {
-  type Codec,
-  checked,
-  constant,
-  empty,
-  type Field,
-  list,
-  mapped,
-  nested,
-  oneOf,
-  record,
-  uint32,
-  uint32s,
-  union,
-} from "./codec.ts";
-import { decodeSent, encode, itself, malformed, rising } from "./fields.ts";
+import { type Codec, empty, type Field, nested, oneOf, record, uint32s, writeNested } from "./codec.ts";
+import { decodeSent, encode, itself, malformed, once, rising } from "./fields.ts";
 import { outcome } from "./outcome-codec.ts";
 import { transaction, transactionId } from "./transaction-codec.ts";
 
@@ -80,59 +66,74 @@ const result: Codec<CommitResult> = oneOf<CommitResult>("an answer", {
 
 interface Part {
   readonly shard: number;
-  readonly transaction: ShardTransaction;
+  readonly request: ShardTransaction;
 }
 
-type Asked =
-  | { readonly kind: "commit"; readonly parts: readonly Part[] }
-  | { readonly kind: "recover"; readonly participants: readonly number[] };
+// The codecs of a request are written by hand, because each commit of a client is one.
 
-const part: Codec<Part> = record("a part", { shard: uint32(1), transaction: nested(2, transaction) });
-
-const asked: Field<Asked> = union<Asked>({
-  commit: nested(
-    2,
-    record<Extract<Asked, { kind: "commit" }>>("a commit", {
-      kind: constant("commit"),
-      parts: list(1, part),
-    }),
-  ),
-  recover: nested(
-    3,
-    record<Extract<Asked, { kind: "recover" }>>("a recovery", {
-      kind: constant("recover"),
-      participants: uint32s(1),
-    }),
-  ),
-});
-
-const request: Codec<CoordinatorRequest> = checked(
-  mapped(
-    record<{ id: TransactionId; asked: Asked }>("a request", { id: nested(1, transactionId), asked }),
-    toMessage,
-    toRequest,
-  ),
-  (value) => {
-    const participants = value.kind === "commit" ? [...value.requests.keys()] : value.participants;
-    if (!participants.includes(value.id.home)) throw malformed("home is no participant");
-    return value;
+const part: Codec<Part> = {
+  write: (writer, { shard, request }) => {
+    writer.uint(1, shard);
+    writeNested(writer, 2, transaction, request);
   },
-);
+  read: (reader) => {
+    let seen = 0;
+    let shard = 0;
+    let request: ShardTransaction | undefined;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      seen = once(reader, seen, field, "a part");
+      if (field === 1) shard = reader.uint32();
+      else if (field === 2) request = reader.nested(transaction.read);
+      else throw reader.unsupported(`a part has field ${field}`);
+    }
+    if (request === undefined) throw malformed("a part has no transaction");
+    return { shard, request };
+  },
+};
 
-function toMessage(value: CoordinatorRequest): { id: TransactionId; asked: Asked } {
-  if (value.kind === "recover") return { id: value.id, asked: value };
-  const parts = [...value.requests].map(([shard, transaction]) => ({ shard, transaction }));
-  return { id: value.id, asked: { kind: "commit", parts: parts.sort((a, b) => a.shard - b.shard) } };
-}
+const parts: Codec<ReadonlyMap<number, ShardTransaction>> = {
+  write: (writer, requests) => {
+    const shards = requests.size === 1 ? requests.keys() : [...requests.keys()].sort((a, b) => a - b);
+    for (const shard of shards) writeNested(writer, 1, part, { shard, request: requests.get(shard)! });
+  },
+  read: (reader) => {
+    const requests = new Map<number, ShardTransaction>();
+    let last = -1;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      if (field !== 1) throw reader.unsupported(`a commit has field ${field}`);
+      const { shard, request } = reader.nested(part.read);
+      if (shard <= last) throw malformed("participants do not rise");
+      last = shard;
+      requests.set(shard, request);
+    }
+    return requests;
+  },
+};
 
-function toRequest({ id, asked }: { id: TransactionId; asked: Asked }): CoordinatorRequest {
-  if (asked.kind === "recover") {
-    return { kind: "recover", id, participants: rising(asked.participants, itself, "participants") };
-  }
-  const parts = rising(asked.parts, ({ shard }) => shard, "participants");
-  return {
-    kind: "commit",
-    id,
-    requests: new Map(parts.map(({ shard, transaction }) => [shard, transaction])),
-  };
-}
+const recovery = record<{ participants: readonly number[] }>("a recovery", { participants: uint32s(1) });
+
+const request: Codec<CoordinatorRequest> = {
+  write: (writer, asked) => {
+    writeNested(writer, 1, transactionId, asked.id);
+    if (asked.kind === "commit") writeNested(writer, 2, parts, asked.requests);
+    else writeNested(writer, 3, recovery, asked);
+  },
+  read: (reader) => {
+    let seen = 0;
+    let id: TransactionId | undefined;
+    let requests: ReadonlyMap<number, ShardTransaction> | undefined;
+    let participants: readonly number[] | undefined;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      seen = once(reader, seen, field, "a request");
+      if (field === 1) id = reader.nested(transactionId.read);
+      else if (field === 2) requests = reader.nested(parts.read);
+      else if (field === 3) participants = reader.nested(recovery.read).participants;
+      else throw reader.unsupported(`a request has field ${field}`);
+    }
+    if (id === undefined) throw malformed("a request has no id");
+    if (requests !== undefined && participants !== undefined) throw malformed("a request is two things");
+    if (requests?.has(id.home)) return { kind: "commit", id, requests };
+    if (!participants?.includes(id.home)) throw malformed("home is no participant");
+    return { kind: "recover", id, participants: rising(participants, itself, "participants") };
+  },
+};

@@ -19,8 +19,8 @@ let writer = new WireWriter(4096);
 export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
   writer.reset();
   codec.write(writer, value);
+  if (writer.length <= KEPT_BYTES_MAX) return writer.copy();
   const bytes = writer.finish();
-  if (bytes.length <= KEPT_BYTES_MAX) return bytes.slice();
   writer = new WireWriter(4096);
   return bytes;
 }

@@ -106,8 +106,14 @@ export const abortReason: Codec<AbortReason<Refusal>> = oneOf<AbortReason<Refusa
 
 export type ShardOutcome = Outcome<Commitment, Refusal>;
 
+/** By hand, because most outcomes are commits. */
+const committed: Codec<Extract<ShardOutcome, { kind: "committed" }>> = {
+  write: (writer, { value }) => commitment.write(writer, value),
+  read: (reader) => ({ kind: "committed", value: commitment.read(reader) }),
+};
+
 export const outcome: Codec<ShardOutcome> = oneOf<ShardOutcome>("an outcome", {
-  committed: single("committed", "value", nested(1, commitment)),
+  committed: nested(1, committed),
   aborted: single("aborted", "reason", nested(2, abortReason)),
   expired: empty(3, "expired"),
 });

@@ -135,7 +135,11 @@ const read: Codec<Kind<"read">> = {
     for (const each of request.rows ?? []) writeNested(writer, 7, rowsRead, each);
   },
   read: (reader) => {
-    let [seen, time, timestamp, isFresh, edition] = [0, 0, 0, false, 0];
+    let seen = 0;
+    let time = 0;
+    let timestamp = 0;
+    let isFresh = false;
+    let edition = 0;
     const keys: string[] = [];
     const ranges: RangeRequest[] = [];
     const rows: RowsRead[] = [];

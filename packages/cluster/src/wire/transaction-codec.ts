@@ -17,7 +17,7 @@ import {
   versionOf,
   type Write,
 } from "../shard/transaction.ts";
-import { bool, type Codec, optional, record, writeNested } from "./codec.ts";
+import { append, bool, type Codec, NO_ITEMS, optional, record, writeNested } from "./codec.ts";
 import {
   assertWellFormed,
   bound,
@@ -47,7 +47,10 @@ export const transactionId: Codec<TransactionId> = {
     writer.uint(3, home);
   },
   read: (reader) => {
-    let [seen, birth, random, home] = [0, 0, 0, 0];
+    let seen = 0;
+    let birth = 0;
+    let random = 0;
+    let home = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       seen = once(reader, seen, field, "a transaction id");
       if (field === 1) birth = reader.uint();
@@ -65,7 +68,8 @@ export const commitment: Codec<Commitment> = {
     writeTexts(writer, 2, ignored);
   },
   read: (reader) => {
-    let [seen, timestamp] = [0, 0];
+    let seen = 0;
+    let timestamp = 0;
     const ignored: string[] = [];
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field === 2) ignored.push(checkKey(reader.string()));
@@ -92,7 +96,9 @@ export const pointRead: Codec<PointRead> = {
     writer.uint(2, version);
   },
   read: (reader) => {
-    let [seen, key, version] = [0, "", 0];
+    let seen = 0;
+    let key = "";
+    let version = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       seen = once(reader, seen, field, "a read");
       if (field === 1) key = reader.string();
@@ -120,18 +126,24 @@ export const transaction: Codec<ShardTransaction> = {
     for (const each of rows ?? []) writeNested(writer, 11, rowsRead, each);
   },
   read: (reader) => {
-    let [seen, isolation, mergeVersion, snapshot, proposed, observed, edition] = [0, 0, 0, 0, 0, 0, 0];
-    const reads: PointRead[] = [];
-    const ranges: KeyRange[] = [];
-    const rows: RowsRead[] = [];
-    const writes: Write[] = [];
-    const readBack: string[] = [];
+    let seen = 0;
+    let isolation = 0;
+    let mergeVersion = 0;
+    let snapshot = 0;
+    let proposed = 0;
+    let observed = 0;
+    let edition = 0;
+    let reads: readonly PointRead[] = NO_ITEMS;
+    let ranges: readonly KeyRange[] = NO_ITEMS;
+    let rows: readonly RowsRead[] = NO_ITEMS;
+    let writes: readonly Write[] = NO_ITEMS;
+    let readBack: readonly string[] = NO_ITEMS;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
-      if (field === 5) reads.push(reader.nested(pointRead.read));
-      else if (field === 6) ranges.push(reader.nested(range.read));
-      else if (field === 7) writes.push(reader.nested(write.read));
-      else if (field === 8) readBack.push(checkKey(reader.string()));
-      else if (field === 11) rows.push(reader.nested(rowsRead.read));
+      if (field === 5) reads = append(reads, reader.nested(pointRead.read));
+      else if (field === 6) ranges = append(ranges, reader.nested(range.read));
+      else if (field === 7) writes = append(writes, reader.nested(write.read));
+      else if (field === 8) readBack = append(readBack, checkKey(reader.string()));
+      else if (field === 11) rows = append(rows, reader.nested(rowsRead.read));
       else {
         seen = once(reader, seen, field, "a transaction");
         if (field === 1) isolation = reader.uint();
@@ -146,7 +158,7 @@ export const transaction: Codec<ShardTransaction> = {
     if (mergeVersion !== MERGE_VERSION && mergeVersion !== ROWS_VERSION) {
       throw otherMergeVersion(mergeVersion);
     }
-    const request = checkTransaction({
+    const request: { -readonly [K in keyof ShardTransaction]: ShardTransaction[K] } = {
       isolation: ISOLATIONS[isolation] ?? noIsolation(isolation),
       snapshot: snapshot as CommitTimestamp,
       proposed: proposed as CommitTimestamp,
@@ -155,9 +167,10 @@ export const transaction: Codec<ShardTransaction> = {
       ranges,
       writes,
       readBack,
-      ...(edition === 0 ? undefined : { edition }),
-      ...(rows.length === 0 ? undefined : { rows }),
-    });
+    };
+    if (edition !== 0) request.edition = edition;
+    if (rows.length > 0) request.rows = rows;
+    checkTransaction(request);
     if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);
     return request;
   },
@@ -172,8 +185,8 @@ function noIsolation(value: number): never {
   throw malformed(`an isolation level is ${value}`);
 }
 
-function checkTransaction(transaction: ShardTransaction): ShardTransaction {
-  const { isolation, reads, ranges, rows = [], writes, readBack } = transaction;
+function checkTransaction(transaction: ShardTransaction): void {
+  const { isolation, reads, ranges, rows = NO_ITEMS, writes, readBack } = transaction;
   if (isolation !== "serializable" && reads.length + ranges.length + rows.length > 0) {
     throw malformed(`reads under ${isolation}`);
   }
@@ -183,7 +196,6 @@ function checkTransaction(transaction: ShardTransaction): ShardTransaction {
   rising(reads, keyOf, "reads");
   rising(writes, keyOf, "writes");
   rising(readBack, itself, "keys read back");
-  return transaction;
 }
 
 function isSinceSnapshot({ baseline, operation }: Write): boolean {

@@ -11,6 +11,8 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Up to this length, ASCII text is read faster byte by byte than by the decoder. */
 const SHORT = 32;
+/** A list of each length, for the characters of the text that is being read. */
+const CODES = Array.from({ length: SHORT + 1 }, (_, length) => Array.from({ length }, () => 0));
 
 /** Makes the error for bytes that are not what they should be. */
 export type OnMalformed = (what: string, cause?: unknown) => Error;
@@ -47,6 +49,12 @@ export class WireReader {
   /** The number of the next field; 0 at the end of the message. */
   field(): number {
     if (this.#at >= this.#end) return 0;
+    const first = this.#bytes[this.#at]!;
+    if (first >= 8 && first < 0x80) {
+      this.#at++;
+      this.#type = first & 7;
+      return first >> 3;
+    }
     const tag = this.#varint();
     const field = Math.floor(tag / 8);
     if (field === 0) throw this.#malformed("a field has no number");
@@ -89,7 +97,10 @@ export class WireReader {
 
   /** Like `bytes`, but a copy. A view that is kept would keep the whole message. */
   ownBytes(): Uint8Array {
-    return Uint8Array.prototype.slice.call(this.bytes());
+    const end = this.#delimited();
+    const value = Uint8Array.prototype.slice.call(this.#bytes, this.#at, end);
+    this.#at = end;
+    return value;
   }
 
   string(): string {
@@ -179,9 +190,13 @@ export class WireReader {
   }
 
   #varint(): number {
+    const first = this.#byte();
+    return first < 0x80 ? first : this.#longVarint(first);
+  }
+
+  #longVarint(first: number): number {
     const bytes = this.#bytes;
-    let byte = this.#byte();
-    if (byte < 0x80) return byte;
+    let byte = first;
     // The lower 28 bits, then the upper 25. An integer with more is not safe.
     let low = byte & 0x7f;
     for (let shift = 7; shift < 28; shift += 7) {
@@ -224,7 +239,7 @@ export class WireReader {
 
 /** The text of these bytes; undefined if one is not ASCII. */
 function shortAscii(bytes: Uint8Array, start: number, end: number): string | undefined {
-  const codes = new Array<number>(end - start);
+  const codes = CODES[end - start]!;
   for (let at = start; at < end; at++) {
     const code = bytes[at]!;
     if (code >= 0x80) return undefined;

@@ -40,6 +40,11 @@ export class WireWriter {
     return this.#buffer.subarray(0, this.#length);
   }
 
+  /** The written bytes, in a buffer of their own. */
+  copy(): Uint8Array {
+    return this.#buffer.slice(0, this.#length);
+  }
+
   /** A varint field; nothing for 0. */
   uint(field: number, value: number): void {
     if (value !== 0) this.presentUint(field, value);
@@ -214,10 +219,16 @@ export class WireWriter {
 export function writeVarint(buffer: Uint8Array, at: number, value: number): number {
   let end = at;
   let rest = value;
-  while (rest >= 0x8000_0000) {
-    buffer[end++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
+  if (rest >= 0x1000_0000) {
+    // The lower 28 bits go first, so that the rest has 32 at most. A remainder of doubles would be slow.
+    const low = rest & 0x0fff_ffff;
+    buffer[end++] = low | 0x80;
+    buffer[end++] = (low >>> 7) | 0x80;
+    buffer[end++] = (low >>> 14) | 0x80;
+    buffer[end++] = (low >>> 21) | 0x80;
+    rest = (rest - low) / 0x1000_0000;
   }
+  rest >>>= 0;
   while (rest >= 0x80) {
     buffer[end++] = (rest & 0x7f) | 0x80;
     rest >>>= 7;

@@ -70,15 +70,18 @@ const rowsStep: Codec<RowsStep> = mapped(
     isSinceSnapshot: bool(5),
     isReadBack: bool(6),
   }),
-  ({ baseline, ...step }) => ({
-    ...step,
+  ({ put, deleted, onConflict, baseline, isReadBack }) => ({
+    put,
+    deleted,
+    onConflict,
+    isReadBack,
     version: typeof baseline === "number" ? baseline : undefined,
     isSinceSnapshot: baseline === "snapshot",
   }),
-  ({ isSinceSnapshot, version, ...step }) => {
+  ({ put, deleted, onConflict, version, isSinceSnapshot, isReadBack }) => {
     if (isSinceSnapshot && version !== undefined) throw malformed("rows have two baselines");
-    if (step.put === undefined && step.deleted === undefined) throw malformed("a step has no rows");
-    return { ...step, baseline: isSinceSnapshot ? "snapshot" : version };
+    if (put === undefined && deleted === undefined) throw malformed("a step has no rows");
+    return { put, deleted, onConflict, isReadBack, baseline: isSinceSnapshot ? "snapshot" : version };
   },
 );
 
@@ -106,7 +109,8 @@ export const write: Codec<Write> = {
     writer.string(1, key);
     // Fields are written in the order of their numbers.
     const isLast = operation.kind === "rows";
-    if (!isLast) operations.write(writer, operation);
+    if (operation.kind === "put") writer.presentBytes(2, operation.value);
+    else if (!isLast) operations.write(writer, operation);
     writer.uint(6, RESOLUTIONS.indexOf(onConflict));
     if (typeof baseline === "number") writer.presentUint(7, baseline);
     if (mergeBy !== undefined) {
@@ -118,17 +122,21 @@ export const write: Codec<Write> = {
     if (isLast) operations.write(writer, operation);
   },
   read: (reader) => {
-    let [seen, resolution, key] = [0, 0, ""];
+    let seen = 0;
+    let resolution = 0;
+    let key = "";
     let operation: Operation | undefined;
     let baseline: CommitTimestamp | undefined;
     let mergeBy: MergeBy | undefined;
-    let [isConditional, isSinceSnapshot] = [false, false];
+    let isConditional = false;
+    let isSinceSnapshot = false;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       seen = once(reader, seen, field, "a write");
       if (field === 1) key = reader.string();
       else if ((field >= 2 && field <= 5) || field === 11) {
         if (operation !== undefined) throw malformed("a write is two things");
-        operation = operations.read(reader, DELETE, field);
+        operation =
+          field === 2 ? { kind: "put", value: reader.bytes() } : operations.read(reader, DELETE, field);
       } else if (field === 6) resolution = reader.uint();
       else if (field === 7) baseline = reader.uint() as CommitTimestamp;
       else if (field === 8) mergeBy = reader.nested(keyColumn.read);

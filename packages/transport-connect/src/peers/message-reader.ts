@@ -48,7 +48,9 @@ export class MessageReader {
     this.#parts.push(chunk);
     this.#held += chunk.length;
     if (this.#held < this.#needed) return;
-    const bytes = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#held);
+    const whole = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#held);
+    // Views and copies of a `Buffer` go through its constructor, which is slow.
+    const bytes = new Uint8Array(whole.buffer, whole.byteOffset, whole.length);
     const rest = bytes.subarray(this.#handOn(bytes));
     this.#parts = rest.length === 0 ? [] : [rest];
     this.#held = rest.length;

@@ -42,6 +42,8 @@ export const DEFAULT_QUESTION_LIMITS: QuestionLimits = Object.freeze({
 /** The properties that are equal in all parts of a transaction. */
 const SHARED = ["isolation", "snapshot", "proposed", "observed"] as const;
 
+type Keys = readonly (string | { readonly key: string })[];
+
 export class QuestionGate {
   readonly #placement: KeyPlacement;
   readonly #limits: QuestionLimits;
@@ -65,7 +67,7 @@ export class QuestionGate {
         return;
       case "identities":
         atMost("keys", asked.keys.length, this.#limits.readKeysMax);
-        this.#checkKeys(shard, asked.edition, asked.keys, []);
+        this.#checkKeys(shard, asked.edition, [asked.keys], []);
         return;
       case "reach":
         atMost("shards", asked.cut.length, this.#placement.shardCount);
@@ -81,7 +83,7 @@ export class QuestionGate {
       case "awaitChange": {
         const { reads, ranges, rows = [], edition } = asked.validation;
         this.#checkSize(reads.length + rowCount(rows), ranges.length);
-        this.#checkKeys(shard, edition, [...reads, ...rows].map(keyOf), ranges);
+        this.#checkKeys(shard, edition, [reads, rows], ranges);
         return;
       }
       case "rules":
@@ -99,20 +101,21 @@ export class QuestionGate {
       for (const shard of asked.participants) this.#checkShard(shard);
       return;
     }
-    const [first] = asked.requests.values();
-    for (const [shard, request] of asked.requests) {
+    const home = asked.requests.get(asked.id.home);
+    asked.requests.forEach((request, shard) => {
       this.#checkShard(shard);
       this.#checkPart(shard, request);
+      if (request === home) return;
       for (const field of SHARED) {
-        if (request[field] !== first?.[field]) refuse(`the parts of a transaction differ in ${field}`);
+        if (request[field] !== home?.[field]) refuse(`the parts of a transaction differ in ${field}`);
       }
-    }
+    });
   }
 
   #checkPart(shard: number, request: ShardTransaction): void {
     const { reads, ranges, rows = [], writes, readBack, edition } = request;
     this.#checkSize(reads.length + writes.length + rowCount(rows), ranges.length);
-    this.#checkKeys(shard, edition, [...reads, ...rows, ...writes].map(keyOf), ranges);
+    this.#checkKeys(shard, edition, [reads, rows, writes], ranges);
     if (readBack.length === 0) return;
     const written = new Set(writes.map(({ key }) => key));
     if (!readBack.every((key) => written.has(key))) refuse("a key was read back and not written");
@@ -129,7 +132,7 @@ export class QuestionGate {
     this.#checkKeys(
       shard,
       edition,
-      [...keys, ...rows.map(keyOf)],
+      [keys, rows],
       ranges.map(({ range }) => range),
     );
     for (const { limit, bytesMax } of ranges) {
@@ -152,14 +155,16 @@ export class QuestionGate {
    * Checks that the shard has the keys by the client's map. The shard itself refuses every question that goes
    * by an older map than its own (SH-1), so there is nothing to check then.
    */
-  #checkKeys(shard: number, edition = 0, keys: readonly string[], ranges: readonly KeyRange[]): void {
+  #checkKeys(shard: number, edition = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
     const known = this.#placement.keys?.editionOf(shard) ?? 0;
     if (edition > known) {
       const message = `This node does not know yet which keys shard ${shard} has now`;
       throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
     }
     if (edition < known) return;
-    for (const key of keys) this.#checkKey(shard, key);
+    for (const keys of lists) {
+      for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
+    }
     for (const range of ranges) this.#checkRange(shard, range);
   }
 
@@ -171,10 +176,6 @@ export class QuestionGate {
   #checkRange(shard: number, range: KeyRange): void {
     if (!this.#placement.shardsOf(range).includes(shard)) refuse(`shard ${shard} has no keys of a range`);
   }
-}
-
-function keyOf({ key }: { readonly key: string }): string {
-  return key;
 }
 
 function rowCount(reads: readonly { readonly rows: readonly unknown[] }[]): number {
