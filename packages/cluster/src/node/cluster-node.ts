@@ -20,6 +20,7 @@ import {
   keepFloors,
   purgeSome,
   type Retention,
+  Tenure,
 } from "../replica/floor-keeper.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_PATIENCE, type Patience, ShardReplica } from "../replica/shard-replica.ts";
@@ -52,8 +53,7 @@ export interface ClusterNodeOptions {
 interface Hosted {
   readonly replica: ShardReplica;
   readonly history: ClockHistory;
-  /** Since when the replica leads, by the clock of the runtime; undefined if it does not lead. */
-  ledSince: number | undefined;
+  tenure: Tenure;
   recovery: { readonly machine: object; readonly watch: Recovery } | undefined;
 }
 
@@ -198,7 +198,7 @@ export class ClusterNode {
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));
-    this.#hosted.set(shard, { replica, history, ledSince: undefined, recovery: undefined });
+    this.#hosted.set(shard, { replica, history, tenure: new Tenure(this.#retention), recovery: undefined });
   }
 
   /** TX-38: whether all nodes with replicas answer that they know transactions with single rows. */
@@ -222,7 +222,7 @@ export class ClusterNode {
     this.#options.placement.learn?.(layout);
     // SH-13: clients may hold leases of snapshots that only the giver knows, as after an election.
     const hosted = this.#hosted.get(shard);
-    if (hosted !== undefined) hosted.ledSince = undefined;
+    if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);
   }
 
   /** Stops serving a shard. The caller closes the log. */
@@ -262,9 +262,9 @@ export class ClusterNode {
       const now = runtime.now();
       const clocks = [...this.#hosted.values()].map(({ replica }) => replica.log.machine.clock);
       const latest = Math.max(0, ...clocks) as CommitTimestamp;
-      for (const { history, ledSince, replica } of this.#hosted.values()) {
+      for (const { history, replica, tenure } of this.#hosted.values()) {
         history.note(replica.log.machine.clock, now);
-        const ledMs = ledSince === undefined ? undefined : now - ledSince;
+        const ledMs = tenure.ledMs(now);
         keepFloors(replica, history, retention, ledMs, now);
         keepClock(replica, latest, ledMs);
       }
@@ -275,12 +275,12 @@ export class ClusterNode {
   /** Finishes transactions that have been unfinished for a while, in a shard that this node leads. */
   #recover(hosted: Hosted): void {
     const { replica } = hosted;
-    if (!replica.consensus.status().isLeader) {
+    const { isLeader } = replica.consensus.status();
+    hosted.tenure.note(isLeader, this.#options.runtime.now());
+    if (!isLeader) {
       hosted.recovery = undefined;
-      hosted.ledSince = undefined;
       return;
     }
-    hosted.ledSince ??= this.#options.runtime.now();
     const { machine } = replica.log;
     if (hosted.recovery?.machine !== machine) {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);

@@ -63,6 +63,33 @@ export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs:
 }
 
 /**
+ * For how long a replica has been the one that readers tell of their snapshots. It keeps its leases during a
+ * short absence, so that does not begin the time anew. Otherwise a leader that pauses now and then would
+ * never purge, and its pauses would grow with its memory.
+ */
+export class Tenure {
+  readonly #absenceMaxMs: number;
+  #since = 0;
+  #seenAt = Number.NEGATIVE_INFINITY;
+  #isLeader = false;
+
+  constructor({ snapshotMs }: Retention) {
+    this.#absenceMaxMs = Math.min(LEASE_MS, snapshotMs) / 4;
+  }
+
+  note(isLeader: boolean, now: number): void {
+    if (isLeader && !this.#isLeader && now - this.#seenAt > this.#absenceMaxMs) this.#since = now;
+    if (isLeader) this.#seenAt = now;
+    this.#isLeader = isLeader;
+  }
+
+  /** Undefined if the replica does not lead. */
+  ledMs(now: number): number | undefined {
+    return this.#isLeader ? now - this.#since : undefined;
+  }
+}
+
+/**
  * One round for one replica. The leader moves the floors, unless nothing would go. A snapshot under a lease
  * holds the floor of versions back for `snapshotMaxMs` at most. A new leader waits until readers can have
  * told it of their snapshots. The floor of outcomes does not depend on snapshots, so it need not wait.

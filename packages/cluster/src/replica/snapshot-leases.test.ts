@@ -37,17 +37,17 @@ afterEach(() => {
 });
 
 /** A node that leads two shards, with a clock that passes by hand. */
-async function openNode() {
+async function openNode(openConsensus = openLog, tickMs = 1000) {
   const runtime = new ManualRuntime();
   const node = await ClusterNode.open({
     self: 1,
     placement: new ShardMapPlacement({ shardCount: 2, nodes: [{ id: 1 }] }),
     transport: { ask: async () => ({ kind: "unavailable", message: "there is nobody else" }) },
-    openConsensus: openLog,
+    openConsensus,
     runtime,
     wallClock: () => EPOCH_MS + runtime.now(),
     retention: { snapshotMaxMs: SNAPSHOT_MAX_MS },
-    tickMs: 1000,
+    tickMs,
   });
   nodes.push(node);
   return { node, runtime };
@@ -158,6 +158,29 @@ test("a leader that is new lets no version go before whoever keeps a snapshot ca
   keepFloors(replica, later, options, LEASE_MS, runtime.now() + LEASE_MS);
   await runtime.pass(1);
   expect(replica.log.machine.versions.floor).toBe(reader.snapshot! + 1000);
+});
+
+test.each([
+  [2000, true],
+  [10_000, false],
+])("a leader that is away for %i ms of every 20 seconds moves the floor: %s", async (awayMs, isMoved) => {
+  let isLeader = true;
+  const { node, runtime } = await openNode(async (...how) => {
+    const log = await openLog(...how);
+    return { ...log, status: () => ({ ...log.status(), isLeader }) };
+  }, 10);
+  const [batch] = tableFromArrays({ n: [1] }).batches;
+  for (let round = 0; round < 6; round++) {
+    isLeader = true;
+    await meanwhile(
+      runtime,
+      node.session().transact((tx) => tx.write("a", batch!)),
+    );
+    await runtime.pass(LEASE_MS - awayMs - 1000);
+    isLeader = false;
+    await runtime.pass(awayMs);
+  }
+  expect([0, 1].some((shard) => node.replicaOf(shard)!.log.machine.versions.floor > 0)).toBe(isMoved);
 });
 
 test("leases are bounded in number and in time", () => {
