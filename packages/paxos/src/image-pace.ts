@@ -21,7 +21,7 @@ import { type Slot, slotAfter } from "./slot.ts";
  */
 const CHEAP_ENTRIES = 8192;
 /** At a start an entry takes as long as this many bytes of an image, besides its own. */
-const ENTRY_BYTES = 128;
+export const ENTRY_BYTES = 128;
 /** An image is due once the log since the last one is this many times as large as that image. */
 const LOG_TO_IMAGE = 3;
 /**

@@ -38,6 +38,8 @@ export type Input =
    * once the change is decided.
    */
   | { readonly kind: "membershipRequested"; readonly change: MembershipChange }
+  /** Asks for a `takeCheckpoint` now, in place of one that the driver has ignored. */
+  | { readonly kind: "checkpointRequested" }
   /**
    * The image that `takeCheckpoint` requested at `slot` is durable. It has `size` bytes, preface first, and
    * the CRC-32C `checksum`.

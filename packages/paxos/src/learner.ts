@@ -111,7 +111,7 @@ export class Learner {
       return;
     }
     this.emit(first, batch);
-    this.askForCheckpoint();
+    if (this.pace.isDue(this.asked.size > 0)) this.askForCheckpoint();
   }
 
   private apply(at: Slot, entry: Entry): DecidedEntry {
@@ -139,8 +139,13 @@ export class Learner {
     this.events.configured(at, configuration);
   }
 
+  /** Does nothing if an image was made or received since the last request. */
+  askAgainForCheckpoint(): void {
+    if (this.asked.size > 0) this.askForCheckpoint();
+  }
+
   private askForCheckpoint(): void {
-    if (this.current === undefined || !this.pace.isDue(this.asked.size > 0)) return;
+    if (this.current === undefined) return;
     const preface = this.sessions.encode();
     const slot = this.appliedThrough;
     const { chainNow: chain, current: configuration } = this;

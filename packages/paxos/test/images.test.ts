@@ -108,3 +108,22 @@ test("an image becomes the checkpoint although the log has gone on by more than 
   expect(checkpoints.at(-1)).toBeGreaterThan(50);
   expect(new Set(checkpoints).size).toBeGreaterThan(2);
 });
+
+test("an image as large as the log is postponed until the state shrinks, also without a new entry", async () => {
+  const clock = clockOfTurns();
+  const command = new Uint8Array(2 ** 18);
+  let bytes = 0;
+  const driver = await openAlone(new MemoryDisk().open(), clock, {
+    apply: () => (bytes += command.length),
+    savedBytes: () => bytes,
+  });
+  const settled = () => new Promise<void>((resolve) => clock.after(1000, resolve));
+  for (let sequence = 1; sequence <= 25; sequence++) await driver.propose({ client: 1, sequence, command });
+  await settled();
+  expect(driver.status().checkpoint).toBe(0);
+  bytes /= 2;
+  await settled();
+  const { applied, checkpoint, trimmed } = driver.status();
+  await driver.close();
+  expect([checkpoint, trimmed]).toEqual([applied, applied]);
+});

@@ -19,6 +19,8 @@ export interface LogApplication {
    * commands meanwhile, so that a large state does not block the event loop.
    */
   save(): Iterable<Uint8Array>;
+  /** About how many bytes `save` would give now. A log may leave out a checkpoint that would save little. */
+  savedBytes?(): number;
   /**
    * Replaces the state by an image: the joined pieces of `save`. The commands that followed that `save` are
    * applied next.

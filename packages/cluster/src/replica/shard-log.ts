@@ -14,6 +14,8 @@ import { SharedCommits } from "./shared-commits.ts";
 
 /** The largest piece of a checkpoint. Encoding it takes a millisecond or two of the event loop. */
 const FRAME_BYTES = 64 * 1024;
+/** About the size of the record of a key or an outcome in a checkpoint. */
+const RECORD_BYTES = 32;
 
 export class ShardLog implements LogApplication {
   readonly shard: number;
@@ -64,6 +66,11 @@ export class ShardLog implements LogApplication {
   /** The checkpoint holds the present state. Its pieces are encoded as the log takes them. */
   save(): Iterable<Uint8Array> {
     return encodeCheckpoint(this.#machine.capture(), FRAME_BYTES);
+  }
+
+  savedBytes(): number {
+    const { outcomeCount, versions } = this.#machine;
+    return versions.byteLength + versions.supersededBytes + RECORD_BYTES * (versions.keyCount + outcomeCount);
   }
 
   restore(image: Uint8Array): void {

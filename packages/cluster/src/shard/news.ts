@@ -30,7 +30,7 @@ export class News {
   forget(timestamp: CommitTimestamp): void {
     this.#first = this.#position(timestamp);
     if (timestamp > this.#since) this.#since = timestamp;
-    if (this.#first < 1024 || 2 * this.#first < this.#versions.length) return;
+    if (2 * this.#first < this.#versions.length) return;
     this.#versions = this.#versions.slice(this.#first);
     this.#first = 0;
   }

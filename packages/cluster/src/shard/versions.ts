@@ -3,6 +3,7 @@
  * purged different versions, but must give the same answers. At or below the floor, a deletion therefore
  * equals an absent key.
  */
+
 import {
   BEFORE_ANY,
   type CommitTimestamp,
@@ -20,6 +21,7 @@ import { News } from "./news.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { ShardValue } from "./shard-value.ts";
 import type { Standing, Standings } from "./shifting.ts";
+import { Superseded } from "./superseded.ts";
 import type { VersionIdentity } from "./transaction.ts";
 
 export interface RestoredVersion {
@@ -32,14 +34,7 @@ const EVERYTHING: KeyRange = { low: "", high: undefined, isHighIncluded: false }
 
 export class Versions {
   readonly #store = new MemoryVersionStore<ShardValue>();
-  /**
-   * Deletions and overwritten versions, to be purged once the floor has passed them. They are in the order in
-   * which they were superseded. This is the order of timestamps, except for late decisions of two-phase
-   * commit.
-   */
-  readonly #superseded: Version<ShardValue>[] = [];
-  /** The position in `#superseded` of the first version that is not purged. */
-  #next = 0;
+  readonly #superseded = new Superseded();
   #floor: CommitTimestamp;
   readonly #news = new News();
   /** Those that are being taken. */
@@ -72,6 +67,11 @@ export class Versions {
     return this.#byteLength;
   }
 
+  /** About the size of the older values that are not purged yet. */
+  get supersededBytes(): number {
+    return this.#superseded.byteLength;
+  }
+
   raiseFloor(floor: CommitTimestamp): void {
     if (floor <= this.#floor) return;
     this.#floor = floor;
@@ -80,7 +80,7 @@ export class Versions {
 
   /** Whether a higher floor would release a version. */
   get hasSuperseded(): boolean {
-    return this.#next < this.#superseded.length;
+    return !this.#superseded.isEmpty;
   }
 
   newest(key: string): Version<ShardValue> | undefined {
@@ -240,7 +240,7 @@ export class Versions {
    * @param clock at or above their timestamps
    */
   restored(floor: CommitTimestamp, clock: CommitTimestamp): void {
-    this.#superseded.sort((a, b) => supersededAt(a) - supersededAt(b));
+    this.#superseded.sort();
     this.raiseFloor(floor);
     this.#news.forget(clock);
   }
@@ -295,7 +295,7 @@ export class Versions {
       older.newer = version;
       older.overwrittenAt = timestamp;
     }
-    this.#superseded.push(version);
+    this.#superseded.add(version);
     this.#news.add(version);
     for (const capture of this.#captures) capture.installed(version);
     return version;
@@ -303,6 +303,7 @@ export class Versions {
 
   #replace(version: Version<ShardValue>, value: ShardValue | undefined): void {
     for (const capture of this.#captures) capture.changes(version);
+    if (version.newer === undefined) this.#byteLength += (value?.byteLength ?? 0) - sizeOf(version);
     version.value = value;
   }
 
@@ -321,20 +322,14 @@ export class Versions {
     old.overwrittenAt = timestamp;
     this.#store.install(version);
     if (old.timestamp === BEFORE_ANY) chain.unlink(old);
-    if (version.older !== undefined) this.#superseded.push(old);
-    if (value === undefined) this.#superseded.push(version);
+    if (version.older !== undefined) this.#superseded.add(old);
+    if (value === undefined) this.#superseded.add(version);
     return version;
   }
 
   /** Whether `purge` has nothing to do before the floor rises. */
   get isPurged(): boolean {
-    return this.#removing === undefined && this.#isPassed;
-  }
-
-  /** Whether no superseded version is below the floor. */
-  get #isPassed(): boolean {
-    const next = this.#superseded[this.#next];
-    return next === undefined || supersededAt(next) > this.#floor;
+    return this.#removing === undefined && !this.#superseded.hasPassed(this.#floor);
   }
 
   /**
@@ -345,13 +340,8 @@ export class Versions {
     if (this.#captures.size > 0) return;
     this.#removeGone(versionsMax);
     const superseded = this.#superseded;
-    for (let left = versionsMax; left > 0 && !this.#isPassed; left--) this.#purge(superseded[this.#next++]!);
-    // Once a quarter of the list is used, the rest moves to the front. This moves three items for each purged
-    // one.
-    if (this.#next >= 1024 && 4 * this.#next >= superseded.length) {
-      superseded.copyWithin(0, this.#next);
-      superseded.length -= this.#next;
-      this.#next = 0;
+    for (let left = versionsMax; left > 0 && superseded.hasPassed(this.#floor); left--) {
+      this.#purge(superseded.take());
     }
   }
 
@@ -417,14 +407,6 @@ export class Versions {
     } else if (version.newer !== undefined) chain.unlink(version);
     // Otherwise the version is already unlinked: an overwritten deletion is in the list twice.
   }
-}
-
-/**
- * The time from which no read needs the version: when it was overwritten, or its own time if it is a
- * deletion.
- */
-function supersededAt(version: Version<ShardValue>): number {
-  return version.overwrittenAt === 0 ? version.timestamp : version.overwrittenAt;
 }
 
 function sizeOf({ value }: Version<ShardValue>): number {

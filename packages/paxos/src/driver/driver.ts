@@ -6,6 +6,7 @@
  * Inputs wait in a queue. The driver takes one at a time, and carries out or starts all its effects before
  * the next.
  */
+
 import type { AcceptorStorage } from "../acceptor-storage.ts";
 import type { Configuration, MembershipChange } from "../configuration.ts";
 import type { Effect, EffectOf, PersistEffect } from "../effect.ts";
@@ -20,6 +21,7 @@ import { type Slot, slotAfter } from "../slot.ts";
 import type { BriefStatus, Status } from "../status.ts";
 import { Answers, stopped } from "./answers.ts";
 import { Gathering } from "./gathering.ts";
+import { ImageGain } from "./image-gain.ts";
 import { readChunk, restore, takeCheckpoint } from "./images.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
 import { Ticks } from "./ticks.ts";
@@ -66,6 +68,7 @@ export class Driver {
   private readonly writes: Writes;
   private readSequence = 0;
   private isTakingCheckpoint = false;
+  private readonly imageGain: ImageGain;
   private readonly answers = new Answers();
 
   /** Recovers the disk, restores the application from it and starts the replica. */
@@ -76,6 +79,7 @@ export class Driver {
       await restore(options, checkpoint);
     }
     const driver = new Driver(options, new Replica(options.replica, recovered));
+    driver.imageGain.onImage(checkpoint?.size ?? 0);
     driver.begin();
     return driver;
   }
@@ -87,6 +91,7 @@ export class Driver {
     const pace = () => (this.ticksSinceWork >= IDLE_TICKS ? this.replica.restTicks : 1);
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
     this.gathering = new Gathering({ ...DEFAULT_LIMITS, ...options.replica });
+    this.imageGain = new ImageGain(options.stateMachine);
     this.writes = new Writes(options.storage, {
       durable: (effects) => this.onDurable(effects),
       failed: (error) => this.feed({ kind: "storageFailed", message: `Cannot write: ${String(error)}` }),
@@ -207,6 +212,7 @@ export class Driver {
       this.ticksSinceWork += ticks;
       const { missed } = this.ticks;
       this.inputs.push(missed > 0 ? { kind: "tick", ticks, missed } : { kind: "tick", ticks });
+      if (this.imageGain.isDue) this.inputs.push({ kind: "checkpointRequested" });
       if (!this.gathering.isEmpty) this.inputs.push({ kind: "proposed", proposals: this.gathering.take() });
     }
     if (input !== undefined) {
@@ -276,6 +282,7 @@ export class Driver {
         this.background(readChunk(this.options.storage, effect));
         break;
       case "restore":
+        this.imageGain.onImage(effect.checkpoint.size);
         this.background(restore(this.options, effect.checkpoint));
         break;
       case "retired":
@@ -316,6 +323,7 @@ export class Driver {
       const slot = slotAfter(first, i);
       if (entry.kind === "command") {
         const result = this.options.stateMachine.apply(slot, entry.command);
+        this.imageGain.onApplied(entry.command.length);
         if (!outcomes.isEmpty) outcomes.resolve(entry, { slot, result });
       } else if (entry.kind === "duplicate") {
         this.answers.onDuplicate(entry);
@@ -330,9 +338,9 @@ export class Driver {
     this.feedProposals();
   }
 
-  /** Makes one image at a time. The replica asks again later for one that is left out. */
+  /** Makes one image at a time, if it pays. The replica asks again later for one that is left out. */
   private takeCheckpoint(effect: EffectOf<"takeCheckpoint">): void {
-    if (this.isTakingCheckpoint) return;
+    if (this.isTakingCheckpoint || !this.imageGain.admit()) return;
     this.isTakingCheckpoint = true;
     const taken = takeCheckpoint(this.options, effect).finally(() => {
       this.isTakingCheckpoint = false;

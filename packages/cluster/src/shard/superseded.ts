@@ -1,0 +1,70 @@
+/**
+ * Deletions and overwritten versions, to be purged once the floor has passed them. They are in the order in
+ * which they were superseded. This is the order of timestamps, except for late decisions of two-phase commit.
+ */
+import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
+import type { ShardValue } from "./shard-value.ts";
+
+export class Superseded {
+  #versions: Version<ShardValue>[] = [];
+  /** What each version has added to `byteLength`. Its value may change afterwards (TX-39). */
+  #sizes: number[] = [];
+  /** The position of the first version that is not taken. */
+  #next = 0;
+  #byteLength = 0;
+
+  get isEmpty(): boolean {
+    return this.#next === this.#versions.length;
+  }
+
+  /** The size of the values that were replaced whole. Other values share their bytes with later ones. */
+  get byteLength(): number {
+    return this.#byteLength;
+  }
+
+  add(version: Version<ShardValue>): void {
+    const { value } = version;
+    const next = version.newer?.value;
+    const isReplaced = next === undefined || (next !== value && next.chunkCount === 1);
+    const size = isReplaced ? (value?.byteLength ?? 0) : 0;
+    this.#versions.push(version);
+    this.#sizes.push(size);
+    this.#byteLength += size;
+  }
+
+  /** Brings versions into order that came in the order of keys. */
+  sort(): void {
+    const versions = this.#versions.slice(this.#next).sort((a, b) => supersededAt(a) - supersededAt(b));
+    this.#versions = [];
+    this.#sizes = [];
+    this.#next = 0;
+    this.#byteLength = 0;
+    for (const version of versions) this.add(version);
+  }
+
+  /** Whether no read at or above `floor` needs the first version. */
+  hasPassed(floor: CommitTimestamp): boolean {
+    return !this.isEmpty && supersededAt(this.#versions[this.#next]!) <= floor;
+  }
+
+  /** Takes the first version, which must be there. */
+  take(): Version<ShardValue> {
+    const version = this.#versions[this.#next]!;
+    this.#byteLength -= this.#sizes[this.#next++]!;
+    // Once a quarter of the list is used, the rest is copied. That copies three items for each taken one.
+    if (4 * this.#next >= this.#versions.length) {
+      this.#versions = this.#versions.slice(this.#next);
+      this.#sizes = this.#sizes.slice(this.#next);
+      this.#next = 0;
+    }
+    return version;
+  }
+}
+
+/**
+ * The time from which no read needs the version: when it was overwritten, or its own time if it is a
+ * deletion.
+ */
+function supersededAt(version: Version<ShardValue>): number {
+  return version.overwrittenAt === 0 ? version.timestamp : version.overwrittenAt;
+}

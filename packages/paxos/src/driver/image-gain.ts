@@ -1,0 +1,54 @@
+/**
+ * Tells whether an image would shorten a start. The replica asks for images by the size of the last one
+ * (`image-pace.ts`). While the state grows with the log, as during an import, the next one would be as large
+ * as all that it replaces. Only the application knows that, so the driver postpones such an image.
+ */
+
+import { ENTRY_BYTES } from "../image-pace.ts";
+import type { StateMachine } from "./interfaces.ts";
+
+/** An image up to this size costs so little that it is always made. */
+const SMALL_BYTES = 2 ** 20;
+/** An image has to replace this many times its own size. */
+const GAIN_MIN = 1.5;
+
+export class ImageGain {
+  private readonly application: Pick<StateMachine, "savedBytes">;
+  /** What a start would read: the last image, and the log since. */
+  private startBytes = 0;
+  private isPostponed = false;
+
+  constructor(application: Pick<StateMachine, "savedBytes">) {
+    this.application = application;
+  }
+
+  onApplied(commandBytes: number): void {
+    this.startBytes += commandBytes + ENTRY_BYTES;
+  }
+
+  /** Notes an image of the present state. */
+  onImage(bytes: number): void {
+    this.startBytes = bytes;
+    this.isPostponed = false;
+  }
+
+  /** Whether the driver makes the image that the replica asks for. Otherwise the image is postponed. */
+  admit(): boolean {
+    if (this.pays) this.onImage(this.imageBytes);
+    else this.isPostponed = true;
+    return !this.isPostponed;
+  }
+
+  /** Whether a postponed image pays by now. Until it is made, the log keeps deleted data in memory. */
+  get isDue(): boolean {
+    return this.isPostponed && this.pays;
+  }
+
+  private get imageBytes(): number {
+    return this.application.savedBytes?.() ?? 0;
+  }
+
+  private get pays(): boolean {
+    return this.imageBytes <= Math.max(SMALL_BYTES, this.startBytes / GAIN_MIN);
+  }
+}
