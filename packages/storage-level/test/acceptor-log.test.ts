@@ -5,7 +5,7 @@
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
 import { recover, replicaId } from "@khonsu/paxos";
 import { ballotOf, commandAt, imageAt, randomStream } from "@khonsu/paxos/testing";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LevelAcceptorLog, type LevelDatabase, type Operation } from "../src/acceptor/index.ts";
 import { LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";
 import { LevelStorage } from "../src/index.ts";
@@ -206,4 +206,20 @@ test("a store is not taken for a log, nor a log for a store", async () => {
   const log = memoryDatabase();
   await (await LevelAcceptorLog.over(log)).close();
   await expect(LevelStorage.over(log)).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
+});
+
+test("a start reads the database once, and a group that is opened again or removed shows what is there then", async () => {
+  const database = memoryDatabase();
+  const first = await LevelAcceptorLog.over(database);
+  for (const group of ["g", "h"])
+    await (await opened(first, group)).storage.write(batchOf(identity, promised(1)));
+  const iterator = vi.fn(database.iterator);
+  const log = await LevelAcceptorLog.over({ ...database, iterator });
+  const { storage } = await opened(log, "g");
+  expect(iterator).toHaveBeenCalledTimes(1);
+  await storage.write(batchOf(promised(2)));
+  await storage.close();
+  expect((await opened(log, "g")).recovered.promised).toEqual(ballotOf(2));
+  await log.remove("h");
+  expect((await opened(log, "h")).recovered.replica).toBeUndefined();
 });

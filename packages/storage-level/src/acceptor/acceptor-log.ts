@@ -3,6 +3,7 @@
  * serves several groups. `docs/spec/acceptor-log-format.md` describes the layout, and the invariants whose
  * numbers begin with AL.
  */
+
 import type { AcceptorStorage } from "@khonsu/paxos";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, readFailure } from "../failures.ts";
@@ -13,6 +14,7 @@ import { decodeHead, encodeHead, type Head, unseal } from "../record.ts";
 import { Totals } from "../totals.ts";
 import { type Operation, WriteBatch } from "../write-batch.ts";
 import { open } from "./envelope.ts";
+import { FoundRecords } from "./found-records.ts";
 import { addAll, GroupCommit } from "./group-commit.ts";
 import { GroupLog } from "./group-log.ts";
 import { LOG_TAG, rangeOf } from "./log-keys.ts";
@@ -28,22 +30,26 @@ export class LevelAcceptorLog {
   readonly #database: LevelDatabase;
   readonly #totals: Totals;
   readonly #commit: GroupCommit;
+  readonly #found: FoundRecords;
   readonly #open = new Set<string>();
   #closing: Promise<void> | undefined;
 
   private constructor(
     database: LevelDatabase,
     totals: Totals,
+    found: FoundRecords,
     batches: number,
     { onSync }: AcceptorLogOptions,
   ) {
     this.#database = database;
     this.#totals = totals;
+    this.#found = found;
     this.#commit = new GroupCommit(database, totals, batches, onSync);
   }
 
   /**
-   * Opens the logs in the directory `location`, or creates it.
+   * Opens the logs in the directory `location`, or creates it. The entries of a group stay in memory
+   * until it is recovered or removed.
    *
    * @throws KhonsuError `KHONSU_STORAGE_LOCKED`, `KHONSU_STORAGE_FORMAT`, `KHONSU_STORAGE_CORRUPT`,
    *   `KHONSU_STORAGE_FAILED`, as `LevelStorage.open`. After `KHONSU_STORAGE_CORRUPT` the node joins its
@@ -60,10 +66,11 @@ export class LevelAcceptorLog {
   static async over(database: LevelDatabase, options: AcceptorLogOptions = {}): Promise<LevelAcceptorLog> {
     try {
       const totals = new Totals();
-      const head = await verify(database, totals);
+      const found = new FoundRecords(database);
+      const head = await verify(database, totals, found);
       if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
       if (head === undefined) await create(database);
-      return new LevelAcceptorLog(database, totals, head?.timestamp ?? 0, options);
+      return new LevelAcceptorLog(database, totals, found, head?.timestamp ?? 0, options);
     } catch (error) {
       await database.close();
       throw readFailure(error);
@@ -77,7 +84,8 @@ export class LevelAcceptorLog {
   group(group: string): AcceptorStorage {
     this.#requireFree(group);
     this.#open.add(group);
-    return new GroupLog(this.#database, group, this.#totals, this.#commit, () => this.#open.delete(group));
+    const onClose = () => this.#open.delete(group);
+    return new GroupLog(this.#database, group, this.#totals, this.#commit, this.#found, onClose);
   }
 
   /**
@@ -86,6 +94,7 @@ export class LevelAcceptorLog {
    */
   async remove(group: string): Promise<void> {
     this.#requireFree(group);
+    this.#found.forget(group);
     const operations: Operation[] = [];
     const removed: { checksum: number; bytes: number }[] = [];
     for (const tag of Object.values(LOG_TAG)) {
@@ -119,18 +128,18 @@ export class LevelAcceptorLog {
 }
 
 /** Checks the header of each record, and compares the totals of all records with the head (AL-2, AL-3). */
-async function verify(database: LevelDatabase, totals: Totals): Promise<Head | undefined> {
+async function verify(
+  database: LevelDatabase,
+  totals: Totals,
+  found: FoundRecords,
+): Promise<Head | undefined> {
   let head: Head | undefined;
   let first = true;
   for await (const [key, value] of database.iterator({})) {
     if (first) checkFormat(key, value, LOG_FORMAT);
     else if (Buffer.compare(key, HEAD_KEY) === 0)
       head = unseal(key, value) === undefined ? undefined : decodeHead(value);
-    else {
-      const opened = open(key, value);
-      if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);
-      totals.add(opened.checksum, value.byteLength);
-    }
+    else totals.add(found.add(key, value), value.byteLength);
     first = false;
   }
   if (first) return undefined;

@@ -4,6 +4,7 @@
  * the paxos package interprets it. When the log is trimmed, a base record replaces the beginning of the
  * stream (AL-4).
  */
+
 import {
   type AcceptorStorage,
   type Checkpoint,
@@ -19,10 +20,11 @@ import type { Totals } from "../totals.ts";
 import type { Operation } from "../write-batch.ts";
 import { type Base, fold, highestSlot, recordsOf, type Scalar, scalarsOf } from "./base.ts";
 import { envelop, enveloped, open } from "./envelope.ts";
+import type { FoundRecords, FoundWrite } from "./found-records.ts";
 import { addAll, type GroupCommit } from "./group-commit.ts";
-import { ImagePieces } from "./image-pieces.ts";
+import { type FoundPiece, ImagePieces } from "./image-pieces.ts";
 import { inPieces } from "./in-pieces.ts";
-import { baseKey, integerIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
+import { baseKey, logKeysOf } from "./log-keys.ts";
 import { type PackedScalar, packRecords, packScalar, unpackRecords, unpackScalar } from "./record-codec.ts";
 
 /** What trimming needs to know of a write in the stream. */
@@ -49,6 +51,7 @@ export class GroupLog implements AcceptorStorage {
   readonly #group: string;
   readonly #totals: Totals;
   readonly #commit: GroupCommit;
+  readonly #found: FoundRecords;
   readonly #logKey: (sequence: number) => Uint8Array;
   readonly #images: ImagePieces;
   readonly #writes: LoggedWrite[] = [];
@@ -70,12 +73,14 @@ export class GroupLog implements AcceptorStorage {
     group: string,
     totals: Totals,
     commit: GroupCommit,
+    found: FoundRecords,
     onClose: () => void,
   ) {
     this.#database = database;
     this.#group = group;
     this.#totals = totals;
     this.#commit = commit;
+    this.#found = found;
     this.#logKey = logKeysOf(group);
     this.#onClose = onClose;
     this.#images = new ImagePieces(database, group, totals);
@@ -84,10 +89,11 @@ export class GroupLog implements AcceptorStorage {
   async recover(): Promise<Recovered> {
     if (this.#isOpen) throw new TypeError(`Cannot recover group ${quoted(this.#group)} twice`);
     this.#isOpen = true;
-    const records = [...(await this.#readBase()), ...(await this.#readStream())];
+    const { writes, pieces } = await this.#found.take(this.#group);
+    const records = [...(await this.#readBase()), ...this.#readStream(writes)];
     for (const record of records) this.#notice(record);
-    await this.#images.restore();
-    const preface = await this.#readPreface();
+    this.#images.restore(pieces);
+    const preface = await this.#readPreface(pieces);
     return recover(records, () => preface);
   }
 
@@ -239,16 +245,14 @@ export class GroupLog implements AcceptorStorage {
     return scalars;
   }
 
-  async #readStream(): Promise<DurableRecord[]> {
+  #readStream(writes: readonly FoundWrite[]): DurableRecord[] {
     const all: DurableRecord[] = [];
-    for await (const [key, value] of this.#database.iterator(rangeOf(LOG_TAG.log, this.#group))) {
-      const sequence = integerIn(key);
-      const opened = open(key, value);
-      const place = `write ${this.#next} of group ${quoted(this.#group)}`;
-      if (sequence !== this.#next) throw corrupt(`${place} is missing: ${sequence} is there`);
-      if (opened === undefined) throw corrupt(`${place} is damaged`);
-      const records = unpackRecords(opened.header, opened.content);
-      this.#log(sequence, records, opened.checksum, value.byteLength);
+    for (const { sequence, header, content, checksum, bytes } of writes) {
+      if (sequence !== this.#next) {
+        throw corrupt(`write ${this.#next} of group ${quoted(this.#group)} is missing: ${sequence} is there`);
+      }
+      const records = unpackRecords(header, content);
+      this.#log(sequence, records, checksum, bytes);
       this.#next++;
       for (const record of records) all.push(record);
     }
@@ -256,13 +260,12 @@ export class GroupLog implements AcceptorStorage {
   }
 
   /** The first bytes of the current image; undefined if any part of the image is damaged. */
-  async #readPreface(): Promise<Uint8Array | undefined> {
+  async #readPreface(pieces: readonly FoundPiece[]): Promise<Uint8Array | undefined> {
     if (this.#current === undefined) return undefined;
     const { slot, size, prefaceSize } = this.#current;
+    if (pieces.some((piece) => piece.slot === slot && piece.isDamaged)) return undefined;
     if (this.#images.size(slot) !== size) return undefined;
     try {
-      for (let offset = 0; offset < size; offset += PIECE_BYTES)
-        await this.#images.read(slot, offset, PIECE_BYTES);
       return await this.#images.read(slot, 0, prefaceSize);
     } catch {
       return undefined; // the replica fetches a damaged image from its peers again

@@ -8,8 +8,8 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
 import type { Operation } from "../write-batch.ts";
-import { envelop, open } from "./envelope.ts";
-import { imageKey, integersIn, LOG_TAG, rangeOf } from "./log-keys.ts";
+import { envelop, type Opened, open } from "./envelope.ts";
+import { imageKey, integersIn } from "./log-keys.ts";
 
 interface Piece {
   readonly offset: number;
@@ -27,6 +27,23 @@ interface PieceHeader {
   readonly content: number;
 }
 
+/** A piece that was read from the database, without its content. */
+export interface FoundPiece extends Piece {
+  readonly slot: number;
+  readonly isDamaged: boolean;
+}
+
+/** @param bytes the size of the record's value */
+export function foundPiece(
+  key: Uint8Array,
+  { checksum, header, content }: Opened,
+  bytes: number,
+): FoundPiece {
+  const [slot, offset] = integersIn(key, 2) as [number, number];
+  const said: PieceHeader = JSON.parse(header.toString());
+  return { slot, offset, length: said.length, checksum, bytes, isDamaged: said.content !== crc32(content) };
+}
+
 export class ImagePieces {
   readonly #database: LevelDatabase;
   readonly #group: string;
@@ -40,21 +57,9 @@ export class ImagePieces {
     this.#totals = totals;
   }
 
-  /** Reads the headers of all pieces. The content of a piece is checked when it is read. */
-  async restore(): Promise<void> {
-    for await (const [key, value] of this.#database.iterator(rangeOf(LOG_TAG.image, this.#group))) {
-      const opened = open(key, value);
-      const [slot, offset] = integersIn(key, 2);
-      if (opened === undefined)
-        throw corrupt(`an image of group ${quoted(this.#group)} at slot ${slot} is damaged`);
-      const { length }: PieceHeader = JSON.parse(opened.header.toString());
-      this.#pieces(slot!).push({
-        offset: offset!,
-        length,
-        checksum: opened.checksum,
-        bytes: value.byteLength,
-      });
-    }
+  /** Takes the pieces that the database has. */
+  restore(found: readonly FoundPiece[]): void {
+    for (const piece of found) this.#pieces(piece.slot).push(piece);
   }
 
   /** Puts a piece into the image at `slot`, and deletes the pieces from `offset` on. */
@@ -104,7 +109,8 @@ export class ImagePieces {
       const content = await this.#content(slot, piece);
       parts.push(content.subarray(Math.max(0, offset - piece.offset), end - piece.offset));
     }
-    return new Uint8Array(Buffer.concat(parts));
+    const bytes = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   async #content(slot: number, piece: Piece): Promise<Uint8Array> {

@@ -1,9 +1,12 @@
-/** Joins small parts and cuts large ones, so that each piece but the last has `size` bytes. */
+/**
+ * Joins small parts and cuts large ones, so that each piece but the last has `size` bytes. The next piece may
+ * overwrite the one before.
+ */
 export async function* inPieces(
   parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   size: number,
 ): AsyncGenerator<Uint8Array, void> {
-  let piece = new Uint8Array(size);
+  const piece = new Uint8Array(size);
   let used = 0;
   for await (const part of parts) {
     for (let at = 0; at < part.byteLength; ) {
@@ -18,7 +21,6 @@ export async function* inPieces(
       at += some.byteLength;
       if (used < size) continue;
       yield piece;
-      piece = new Uint8Array(size);
       used = 0;
     }
   }

@@ -39,6 +39,13 @@ export function rangeOf(tag: number, group: string): { gte: Uint8Array; lt: Uint
   return { gte, lt };
 }
 
+/** A text that is equal for the keys of all writes and images of one group. */
+export function groupIn(key: Uint8Array): string {
+  const integers = key[0] === LOG_TAG.image ? 2 : 1;
+  const view = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
+  return view.toString("latin1", 1, key.byteLength - integers * INTEGER_BYTES);
+}
+
 /** The last `count` numbers in a key. */
 export function integersIn(key: Uint8Array, count: number): number[] {
   const view = Buffer.from(key.buffer, key.byteOffset, key.byteLength);

@@ -1,0 +1,73 @@
+/**
+ * What the check at the opening has read of each group, kept until the group is recovered or removed. A
+ * replica holds its whole log in memory anyway, so to read it a second time would only delay the start.
+ */
+import type { LevelDatabase } from "../database.ts";
+import { corrupt } from "../failures.ts";
+import { type Opened, open } from "./envelope.ts";
+import { type FoundPiece, foundPiece } from "./image-pieces.ts";
+import { groupIn, integerIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
+
+export interface FoundWrite extends Opened {
+  readonly sequence: number;
+  /** The size of the record's value. */
+  readonly bytes: number;
+}
+
+/** In the order of keys. */
+export interface FoundGroup {
+  readonly writes: FoundWrite[];
+  readonly pieces: FoundPiece[];
+}
+
+export class FoundRecords {
+  readonly #database: LevelDatabase;
+  readonly #groups = new Map<string, FoundGroup>();
+
+  constructor(database: LevelDatabase) {
+    this.#database = database;
+  }
+
+  /**
+   * Takes the next record of a group, and returns its checksum.
+   *
+   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if its header is damaged
+   */
+  add(key: Uint8Array, value: Uint8Array): number {
+    const opened = open(key, value);
+    if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);
+    const { checksum, header, content } = opened;
+    const bytes = value.byteLength;
+    if (key[0] === LOG_TAG.image) this.#groupOf(key).pieces.push(foundPiece(key, opened, bytes));
+    else if (key[0] === LOG_TAG.log) {
+      this.#groupOf(key).writes.push({ checksum, header, content, sequence: integerIn(key), bytes });
+    }
+    return checksum;
+  }
+
+  /** The records of a group. After the first time they are read from the database. */
+  async take(group: string): Promise<FoundGroup> {
+    const known = this.forget(group);
+    if (known !== undefined) return known;
+    const again = new FoundRecords(this.#database);
+    for (const tag of [LOG_TAG.log, LOG_TAG.image]) {
+      for await (const [key, value] of this.#database.iterator(rangeOf(tag, group))) again.add(key, value);
+    }
+    return again.forget(group) ?? { writes: [], pieces: [] };
+  }
+
+  /** Returns what was kept of the group. */
+  forget(group: string): FoundGroup | undefined {
+    const name = groupIn(logKeysOf(group)(0));
+    const found = this.#groups.get(name);
+    this.#groups.delete(name);
+    return found;
+  }
+
+  #groupOf(key: Uint8Array): FoundGroup {
+    const name = groupIn(key);
+    const found = this.#groups.get(name) ?? { writes: [], pieces: [] };
+    this.#groups.set(name, found);
+    return found;
+  }
+}
