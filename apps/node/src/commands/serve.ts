@@ -50,6 +50,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     { statusPage },
     { runUntilStopped },
     { warnOfMisspelt },
+    { paceCollections },
     environment,
   ] = await Promise.all([
     import("../node/config/load.ts"),
@@ -57,6 +58,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import("../page/serve-page.ts"),
     import("../node/run-until-stopped.ts"),
     import("../node/warn-of-misspelt.ts"),
+    import("../node/collection-pace.ts"),
     import("../environment.ts"),
   ]);
   const shorthands = Object.entries(SHORTHANDS).flatMap(([flag, [setting]]) =>
@@ -72,6 +74,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     throw error;
   });
   warnOfMisspelt(config, environment.variablesOf(command.parent!));
+  paceCollections();
   const node = await startNode(config, { isProcess: true, pages: [statusPage()] });
   await runUntilStopped(node, () => {
     process.stdout.write(`khonsu: node ${node.node} of ${config.cluster} serves at ${node.address}\n`);

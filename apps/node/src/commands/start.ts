@@ -57,13 +57,16 @@ async function start({ data, join, host, port, set }: StartFlags): Promise<void>
     { addressesHere, announceNode },
     { commandName },
     { welcome },
+    { paceCollections },
   ] = await Promise.all([
     import("../start/choose-node.ts"),
     import("../node/run-until-stopped.ts"),
     import("../start/running-nodes.ts"),
     import("../start/command-name.ts"),
     import("../start/welcome.ts"),
+    import("../node/collection-pace.ts"),
   ]);
+  paceCollections();
   const onWarning = (message: string) => process.stderr.write(`khonsu: ${message}\n`);
   const opened = await openChosenNode({ data, join, host, port, settings: set, onWarning });
   const { config, folder, node, secret } = opened;

@@ -69,11 +69,16 @@ function addsData({ writes }: ShardTransaction): boolean {
   return writes.some(({ operation: { kind } }) => kind === "put" || kind === "merge");
 }
 
-function memoryOfProcess(): MemoryUse {
-  const { external, heapTotal } = process.memoryUsage();
+/** The memory of the machine or the container, in bytes. */
+export function memoryLimit(): number {
   // Without a limit, the system reports 0 or more than the machine's memory.
   const constrained = process.constrainedMemory();
-  const limitBytes = constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+}
+
+function memoryOfProcess(): MemoryUse {
+  const { external, heapTotal } = process.memoryUsage();
+  const limitBytes = memoryLimit();
   const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
   // The heap has a limit of its own. Whichever is nearer to its limit counts.
   const isHeapNearer = heapUsed / heapLimit > (heapTotal + external) / limitBytes;
