@@ -54,3 +54,20 @@ test("this process has room by default", () => {
   expect(new Room({ memoryPercent: 90, disk, now: () => 0 }).refusal()).toBeUndefined();
   expect(new Room({ memoryPercent: 0, disk, now: () => 0 }).refusal()?.code).toBe("KHONSU_STORAGE_FULL");
 });
+
+test.each([
+  [{ put: new Uint8Array(8) }, "KHONSU_STORAGE_FULL"],
+  [{ deleted: new Uint8Array(8) }, "inDoubt"],
+])("a node without room refuses rows, and deletes them (%#)", async (step, result) => {
+  const inner = { commit: async () => ({ kind: "inDoubt" }) } as unknown as CommitCoordinator;
+  const room = new Room({ memoryPercent: 0, disk: { refusal: () => undefined }, now: () => 0 });
+  const writes = [{ key: "a", operation: { kind: "rows", steps: [step] } }];
+  const requests = new Map([[0, { writes } as unknown as ShardTransaction]]);
+  const commit = withinRoom(inner, room).commit({ birth: 1, random: 1, home: 0 }, requests);
+  expect(
+    await commit.then(
+      ({ kind }) => kind,
+      ({ code }) => code,
+    ),
+  ).toBe(result);
+});

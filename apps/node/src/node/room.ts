@@ -66,7 +66,11 @@ export function withinRoom(inner: CommitCoordinator, room: Pick<Room, "refusal">
 }
 
 function addsData({ writes }: ShardTransaction): boolean {
-  return writes.some(({ operation: { kind } }) => kind === "put" || kind === "merge");
+  return writes.some(({ operation }) =>
+    operation.kind === "rows"
+      ? operation.steps.some(({ put }) => put !== undefined)
+      : operation.kind === "put" || operation.kind === "merge",
+  );
 }
 
 /** The memory of the machine or the container, in bytes. */

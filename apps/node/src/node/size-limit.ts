@@ -7,6 +7,8 @@ import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@kh
 
 /** The maximum size of a read, a range or a write without its keys and rows. */
 const OVERHEAD_BYTES = 64;
+/** The maximum size of the key of a row that was read, without its text. */
+const ROW_KEY_BYTES = 32;
 /** The maximum size of a key's code unit in UTF-8. */
 const BYTES_PER_CODE_UNIT = 3;
 
@@ -27,7 +29,7 @@ export function limited(inner: CommitCoordinator, bytesMax: number): CommitCoord
 }
 
 /** An upper bound of the entry's size. */
-function bytesOf({ ranges, readBack, reads, writes }: ShardTransaction): number {
+function bytesOf({ ranges, readBack, reads, rows: rowReads = [], writes }: ShardTransaction): number {
   let units = 0;
   let bytes = OVERHEAD_BYTES * (1 + reads.length + ranges.length + writes.length);
   for (const { key } of reads) units += key.length;
@@ -38,6 +40,16 @@ function bytesOf({ ranges, readBack, reads, writes }: ShardTransaction): number 
     if (operation.kind === "put") bytes += operation.value.length;
     if (operation.kind === "merge")
       for (const { rows } of operation.steps) bytes += rows.length + OVERHEAD_BYTES;
+    if (operation.kind === "rows") {
+      units += operation.keyColumn.length;
+      for (const { put, deleted } of operation.steps)
+        bytes += (put?.length ?? 0) + (deleted?.length ?? 0) + OVERHEAD_BYTES;
+    }
+  }
+  for (const { key, keyColumn, rows } of rowReads) {
+    bytes += OVERHEAD_BYTES + ROW_KEY_BYTES * rows.length;
+    units += key.length + keyColumn.length;
+    for (const row of rows) if (typeof row === "string") units += row.length;
   }
   return bytes + units * BYTES_PER_CODE_UNIT;
 }

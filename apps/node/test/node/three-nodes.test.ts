@@ -1,5 +1,6 @@
 /** Three nodes in one process, each with its own port and durable data. */
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { rowType } from "@khonsu/core";
+import { Binary, Int32, type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LocalCluster } from "./local-cluster.ts";
 
@@ -70,4 +71,11 @@ test("a stopped node says so", async () => {
     problems: expect.arrayContaining(["the node is stopping"]),
   });
   await (await cluster.start(3)).ready();
+});
+
+test("so are single rows that no log could take", async () => {
+  const File = rowType({ id: new Int32(), bytes: new Binary() }, { key: "id" });
+  const row = { id: 1, bytes: new Uint8Array(9 * 2 ** 20) };
+  const commit = cluster.node(2).transact((tx) => tx.table("files", File).upsert(row), { maxRetries: 0 });
+  await expect(commit).rejects.toMatchObject({ code: "KHONSU_TRANSACTION_TOO_LARGE" });
 });
