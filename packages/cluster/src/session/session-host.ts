@@ -110,19 +110,16 @@ export class SessionHost implements ClusterHost, CommitHost {
   async catchUp(): Promise<void> {
     const time: ReadTime = { kind: "at-least", timestamp: this.observed };
     const request = { keys: [], ranges: [] };
+    const shards = shardsWithKeys(this.shards.placement);
     const answers = await Promise.all(
-      shardsWithKeys(this.shards.placement).map((shard) =>
-        this.shards.ask(shard, { kind: "read", time, isFresh: true, request }),
-      ),
+      shards.map((shard) => this.shards.ask(shard, { kind: "read", time, isFresh: true, request })),
     );
-    for (const answer of answers) {
+    for (const [i, answer] of answers.entries()) {
       if (answer.kind !== "read")
         throw new Error(`Invariant: a read is answered with one, not ${answer.kind}`);
       this.observe(answer.at);
       this.clock.merge(answer.at);
-    }
-    for (const [shard, answer] of answers.entries()) {
-      if (answer.kind === "read") this.seen.note(shard, answer.at);
+      this.seen.note(shards[i]!, answer.at);
     }
   }
 
