@@ -165,7 +165,7 @@ export class OutcomeTable<P, V, R> {
   /** All entries except finished commits whose value is a number. */
   #listOf(): Entry<P, V, R>[] {
     const entries: Entry<P, V, R>[] = [...this.#unfinished.values()];
-    for (const store of this.#finished.stores()) entries.push(...store.values());
+    for (const store of this.#finished.stores()) for (const entry of store.values()) entries.push(entry);
     return entries.sort((a, b) => compareTransactionIds(a.id, b.id));
   }
 

@@ -54,7 +54,8 @@ export class FirstReads {
  */
 function snapshotOf(times: readonly CommitTimestamp[], newest: number): CommitTimestamp | undefined {
   if (times.length === 0) return undefined;
-  const [least, most] = [Math.min(...times), Math.max(...times)];
+  const least = times.reduce((a: number, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
+  const most = times.reduce((a: number, b) => Math.max(a, b), 0);
   return (most - least <= SPREAD_MAX ? Math.max(least, newest) : most) as CommitTimestamp;
 }
 

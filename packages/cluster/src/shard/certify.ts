@@ -73,8 +73,12 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   const dropped: DroppedRows[] = [];
   for (const write of transaction.writes) {
     if (write.operation.kind === "rows") {
-      const refusal = certifyRows(transaction, write.key, write.operation, dropped, context);
-      if (refusal !== undefined) return refusal;
+      try {
+        const refusal = certifyRows(transaction, write.key, write.operation, dropped, context);
+        if (refusal !== undefined) return refusal;
+      } catch (error) {
+        return unmergeable(write.key, error);
+      }
       continue;
     }
     if (!isConflicting(write, transaction.snapshot, context.versions)) continue;
@@ -201,11 +205,16 @@ export function resolveWrites(
       const value = resultOf(write, isConflict, base);
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
-      if (!(error instanceof RowError)) throw error;
-      return { kind: "unmergeable", key, code: error.cause.code };
+      return unmergeable(key, error);
     }
   }
   return { kind: "certified", installs, conflicts, ignored, dropped };
+}
+
+/** The refusal for an error in rows, which every replica meets alike. Any other error stops the replica. */
+function unmergeable(key: string, error: unknown): Extract<Refusal, { kind: "unmergeable" }> {
+  if (!(error instanceof RowError)) throw error;
+  return { kind: "unmergeable", key, code: error.cause.code };
 }
 
 function resultOf(

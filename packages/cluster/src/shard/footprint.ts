@@ -49,7 +49,7 @@ export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Ver
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {
-    if (hasNames(versions, read.key, read.keyColumn)) rowReads.push(...namesIn(read));
+    if (hasNames(versions, read.key, read.keyColumn)) for (const name of namesIn(read)) rowReads.push(name);
     else whole.push(read.key);
   }
   return { ranges, reads: whole, rowReads, writes: [], rowWrites: [] };

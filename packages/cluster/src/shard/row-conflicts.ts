@@ -5,7 +5,7 @@
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { encodeBatches, fromChunks, type KeyValue, keysIn, rowCount, toBatch } from "@khonsu/core/values";
 import { decodeRows, type RowsChange } from "./rows-change.ts";
-import type { ShardValue } from "./shard-value.ts";
+import { aboutRows, type ShardValue } from "./shard-value.ts";
 import type { Operation, RowsRead, RowsStep, ShardTransaction, VersionIdentity } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
@@ -80,7 +80,7 @@ function keysChangedBy({ older, value }: Version<ShardValue>): ReadonlySet<KeyVa
   return value === older?.value ? undefined : value?.changedKeys();
 }
 
-/** The positions of the rows in a step that another transaction has changed. */
+/** The positions of the rows in a step that another transaction has changed. @throws RowError */
 export function conflictingRows(
   versions: Versions,
   { snapshot }: ShardTransaction,
@@ -140,13 +140,12 @@ export function changesOf(
 /** The rows without those at some positions; undefined if none is left. */
 function without(rows: Uint8Array, positions: readonly number[]): Uint8Array | undefined {
   const batch = toBatch(decodeRows(rows));
-  const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter(
-    (row) => !positions.includes(row),
-  );
+  const gone = new Set(positions);
+  const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter((row) => !gone.has(row));
   if (kept.length === 0) return undefined;
   return encodeBatches([toBatch(fromChunks(kept.map((row) => batch.slice(row, row + 1))))]);
 }
 
 function keysOf(rows: Uint8Array, keyColumn: string): (KeyValue | null)[] {
-  return keysIn(toBatch(decodeRows(rows)), keyColumn, "");
+  return aboutRows(() => keysIn(toBatch(decodeRows(rows)), keyColumn, ""));
 }

@@ -359,3 +359,42 @@ test("TX-39: rows that were prepared show at their time and later, whatever was 
 });
 
 const toPut = (rows: readonly number[], n: number): Rows => Object.fromEntries(rows.map((id) => [id, n]));
+
+test.each([
+  ["KHONSU_STORAGE_CORRUPT", new Uint8Array(40)],
+  [
+    "KHONSU_KEY_COLUMN_MISSING",
+    encodeBatches([rowType({ n: new Int32() }, { key: "n" }).toBatch([{ n: 1 }])]),
+  ],
+])(
+  "rows without keys are refused with %s, also if the table has changed since their snapshot",
+  (code, put) => {
+    const table = new Table();
+    table.change({ put: { 1: 0 } });
+    const before = table.clock;
+    table.change({ put: { 2: 0 } });
+    const [write] = table.command({ put: { 3: 0 } }).request.writes;
+    const operation = { kind: "rows", keyColumn: "id", steps: [{ ...toStep({}), put }] } as const;
+    expect(table.change([], before, { writes: [{ ...write!, operation }] })).toMatchObject({
+      reason: { reason: { kind: "unmergeable", code } },
+    });
+    expect(table.rows()).toEqual({ 1: 0, 2: 0 });
+  },
+);
+
+test("a shard knows the size of its newest values, and of those that were replaced whole", () => {
+  const table = new Table();
+  const { versions } = table.machine;
+  table.put({ 1: 0 });
+  const size = versions.byteLength;
+  table.put({ 1: 1 });
+  table.change({ put: { 2: 0 } });
+  const late = table.clock;
+  table.change({ put: { 3: 0 } });
+  versions.change("t", late, [{ ...toStep({ put: { 4: 0 } }), keyColumn: "id" }]);
+  expect(versions.byteLength).toBe(versions.newest("t")!.value!.byteLength);
+  expect([versions.supersededBytes, table.restored().machine.versions.supersededBytes]).toEqual([size, size]);
+  versions.raiseFloor(table.clock);
+  versions.purge(100);
+  expect(versions.supersededBytes).toBe(0);
+});

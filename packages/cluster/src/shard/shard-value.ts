@@ -365,7 +365,8 @@ function keyColumnFor(
   return has(rows) && (base === undefined || has(base)) ? by.keyColumn : undefined;
 }
 
-function aboutRows<T>(action: () => T): T {
+/** Runs an action on rows that came from a client. @throws RowError if they are at fault */
+export function aboutRows<T>(action: () => T): T {
   try {
     return action();
   } catch (error) {

@@ -67,8 +67,9 @@ export function footprintOf({ isolation, reads, writes }: ClusterState): Footpri
   );
   if (isolation !== "serializable") return { written, read: [] };
   const read = [...reads.keys()].filter((key) => writes.get(key) === undefined);
+  const own = new Set(written);
   for (const { key, rows } of reads.rows.of(() => true) ?? []) {
-    read.push(...rows.map((row) => nameOf(key, row)).filter((name) => !written.includes(name)));
+    for (const name of rows.map((row) => nameOf(key, row))) if (!own.has(name)) read.push(name);
   }
   return { written, read };
 }
