@@ -14,7 +14,7 @@ export class ClientFork {
   private constructor() {}
 
   /**
-   * Connects to the cluster and writes the first `keys` of the 10,000 keys, so that later reads find them.
+   * Connects to the cluster and writes the first `keys` keys, so that later reads find them.
    */
   static async open(
     { kind, addresses }: Pick<TestCluster, "kind" | "addresses">,

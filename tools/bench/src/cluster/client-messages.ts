@@ -1,10 +1,10 @@
 /** The messages between a suite and the process that runs its clients. */
 import type { ClusterKind } from "./test-cluster.ts";
 
-export type Operation = "write" | "writeBoth" | "updateBoth" | "read";
+export type Operation = "write" | "writeBoth" | "updateBoth" | "updateRows" | "read";
 
 export type ToClient =
-  /** Connects and writes the first `keys` of the 10,000 keys. */
+  /** Connects and writes the first `keys` keys. Operations pick among these, and 10,000 at least. */
   | {
       readonly kind: "open";
       readonly cluster: ClusterKind;

@@ -11,10 +11,11 @@ import { type KeyClient, openKeyClient } from "./key-client.ts";
 import { KEY_MAP } from "./khonsu-cluster.ts";
 import { Probe } from "./probe.ts";
 
-const KEYS = Array.from({ length: 10_000 }, (_, index) => `key/${index}`);
+const KEYS_MIN = 10_000;
 const ATTEMPTS_MAX = 10;
-const next = pickKeys(KEYS);
 
+let keys: readonly string[] = [];
+let next = pickKeys(keys);
 let client: KeyClient | undefined;
 let probe: Probe | undefined;
 
@@ -28,7 +29,7 @@ function pair(): [string, string] {
 }
 
 function keysIn(shards: readonly number[]): string[] {
-  return KEYS.filter((key) => shards.includes(KEY_MAP.shardOf(key)));
+  return keys.filter((key) => shards.includes(KEY_MAP.shardOf(key)));
 }
 
 function operationOf(
@@ -63,9 +64,11 @@ async function answer(message: ToClient): Promise<FromClient> {
   if (message.kind === "open") {
     const { cluster: kind, addresses } = message;
     client = await openKeyClient({ kind, addresses, batch: BATCH, bytes: SEALED });
+    keys = Array.from({ length: Math.max(KEYS_MIN, message.keys) }, (_, index) => `key/${index}`);
+    next = pickKeys(keys);
     let loaded = 0;
     await concurrently(64, () => {
-      const key = KEYS[loaded++]!;
+      const key = keys[loaded++]!;
       return persistently(() => client!.write(key));
     })(message.keys, []);
     return { kind: "done" };

@@ -3,11 +3,14 @@
  * an Arrow batch as a stream of 424 bytes.
  */
 
+import { rowType } from "@khonsu/core";
 import { connectCluster } from "@khonsu/transport-connect";
-import type { RecordBatch } from "apache-arrow";
+import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import type { Etcd3 } from "etcd3";
 import { etcdClient } from "./etcd-cluster.ts";
 import type { ClusterKind } from "./test-cluster.ts";
+
+const Count = rowType({ name: new Utf8(), count: new Int32() }, { key: "name" });
 
 export interface KeyClient {
   write(key: string): Promise<unknown>;
@@ -15,6 +18,8 @@ export interface KeyClient {
   writeBoth(a: string, b: string): Promise<unknown>;
   /** Reads both keys, then writes both if neither has changed. Starts again if one has. */
   updateBoth(a: string, b: string): Promise<unknown>;
+  /** The same with two small rows of one table. etcd has a key for each. */
+  updateRows(a: string, b: string): Promise<unknown>;
   /** Reads the newest value. */
   read(key: string): Promise<unknown>;
   close(): Promise<void>;
@@ -47,6 +52,13 @@ async function khonsuClient({ addresses, batch }: KeyClientOptions): Promise<Key
         tx.write(a, batch);
         tx.write(b, batch);
       }, options),
+    updateRows: (a, b) =>
+      client.transact(async (tx) => {
+        const counts = tx.table("counts", Count);
+        const [one, other] = await Promise.all([counts.get(a), counts.get(b)]);
+        counts.upsert({ name: a, count: (one?.count ?? 0) + 1 });
+        counts.upsert({ name: b, count: (other?.count ?? 0) + 1 });
+      }, options),
     read: (key) => client.transact((tx) => tx.read(key), { readOnly: true }),
     close: () => client.close(),
   };
@@ -62,6 +74,7 @@ function etcdKeyClient({ addresses, bytes }: KeyClientOptions): KeyClient {
       return client.if(a, "Version", ">", -1).then(first, second).commit();
     },
     updateBoth: (a, b) => updateBoth(client, a, b, value),
+    updateRows: (a, b) => updateBoth(client, `counts/${a}`, `counts/${b}`, value.subarray(0, 4)),
     read: (key) => client.get(key).buffer(),
     close: async () => client.close(),
   };

@@ -18,7 +18,7 @@ async function exercise(
   const cluster = await startCluster(make);
   try {
     const clients = await ClientFork.open(cluster, 100);
-    for (const operation of ["write", "writeBoth", "updateBoth", "read"] as const) {
+    for (const operation of ["write", "writeBoth", "updateBoth", "updateRows", "read"] as const) {
       const { latencies, cpuSeconds } = await clients.run(operation, 20, 4);
       expect(latencies).toHaveLength(20);
       expect(cpuSeconds).toBeGreaterThan(0);

@@ -40,6 +40,7 @@ export const OPERATIONS: Readonly<Record<Operation, string>> = {
   write: `write of one key, ${SEALED.length} bytes`,
   writeBoth: `write of two keys, ${SEALED.length} bytes each`,
   updateBoth: `read and write of two keys, ${SEALED.length} bytes each`,
+  updateRows: "read and change of two rows of one table",
   read: `read of one key, ${SEALED.length} bytes`,
 };
 
@@ -48,6 +49,7 @@ const ROUND: Readonly<Record<Operation, Readonly<Record<InFlight, number>>>> = {
   write: { 1: 600, 16: 3000, 64: 6000, 256: 8000 },
   writeBoth: { 1: 300, 16: 1200, 64: 2000, 256: 3000 },
   updateBoth: { 1: 200, 16: 800, 64: 1500, 256: 2000 },
+  updateRows: { 1: 200, 16: 800, 64: 1500, 256: 2000 },
   read: { 1: 1000, 16: 6000, 64: 10_000, 256: 12_000 },
 };
 
