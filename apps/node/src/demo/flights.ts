@@ -86,6 +86,6 @@ export function areEqual(a: Totals, b: Totals): boolean {
 
 function sum(values: Int16Array | Int32Array): number {
   let total = 0;
-  for (const value of values) total += value;
+  for (let row = 0; row < values.length; row++) total += values[row]!;
   return total;
 }

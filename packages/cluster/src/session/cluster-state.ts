@@ -3,6 +3,7 @@
  * snapshot from the shard that it asks. Under read committed there is no snapshot, and each read sees the
  * newest version.
  */
+
 import { checkKey, type IsolationLevel, KhonsuError, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { type ConflictPolicy, type RowChange, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
@@ -12,7 +13,7 @@ import type { Answer, ReadTime } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
-import { ShardValue } from "../shard/shard-value.ts";
+import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shifting.ts";
 import type { PointRead } from "../shard/transaction.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
@@ -274,7 +275,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { found, version } = answer.rows![0]!;
     // The table has no such column, or a key stands twice. The whole table tells.
     if (found === undefined && version > 0) return undefined;
-    const seen = { version, found: found && toBatch(ShardValue.of(found).decode()) };
+    const seen = { version, found: found && toBatch(decodeRows(found)) };
     this.followKeys();
     this.reads.rows.add(table, keyColumn, row, seen);
     return seen;

@@ -29,7 +29,7 @@ export function toRowsOperation(rows: RowsOperation, baseline: Baseline, isReadB
     else group.push(change);
   }
   const { keyColumn, schema } = rows;
-  const steps = Array.from(groups.values(), (changes) =>
+  const steps = [...groups.values()].map((changes) =>
     toStep(codecsOf(schema, keyColumn), keyColumn, changes, baseline, isReadBack),
   );
   return { kind: "rows", keyColumn, steps };
@@ -42,16 +42,16 @@ function toStep(
   baseline: Baseline,
   isReadBack: boolean,
 ): RowsStep {
-  const { baselines, policy } = changes[0]!;
-  const put = changes.flatMap(({ row }) =>
-    row === DELETED ? [] : [row.source as Readonly<Record<string, unknown>>],
-  );
-  const deleted = changes.flatMap(({ plainKey, row }) =>
-    row === DELETED ? [{ [keyColumn]: plainKey }] : [],
-  );
+  const { baselines, policy, row } = changes[0]!;
+  // A step either puts rows or deletes them.
+  const isDeletion = row === DELETED;
+  const batch = isDeletion
+    ? keys.toBatch(changes.map(({ plainKey }) => ({ [keyColumn]: plainKey })))
+    : rows.toBatch(changes.map((change) => change.row.source as Readonly<Record<string, unknown>>));
+  const bytes = encodeBatches([batch]);
   return {
-    put: put.length === 0 ? undefined : encodeBatches([rows.toBatch(put)]),
-    deleted: deleted.length === 0 ? undefined : encodeBatches([keys.toBatch(deleted)]),
+    put: isDeletion ? undefined : bytes,
+    deleted: isDeletion ? bytes : undefined,
     onConflict: namedResolution(policy.onConflict),
     baseline: baselines?.row ?? baseline,
     isReadBack: isReadBack || changes[0]!.isReadBack,

@@ -3,8 +3,8 @@
  * has the keys of the rows that its commit has changed, unless that commit wrote the table whole.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
-import { encodeBatches, fromChunks, type KeyValue, keysIn, rowCount, toBatch } from "@khonsu/core/values";
-import { decodeRows, type RowsChange } from "./rows-change.ts";
+import { encodeBatches, fromChunks, type KeyValue, keysIn, toBatch } from "@khonsu/core/values";
+import { changedRows, type RowsChange } from "./rows-change.ts";
 import { aboutRows, type ShardValue } from "./shard-value.ts";
 import type { Operation, RowsRead, RowsStep, ShardTransaction, VersionIdentity } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
@@ -93,10 +93,8 @@ export function conflictingRows(
   const since = baseline === "snapshot" ? snapshot : sinceVersion(versions, key, baseline);
   const isChanged = since === undefined ? () => true : changedSince(versions, key, keyColumn, since);
   if (isChanged === never) return [];
-  const keys = [step.put, step.deleted].flatMap((rows) =>
-    rows === undefined ? [] : keysOf(rows, keyColumn),
-  );
-  return keys.flatMap((row, position) => (isChanged(row) ? [position] : []));
+  const keys = keysOf(step.put, keyColumn).concat(keysOf(step.deleted, keyColumn));
+  return keys.map((_, position) => position).filter((position) => isChanged(keys[position]!));
 }
 
 /**
@@ -119,10 +117,11 @@ export function changesOf(
   { keyColumn, steps }: RowsOperation,
   dropped: readonly DroppedRows[],
 ): RowsChange[] {
+  if (dropped.length === 0) return steps.map(({ deleted, put }) => ({ keyColumn, put, deleted }));
   return steps.flatMap(({ deleted, put }, number) => {
     const gone = dropped.find((rows) => rows.key === key && rows.step === number)?.rows;
     if (gone === undefined) return [{ keyColumn, put, deleted }];
-    const putCount = put === undefined ? 0 : rowCount(decodeRows(put));
+    const putCount = put === undefined ? 0 : changedRows(put).numRows;
     const kept = {
       keyColumn,
       put: put && without(put, gone),
@@ -139,13 +138,14 @@ export function changesOf(
 
 /** The rows without those at some positions; undefined if none is left. */
 function without(rows: Uint8Array, positions: readonly number[]): Uint8Array | undefined {
-  const batch = toBatch(decodeRows(rows));
+  const batch = changedRows(rows);
   const gone = new Set(positions);
   const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter((row) => !gone.has(row));
   if (kept.length === 0) return undefined;
   return encodeBatches([toBatch(fromChunks(kept.map((row) => batch.slice(row, row + 1))))]);
 }
 
-function keysOf(rows: Uint8Array, keyColumn: string): (KeyValue | null)[] {
-  return aboutRows(() => keysIn(toBatch(decodeRows(rows)), keyColumn, ""));
+function keysOf(rows: Uint8Array | undefined, keyColumn: string): (KeyValue | null)[] {
+  if (rows === undefined) return [];
+  return aboutRows(() => keysIn(changedRows(rows), keyColumn, ""));
 }

@@ -1,4 +1,5 @@
 /** A change of single rows of a table, which are found by a key column. */
+
 import {
   checkRows,
   decodeBatches,
@@ -8,6 +9,7 @@ import {
   type StoredValue,
   toBatch,
 } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 
 export interface RowsChange {
   readonly keyColumn: string;
@@ -27,12 +29,23 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
   return fromChunks(batches);
 }
 
+const REMEMBERED_BYTES_MAX = 2 ** 16;
+let last: { readonly bytes: Uint8Array; readonly batch: RecordBatch } | undefined;
+
+/** The rows of a change. A replica needs them to certify the change, to apply it and to note its keys. */
+export function changedRows(bytes: Uint8Array): RecordBatch {
+  if (bytes === last?.bytes) return last.batch;
+  const batch = toBatch(decodeRows(bytes));
+  if (bytes.length <= REMEMBERED_BYTES_MAX) last = { bytes, batch };
+  return batch;
+}
+
 /** The keys of the changed rows. Rows without a key, which are always added, have none. */
 export function keysOfChange({ deleted, keyColumn, put }: RowsChange): KeyValue[] {
   const keys: KeyValue[] = [];
   for (const part of [put, deleted]) {
     if (part === undefined) continue;
-    for (const key of keysIn(toBatch(decodeRows(part)), keyColumn, "")) if (key !== null) keys.push(key);
+    for (const key of keysIn(changedRows(part), keyColumn, "")) if (key !== null) keys.push(key);
   }
   return keys;
 }

@@ -21,7 +21,7 @@ import {
   xxHash32,
 } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
-import { decodeRows, keysOfChange, type RowsChange } from "./rows-change.ts";
+import { changedRows, decodeRows, keysOfChange, type RowsChange } from "./rows-change.ts";
 import { changeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
 import type { MergeBy } from "./transaction.ts";
 
@@ -79,8 +79,12 @@ export class ShardValue {
   #changedKeys: ReadonlySet<KeyValue> | undefined;
   #rows: Uint8Array | undefined;
 
-  private constructor(before: ShardValue | undefined, last: Uint8Array, decoded?: StoredValue) {
-    const chunk = readTableChunk(last);
+  private constructor(
+    before: ShardValue | undefined,
+    last: Uint8Array,
+    decoded?: StoredValue,
+    chunk = readTableChunk(last),
+  ) {
     this.#before = decoded === undefined ? before : undefined;
     const chunks = before === undefined ? undefined : before.#chunks;
     this.#chunks = { before: chunks, last, count: (before?.chunkCount ?? 0) + 1 };
@@ -179,7 +183,10 @@ export class ShardValue {
     const isByKey = base !== undefined && base.keyColumn === changes[0]?.keyColumn;
     const start = isByKey ? base.#withoutManyChanges() : base;
     const value = ShardValue.#changed(start, changes, key);
-    if (isByKey) value!.#changedFrom = start!.chunkCount;
+    if (isByKey) {
+      value!.#changedFrom = start!.chunkCount;
+      value!.#changedKeys = keysIn(changes);
+    }
     return value;
   }
 
@@ -204,7 +211,8 @@ export class ShardValue {
     for (const change of changes) {
       const before = value?.decode();
       const after = aboutRows(() => withChange(before, change, key));
-      if (after !== undefined) value = new ShardValue(value, changeChunk(change), after);
+      if (after === undefined) continue;
+      value = new ShardValue(value, changeChunk(change), after, { kind: "change", ...change });
     }
     return value;
   }
@@ -326,9 +334,9 @@ function withChange(
   { deleted, keyColumn, put }: RowsChange,
   key: string,
 ): StoredValue | undefined {
-  const after = put === undefined ? value : appendRows(value, toBatch(decodeRows(put)), keyColumn, key);
+  const after = put === undefined ? value : appendRows(value, changedRows(put), keyColumn, key);
   if (after === undefined || deleted === undefined) return after;
-  return deleteRows(after, toBatch(decodeRows(deleted)), keyColumn, key);
+  return deleteRows(after, changedRows(deleted), keyColumn, key);
 }
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {
@@ -344,7 +352,10 @@ function readChange(chunk: Uint8Array): RowsChange {
 }
 
 function keysIn(changes: readonly RowsChange[] | undefined): ReadonlySet<KeyValue> | undefined {
-  return changes && new Set(changes.flatMap((change) => [...keysOfChange(change)]));
+  if (changes === undefined) return undefined;
+  const keys = new Set<KeyValue>();
+  for (const change of changes) for (const key of keysOfChange(change)) keys.add(key);
+  return keys;
 }
 
 function hashOf(chunks: readonly Uint8Array[], start: number | undefined): number | undefined {

@@ -38,11 +38,11 @@ export type TableChunk =
   | ({ readonly kind: "table" } & WholeTable);
 
 export function changeChunk(value: RowsChange): Uint8Array {
-  return marked(CHANGE_MARK, encode(rowsChange, value));
+  return encode(rowsChange, value, CHANGE_MARK);
 }
 
 export function tableChunk(value: WholeTable): Uint8Array {
-  return marked(TABLE_MARK, encode(table, value));
+  return encode(table, value, TABLE_MARK);
 }
 
 /**
@@ -63,11 +63,4 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
 
 function hasMark(chunk: Uint8Array, mark: Uint8Array): boolean {
   return mark.every((byte, at) => chunk[at] === byte);
-}
-
-function marked(mark: Uint8Array, body: Uint8Array): Uint8Array {
-  const chunk = new Uint8Array(mark.length + body.length);
-  chunk.set(mark);
-  chunk.set(body, mark.length);
-  return chunk;
 }

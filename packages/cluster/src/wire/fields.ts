@@ -15,9 +15,10 @@ const KEPT_BYTES_MAX = 256 * 1024;
 
 let writer = new WireWriter(4096);
 
-/** The bytes of `value`, in a buffer of their own. */
-export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
+/** The bytes of `value` behind those of `prefix`, in a buffer of their own. */
+export function encode<T>(codec: Codec<T>, value: T, prefix?: Uint8Array): Uint8Array {
   writer.reset();
+  if (prefix !== undefined) writer.raw(prefix);
   codec.write(writer, value);
   if (writer.length <= KEPT_BYTES_MAX) return writer.copy();
   const bytes = writer.finish();

@@ -8,13 +8,15 @@ import { ChangedRow } from "./row-chunk.ts";
 export class IncomingRows {
   readonly batch: RecordBatch;
   readonly keyAt: KeyReader;
-  readonly #plain: readonly KeptRow[] | undefined;
+  readonly plain: readonly KeptRow[] | undefined;
 
-  /** @param column the position of the key column */
-  constructor(batch: RecordBatch, column: number) {
+  /**
+   * @param column the position of the key column
+   * @param plain the rows of the batch as plain ones. Default: those that it holds
+   */
+  constructor(batch: RecordBatch, column: number, plain = keptRowsOf(batch)) {
     this.batch = batch;
-    const plain = keptRowsOf(batch);
-    this.#plain = plain;
+    this.plain = plain;
     if (plain === undefined) {
       this.keyAt = keyReader(batch.data.children[column]!);
     } else {
@@ -24,17 +26,13 @@ export class IncomingRows {
     }
   }
 
-  get isPlain(): boolean {
-    return this.#plain !== undefined;
-  }
-
   get length(): number {
     return this.batch.numRows;
   }
 
   rowAt(row: number, key: KeyValue | null = this.keyAt(row)): ChangedRow {
-    return this.#plain === undefined
+    return this.plain === undefined
       ? new ChangedRow(key, this.batch, row)
-      : new ChangedRow(key, this.#plain[row]!, -1);
+      : new ChangedRow(key, this.plain[row]!, -1);
   }
 }

@@ -43,7 +43,8 @@ export function overwrite(schema: Schema, chunk: Chunk): Data[] | undefined {
 
 const simpleSchemas = new WeakMap<Schema, boolean>();
 
-function isSimple(schema: Schema): boolean {
+/** Whether all columns hold integers, floats or text. */
+export function isSimple(schema: Schema): boolean {
   let isKnown = simpleSchemas.get(schema);
   if (isKnown === undefined) {
     isKnown = schema.fields.every(({ type }) => {

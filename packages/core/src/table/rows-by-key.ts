@@ -25,7 +25,9 @@ export function keyColumnOf(value: StoredValue): string | undefined {
  */
 export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyValue | null)[] {
   const incoming = new IncomingRows(rows, keyColumnIndex(rows.schema, keyColumn, key));
-  return Array.from({ length: rows.numRows }, (_, row) => incoming.keyAt(row));
+  const keys = new Array<KeyValue | null>(rows.numRows);
+  for (let row = 0; row < keys.length; row++) keys[row] = incoming.keyAt(row);
+  return keys;
 }
 
 /**

@@ -18,10 +18,11 @@ import { loadOf } from "./capacity.ts";
 import { checkRows } from "./check-rows.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
-import type { KeptRow } from "./kept-rows.ts";
+import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import type { KeyValue } from "./key-value.ts";
+import { plainCopies } from "./plain-copies.ts";
 import { batchesOf, renew } from "./renewal.ts";
 import { type ChangedRow, DELETED } from "./row-chunk.ts";
 import type { RowFormat } from "./row-format.ts";
@@ -41,6 +42,9 @@ import {
 } from "./table-contents.ts";
 import { isWithinLimits, type TableLoad, tableLoad, withBatch, withWrite } from "./table-load.ts";
 import { type Layout, layoutFor, shapeOf, type TableShape } from "./table-shape.ts";
+
+/** The keys of more rows are compared in an index, which takes less memory than a set. */
+const SET_ROWS_MAX = 1024;
 
 /** The tables over single batches: a batch that is written to a key becomes the same table each time. */
 const rowsOfBatch = new WeakMap<RecordBatch, Rows>();
@@ -139,10 +143,9 @@ export class Rows implements KeyedPlaces, RowTable {
   upsert(batch: RecordBatch, name: string): Rows {
     this.checkSchema(batch.schema, name);
     if (batch.numRows === 0) return this;
-    const rows = new IncomingRows(batch, this.column);
-    if (!rows.isPlain) checkRows(batch);
+    const rows = this.#incoming(batch);
     assertUnique(rows, this.column, name);
-    const load = withBatch(this.#contents.load, this.schema, batch);
+    const load = withBatch(this.#contents.load, this.schema, batch, rows.plain);
     const index = this.#indexUpToDate(name);
     const places: number[] = [];
     const replacing: ChangedRow[] = [];
@@ -318,9 +321,14 @@ export class Rows implements KeyedPlaces, RowTable {
     return chunkAt(this.#shape, this.#contents, number);
   }
 
+  #incoming(batch: RecordBatch): IncomingRows {
+    const kept = keptRowsOf(batch);
+    if (kept === undefined) checkRows(batch);
+    return new IncomingRows(batch, this.column, kept ?? plainCopies(batch, this.schema));
+  }
+
   #rowsOf(batch: RecordBatch): ChangedRow[] {
-    const rows = new IncomingRows(batch, this.column);
-    if (!rows.isPlain) checkRows(batch);
+    const rows = this.#incoming(batch);
     return Array.from({ length: batch.numRows }, (_, row) => rows.rowAt(row));
   }
 
@@ -426,7 +434,7 @@ export class Rows implements KeyedPlaces, RowTable {
 /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have one key */
 export function assertUnique(rows: IncomingRows, column: number, name: string): void {
   if (rows.length < 2) return;
-  if (!rows.isPlain) {
+  if (rows.plain === undefined && rows.length > SET_ROWS_MAX) {
     Rows.over(rows.batch, column).assertUniqueKeys(name);
     return;
   }

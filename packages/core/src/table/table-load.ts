@@ -31,10 +31,14 @@ export function isWithinLimits({ plain, room }: TableLoad): boolean {
   return plain <= room;
 }
 
-/** The load with the rows of a batch. */
-export function withBatch(before: TableLoad, schema: Schema, batch: RecordBatch): TableLoad {
+/** The load with the rows of a batch. @param rows the same as plain rows, if they are known so */
+export function withBatch(
+  before: TableLoad,
+  schema: Schema,
+  batch: RecordBatch,
+  rows = keptRowsOf(batch),
+): TableLoad {
   if (before.load.length === 0) return before;
-  const rows = keptRowsOf(batch);
   if (rows === undefined) return withLoad(before, schema, loadOf(batch));
   return withPlain(
     before,

@@ -1,0 +1,39 @@
+/**
+ * Turns the rows of a small batch into plain ones. A changed row would otherwise keep its whole batch, which
+ * has several objects for each column, for as long as any version of the table has the row.
+ */
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeptRow } from "./kept-rows.ts";
+import { isSimple } from "./overwrite.ts";
+import { RowFormat } from "./row-format.ts";
+
+const ROWS_MAX = 8;
+
+const formats = new WeakMap<Schema, RowFormat>();
+
+/**
+ * The rows as plain ones; undefined if there are many, or if they would not give the same columns again.
+ *
+ * @param batch has passed `checkRows`, and fits the schema
+ */
+export function plainCopies(batch: RecordBatch, schema: Schema): readonly KeptRow[] | undefined {
+  if (batch.numRows > ROWS_MAX || !isSimple(schema)) return undefined;
+  let format = formats.get(schema);
+  if (format === undefined) {
+    format = new RowFormat(schema);
+    formats.set(schema, format);
+  }
+  const rows = new Array<KeptRow>(batch.numRows);
+  for (let i = 0; i < rows.length; i++) {
+    const row = format.read(batch.data.children, i);
+    if (!schema.fields.every(({ name, nullable }) => isExact(row[name], nullable))) return undefined;
+    rows[i] = row;
+  }
+  return rows;
+}
+
+/** A NaN may have lost bits, and U+FFFD may stand for bytes that are not UTF-8. */
+function isExact(value: unknown, isNullable: boolean): boolean {
+  if (value === null) return isNullable;
+  return typeof value === "string" ? !value.includes("\ufffd") : !Number.isNaN(value);
+}
