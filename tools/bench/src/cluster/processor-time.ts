@@ -7,7 +7,9 @@ import type { RanOperations } from "./client-messages.ts";
 import type { MemberProcess } from "./member-process.ts";
 
 /** How long the idle members are observed. */
-const IDLE_MS = 3000;
+const IDLE_MS = 10_000;
+/** Before that they finish what is left of their last work, such as compiling and compacting. */
+const SETTLING_MS = 3000;
 
 interface Used {
   operations: number;
@@ -29,6 +31,7 @@ export class ProcessorTime {
 
   /** Measures the idle members. Nothing else may use them during this time. */
   static async of(members: readonly MemberProcess[]): Promise<ProcessorTime> {
+    await new Promise((resolve) => setTimeout(resolve, SETTLING_MS));
     const [started, before] = [performance.now(), await secondsOf(members)];
     await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
     const used = (await secondsOf(members)) - before;

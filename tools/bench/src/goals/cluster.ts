@@ -18,6 +18,7 @@ const RATE = 5;
 const MANY = [64, 256] as const;
 /** What Khonsu makes of an etcd, as a multiple of what clients get who write to it directly. */
 const THROUGH_ETCD = 3;
+const GROWTH = 1.3;
 const LATENCY = 2 / 3;
 const REPLICATED_PERCENT = 200 / 3;
 
@@ -28,6 +29,13 @@ export const clusterGoals: GoalsOf = ({ rows, details }) => [
   ...idleGoal(details),
   ...replication(details),
 ];
+
+/** The goal of the suite `cluster-growth`. */
+export const clusterGrowthGoals: GoalsOf = ({ rows }) =>
+  rows.slice(1).map(({ subject, ratio_to_khonsu: ratio }) => {
+    const goal = `a commit among ${subject.split(", ").at(-1)}: at most ${GROWTH} × as slow as among 10,000`;
+    return ratioGoal(goal, ratio, { atMost: GROWTH });
+  });
 
 function rateGoals(rows: readonly MeasuredRow[], operation: Operation, name: string): Goal[] {
   return MANY.flatMap((inFlight) => {

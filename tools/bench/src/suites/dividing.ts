@@ -1,8 +1,8 @@
 /**
  * What clients notice while a large shard is divided. Two clients write one key each without a pause: one key
  * moves to the new shard, and the other one stays. The figure is the longest time between two
- * acknowledgements. In the rows a pause counts as an operation: its rate is one divided by the pause. Then
- * all nodes are killed and started again, which shows how long a restart with this data takes.
+ * acknowledgements. In the rows a pause counts as an operation: its rate is one divided by the pause. Before
+ * and afterwards all nodes are killed and started again, which shows how long a restart takes.
  */
 import { KeyMap } from "@khonsu/cluster";
 import { connectCluster } from "@khonsu/transport-connect";
@@ -29,21 +29,28 @@ export async function dividing({ quick, progress }: SuiteOptions): Promise<Suite
   try {
     progress.step(`writing ${megabytes} MB`);
     await load(cluster, megabytes);
+    progress.step("restarting all nodes");
+    const restart = await restartSeconds(cluster);
     const calm = await pausesDuring(cluster, () => new Promise((resolve) => setTimeout(resolve, 5000)));
     progress.step("dividing the shard");
     const begun = performance.now();
     const pauses = await pausesDuring(cluster, () => divide(cluster));
     const seconds = (performance.now() - begun) / 1000;
-    progress.step("restarting all nodes");
-    const restart = await restartSeconds(cluster);
+    progress.step("restarting all nodes again");
+    const again = await restartSeconds(cluster);
     const details: Detail[] = [
       { figure: "MB in the shard", value: megabytes },
       { figure: "seconds to divide it", value: Number(seconds.toFixed(1)) },
       { figure: "seconds until all nodes serve after a restart", value: Number(restart.toFixed(1)) },
+      {
+        figure: "the same right after the division, when both logs hold the moved half",
+        value: Number(again.toFixed(1)),
+      },
     ];
     return {
       rows: [...rowsOf("without a division", calm), ...rowsOf("during the division", pauses)],
       details,
+      notes: ["The values have 64 KiB each, and their bytes repeat, so that LevelDB compresses them well."],
     };
   } finally {
     await cluster.close();

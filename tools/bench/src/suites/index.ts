@@ -1,5 +1,6 @@
 /** All suites by name. */
-import { clusterGoals } from "../goals/cluster.ts";
+
+import { clusterGoals, clusterGrowthGoals } from "../goals/cluster.ts";
 import { dividingGoals } from "../goals/dividing.ts";
 import { coreGoals, durableGoals, growthGoals } from "../goals/embedded.ts";
 import { failoverGoals } from "../goals/failover.ts";
@@ -8,9 +9,11 @@ import { flightGoals } from "../goals/flight.ts";
 import type { GoalsOf } from "../goals/goal.ts";
 import { rowsGoals } from "../goals/rows.ts";
 import { sqlGoals } from "../goals/sql.ts";
+import { workloadGoals } from "../goals/workloads.ts";
 import { arrow } from "./arrow.ts";
 import { checkers } from "./checkers.ts";
 import { cluster } from "./cluster.ts";
+import { clusterGrowth } from "./cluster-growth.ts";
 import { core } from "./core.ts";
 import { dividing } from "./dividing.ts";
 import { durable } from "./durable.ts";
@@ -57,10 +60,11 @@ export const suites: Readonly<Record<string, Suite>> = {
   checkers: suite(({ quick }) => checkers(quick ? { transactions: 50_000, operations: 10_000 } : {}), 1, 0.1),
   paxos: suite(paxos, 1, 0.2),
   "paxos-durable": suite(paxosDurable, 2, 0.3),
-  smallbank: suite(smallBank, 7, 3),
-  ycsb: suite(ycsb, 12, 5),
+  smallbank: suite(smallBank, 7, 3, workloadGoals),
+  ycsb: suite(ycsb, 12, 5, workloadGoals),
   tpcc: suite(tpcc, 9, 2),
   cluster: suite(cluster, 12, 4, clusterGoals),
+  "cluster-growth": suite(clusterGrowth, 8, 1, clusterGrowthGoals),
   dividing: suite(dividing, 5, 1, dividingGoals),
   failover: {
     measure: failover,

@@ -60,6 +60,33 @@ function khonsu({ rows, changes, pick }: FlightOptions): Subject {
   };
 }
 
+/** The same rows under a key each, as batches of `RowCodec`. */
+function byKeys({ rows, changes, pick }: FlightOptions): Subject {
+  return {
+    name: "khonsu serializable",
+    prepare: async (): Promise<Prepared> => {
+      const db = await Khonsu.open({ detectLeaks: false });
+      const keys = Array.from({ length: rows }, (_, id) => `${KEY}/${id}`);
+      for (const [id, key] of keys.entries())
+        await db.transact((tx) => tx.write(key, Flight.toBatch([flightOf(id)])));
+      const next = pick();
+      const once = () =>
+        db.transact((tx) => {
+          for (let change = 0; change < changes; change++) {
+            const key = keys[next()]!;
+            const flight = Flight.row(tx.read(key)!);
+            flight.price++;
+            tx.write(key, Flight.toBatch([flight]));
+          }
+        });
+      const run = async (operations: number) => {
+        for (let i = 0; i < operations; i++) await once();
+      };
+      return { run, close: () => db.close() };
+    },
+  };
+}
+
 /** Transactions that wait between a read and a write, with so many open at a time. */
 function waiting(rows: number, open: number): Subject {
   return {
@@ -156,6 +183,13 @@ export function rowsCases(sizes: readonly number[], scale: number): BenchCase[] 
       name: "read and change a row, alone and beside others",
       operations: many,
       subjects: [1, 16].map((open) => waiting(sizes[0]!, open)),
+    },
+    {
+      name: `read and change two rows of ${spoken(sizes[0]!)}, a key each`,
+      operations: many,
+      subjects: [byKeys, sqliteFlights, lmdbFlights].map((subject) =>
+        subject({ rows: sizes[0]!, changes: 2, pick: () => pickRows(sizes[0]!) }),
+      ),
     },
     {
       name: `sum of a column of ${spoken(largest)} rows`,

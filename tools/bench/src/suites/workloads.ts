@@ -7,6 +7,7 @@
  * these aborts were unnecessary. After each run the store is checked against the workload's conditions. The
  * same workload runs on both kinds of store, each time in a process of its own.
  */
+import { SHARDS } from "../cluster/khonsu-cluster.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { SmallBankOptions } from "../workloads/smallbank.ts";
 import { type Scale, STANDARD } from "../workloads/tpcc/scale.ts";
@@ -18,7 +19,7 @@ import { WORKLOAD_NOTES } from "./workload-notes.ts";
 import { onCluster } from "./workload-on-cluster.ts";
 import { onEmbedded } from "./workload-on-embedded.ts";
 
-const PLACEMENT = { shards: 16, delimiter: DELIMITER };
+const PLACEMENT = { shards: SHARDS, delimiter: DELIMITER };
 
 export const smallBank: Measure = (options) => {
   const { quick } = options;
