@@ -20,6 +20,15 @@ test("CRC-32C of a whole is CRC-32C of its parts, one after the other", () => {
   );
 });
 
+test("CRC-32C of long input at any offset is that of its bytes one by one", () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ minLength: 90, maxLength: 300 }), fc.nat(17), (buffer, offset) => {
+      const bytes = buffer.subarray(offset);
+      expect(crc32c(bytes, 5)).toBe(bytes.reduce((sum, byte) => crc32c(Uint8Array.of(byte), sum), 5));
+    }),
+  );
+});
+
 test("PX-13 a flipped bit, another slot or another proposer changes the checksum of an entry", () => {
   const command = {
     kind: "command",
