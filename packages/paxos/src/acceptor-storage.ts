@@ -105,6 +105,12 @@ export interface AcceptorStorage {
   write(batch: WriteBatch): Promise<void>;
 
   /**
+   * For a storage that gathers the writes of a turn of the event loop: begins them now, if the disk is free.
+   * The driver calls it before long work, which the disk then need not wait for.
+   */
+  hurry?(): void;
+
+  /**
    * Stores an image that this replica made, and resolves once the image is durable. The image becomes the
    * current one with the `checkpoint` record of its slot.
    */

@@ -30,6 +30,22 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
     () => true,
   );
   const { pristine } = await checkFiles(location, isCovered);
+  const level = await openLevel(location);
+  try {
+    return await withJournal(location, level, plain(level, pristine), options);
+  } catch (error) {
+    await level.close();
+    throw readFailure(error);
+  }
+}
+
+/** Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. */
+export async function openSynced(location: string): Promise<LevelDatabase> {
+  const { pristine } = await checkFiles(location);
+  return plain(await openLevel(location), pristine);
+}
+
+async function openLevel(location: string): Promise<OpenLevel> {
   const level = new ClassicLevel<Uint8Array, Uint8Array>(location, {
     keyEncoding: "view",
     valueEncoding: "view",
@@ -40,12 +56,7 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
   } catch (error) {
     throw openFailure(location, error);
   }
-  try {
-    return await withJournal(location, level, plain(level, pristine), options);
-  } catch (error) {
-    await level.close();
-    throw readFailure(error);
-  }
+  return level;
 }
 
 /** Writes the records of the journal to `level`, and puts a journal before it if `journaled` is set. */

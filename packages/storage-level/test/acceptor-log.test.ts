@@ -81,6 +81,20 @@ test("what comes while a batch is on its way goes out together with the next", a
   expect(database.batches.slice(1).map((operations) => operations.length)).toEqual([2, 3]);
 });
 
+test("a write that is hurried leaves in the same call, but never beside another", async () => {
+  const database = recordingDatabase();
+  const { storage } = await opened(await LevelAcceptorLog.over(database), "g");
+  database.batches.length = 0;
+  const first = storage.write(batchOf(identity, promised(1)));
+  storage.hurry!();
+  expect(database.batches).toHaveLength(1);
+  const second = storage.write(batchOf(accepted(1, 1)));
+  storage.hurry!();
+  expect(database.batches).toHaveLength(1);
+  await Promise.all([first, second]);
+  expect(database.batches).toHaveLength(2);
+});
+
 test("a barrier waits for what is before it and writes nothing", async () => {
   const database = recordingDatabase();
   const log = await LevelAcceptorLog.over(database);

@@ -2,19 +2,17 @@
  * Opens stores that the first releases have written, changes single rows, and opens them again. The files
  * are in `earlier-stores.json`, compressed.
  */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
 import { Khonsu, optional, rowType } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
+import { unpacked } from "./earlier-stores.ts";
 import { storeFormatAt } from "./stored-format.ts";
 
-const STORES = JSON.parse(
-  await readFile(new URL("./earlier-stores.json", import.meta.url), "utf8"),
-) as Record<string, Record<string, string>>;
 const Item = rowType({ id: new Int32(), price: new Float64(), name: optional(new Utf8()) }, { key: "id" });
 
 let root: string;
@@ -22,15 +20,6 @@ beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "khonsu-earlier-"));
 });
 afterEach(async () => rm(root, { recursive: true, force: true }));
-
-async function unpacked(version: number): Promise<string> {
-  const location = join(root, String(version));
-  await mkdir(location);
-  for (const [file, content] of Object.entries(STORES[`version ${version}`]!)) {
-    await writeFile(join(location, file), gunzipSync(Buffer.from(content, "base64")));
-  }
-  return location;
-}
 
 /** The rows that the earlier release has written. */
 const WRITTEN = Array.from({ length: 313 }, (_, id) =>
@@ -43,7 +32,7 @@ test.each([
   [1, false],
   [2, true],
 ])("a store of version %i opens whole, and takes changes of rows", async (version, sync) => {
-  const location = await unpacked(version);
+  const location = await unpacked(`version ${version}`, root);
   const open = async (isSynced = sync) =>
     Khonsu.open({ storage: await LevelStorage.open({ location, sync: isSynced }) });
   const rowsIn = (db: Khonsu) => db.transact((tx) => [...tx.table("items", Item).rows()]);

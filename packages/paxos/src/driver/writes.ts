@@ -1,10 +1,16 @@
 /**
- * Hands the writes of one replica to its storage. All writes of one turn of the event loop go as one. Several
- * may be under way, and the storage completes them in order. Messages leave once the write that they depend
- * on is durable (PX-3).
+ * Hands the writes of one replica to its storage. Small writes of one turn of the event loop go as one.
+ * Several may be under way, and the storage completes them in order. Messages leave once the write that they
+ * depend on is durable (PX-3).
  */
 import type { AcceptorStorage } from "../acceptor-storage.ts";
 import type { PersistEffect } from "../effect.ts";
+
+/**
+ * A write with so many accepted entries begins at once. The disk then works while the leader sends the
+ * entries, or while a follower applies those before them.
+ */
+const HURRIED_ENTRIES = 8;
 
 export interface WriteEvents {
   /** The writes of `effects` and all earlier ones are durable. */
@@ -18,7 +24,7 @@ export class Writes {
   private readonly events: WriteEvents;
   /** The effects of the current turn. */
   private gathered: PersistEffect[] = [];
-  /** The number of effects with accepted entries that are not durable yet. */
+  /** The number of accepted entries that are not durable yet. */
   private votes = 0;
   /** Settles with the last write handed over, and so after all of them. */
   private last: Promise<void> = Promise.resolve();
@@ -35,10 +41,13 @@ export class Writes {
   }
 
   add(effect: PersistEffect): void {
-    if (holdsVotes(effect)) this.votes++;
+    const votes = votesIn(effect);
+    this.votes += votes;
     this.gathered.push(effect);
-    // The write is handed over at the end of the turn, so that later effects of the turn share it.
-    if (this.gathered.length === 1) void Promise.resolve().then(() => this.handOver());
+    if (votes >= HURRIED_ENTRIES) {
+      this.handOver();
+      this.storage.hurry?.();
+    } else if (this.gathered.length === 1) void Promise.resolve().then(() => this.handOver());
   }
 
   /** Hands over no more writes. Resolves once the current ones are durable or have failed. */
@@ -50,7 +59,7 @@ export class Writes {
   private handOver(): void {
     const effects = this.gathered;
     this.gathered = [];
-    if (this.stopped) return;
+    if (this.stopped || effects.length === 0) return;
     const { settled, write } = effects[effects.length - 1]!;
     const records = effects.length === 1 ? effects[0]!.records : effects.flatMap((effect) => effect.records);
     this.last = this.storage.write({ write, settled, records }).then(
@@ -60,12 +69,13 @@ export class Writes {
   }
 
   private onDurable(effects: readonly PersistEffect[]): void {
-    for (const effect of effects) if (holdsVotes(effect)) this.votes--;
+    for (const effect of effects) this.votes -= votesIn(effect);
     this.events.durable(effects);
   }
 }
 
-function holdsVotes({ records }: PersistEffect): boolean {
-  for (const { kind } of records) if (kind === "accepted") return true;
-  return false;
+function votesIn({ records }: PersistEffect): number {
+  let votes = 0;
+  for (const record of records) if (record.kind === "accepted") votes += record.entries.length;
+  return votes;
 }

@@ -8,18 +8,17 @@ import type { AcceptorStorage } from "@khonsu/paxos";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, readFailure } from "../failures.ts";
 import { checkFormat, type Format, writeFormat } from "../format.ts";
-import { HEAD_KEY } from "../key-codec.ts";
-import { openDatabase } from "../open-database.ts";
+import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
+import { openSynced } from "../open-database.ts";
 import { decodeHead, encodeHead, type Head, unseal } from "../record.ts";
 import { Totals } from "../totals.ts";
 import { type Operation, WriteBatch } from "../write-batch.ts";
-import { open } from "./envelope.ts";
+import { openWhole } from "./envelope.ts";
 import { FoundRecords } from "./found-records.ts";
 import { addAll, GroupCommit } from "./group-commit.ts";
 import { GroupLog } from "./group-log.ts";
+import { JOURNALED_LOG_FORMAT, LOG_FORMAT, withJournal } from "./log-journal.ts";
 import { LOG_TAG, rangeOf } from "./log-keys.ts";
-
-export const LOG_FORMAT: Format = { format: "khonsu-acceptor-log", version: 2 };
 
 export interface AcceptorLogOptions {
   /** Called with the duration of each synced write in milliseconds, for metrics. */
@@ -59,18 +58,29 @@ export class LevelAcceptorLog {
    * const storage = log.group("shard 7");
    */
   static async open(location: string, options: AcceptorLogOptions = {}): Promise<LevelAcceptorLog> {
-    return LevelAcceptorLog.over(await openDatabase(location), options);
+    return LevelAcceptorLog.#start(await openSynced(location), location, options);
   }
 
-  /** Opens the logs in an open database, which they close. */
+  /** Opens the logs in an open database, which they close. They have no journal. */
   static async over(database: LevelDatabase, options: AcceptorLogOptions = {}): Promise<LevelAcceptorLog> {
+    return LevelAcceptorLog.#start(database, undefined, options);
+  }
+
+  /** @param location the directory of the journal; undefined for none */
+  static async #start(
+    below: LevelDatabase,
+    location: string | undefined,
+    options: AcceptorLogOptions,
+  ): Promise<LevelAcceptorLog> {
+    let database = below;
     try {
+      await createIfEmpty(below);
+      if (location !== undefined) database = await withJournal(location, below);
       const totals = new Totals();
       const found = new FoundRecords(database);
-      const head = await verify(database, totals, found);
-      if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
-      if (head === undefined) await create(database);
-      return new LevelAcceptorLog(database, totals, found, head?.timestamp ?? 0, options);
+      const formats = location === undefined ? [LOG_FORMAT] : [LOG_FORMAT, JOURNALED_LOG_FORMAT];
+      const head = await verify(database, formats, totals, found);
+      return new LevelAcceptorLog(database, totals, found, head.timestamp, options);
     } catch (error) {
       await database.close();
       throw readFailure(error);
@@ -99,8 +109,7 @@ export class LevelAcceptorLog {
     const removed: { checksum: number; bytes: number }[] = [];
     for (const tag of Object.values(LOG_TAG)) {
       for await (const [key, value] of this.#database.iterator(rangeOf(tag, group))) {
-        const opened = open(key, value);
-        if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);
+        const opened = openWhole(key, value);
         operations.push({ type: "del", key });
         removed.push({ checksum: opened.checksum, bytes: value.byteLength });
       }
@@ -130,19 +139,19 @@ export class LevelAcceptorLog {
 /** Checks the header of each record, and compares the totals of all records with the head (AL-2, AL-3). */
 async function verify(
   database: LevelDatabase,
+  formats: readonly Format[],
   totals: Totals,
   found: FoundRecords,
-): Promise<Head | undefined> {
+): Promise<Head> {
   let head: Head | undefined;
   let first = true;
   for await (const [key, value] of database.iterator({})) {
-    if (first) checkFormat(key, value, LOG_FORMAT);
+    if (first) checkFormat(key, value, ...formats);
     else if (Buffer.compare(key, HEAD_KEY) === 0)
       head = unseal(key, value) === undefined ? undefined : decodeHead(value);
     else totals.add(found.add(key, value), value.byteLength);
     first = false;
   }
-  if (first) return undefined;
   if (head === undefined) throw corrupt("the head record is missing or damaged");
   if (head.records !== totals.records || head.bytes !== totals.bytes || head.digest !== totals.digest) {
     throw corrupt(
@@ -152,7 +161,10 @@ async function verify(
   return head;
 }
 
-async function create(database: LevelDatabase): Promise<void> {
+async function createIfEmpty(database: LevelDatabase): Promise<void> {
+  if ((await database.getMany([FORMAT_KEY]))[0] !== undefined) return;
+  for await (const _ of database.iterator({})) return;
+  if (database.pristine === false) throw corrupt("all of its records are lost");
   const batch = new WriteBatch();
   writeFormat(LOG_FORMAT, batch);
   batch.put(HEAD_KEY, encodeHead(HEAD_KEY, { timestamp: 0, records: 0, bytes: 0, digest: 0 }));

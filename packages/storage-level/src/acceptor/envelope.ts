@@ -4,7 +4,9 @@
  * tells which slots were accepted under which ballot, and the replica fetches the entries from its peers
  * (AL-2).
  */
+
 import { crc32 } from "node:zlib";
+import { corrupt } from "../failures.ts";
 import type { PackedRecords } from "./record-codec.ts";
 
 const PREFIX_BYTES = 8;
@@ -60,6 +62,13 @@ export function open(key: Uint8Array, value: Uint8Array): Opened | undefined {
   const header = bytes.subarray(PREFIX_BYTES, end);
   const content = new Uint8Array(value.buffer, value.byteOffset + end, value.byteLength - end);
   return { checksum, header, content };
+}
+
+/** As `open`. @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the header is damaged */
+export function openWhole(key: Uint8Array, value: Uint8Array): Opened {
+  const opened = open(key, value);
+  if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);
+  return opened;
 }
 
 function checksumOf(key: Uint8Array, value: Uint8Array, headerBytes: number): number {

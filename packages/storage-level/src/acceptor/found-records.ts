@@ -3,8 +3,7 @@
  * replica holds its whole log in memory anyway, so to read it a second time would only delay the start.
  */
 import type { LevelDatabase } from "../database.ts";
-import { corrupt } from "../failures.ts";
-import { type Opened, open } from "./envelope.ts";
+import { type Opened, openWhole } from "./envelope.ts";
 import { type FoundPiece, foundPiece } from "./image-pieces.ts";
 import { groupIn, integerIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
 
@@ -34,8 +33,7 @@ export class FoundRecords {
    * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if its header is damaged
    */
   add(key: Uint8Array, value: Uint8Array): number {
-    const opened = open(key, value);
-    if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);
+    const opened = openWhole(key, value);
     const { checksum, header, content } = opened;
     const bytes = value.byteLength;
     if (key[0] === LOG_TAG.image) this.#groupOf(key).pieces.push(foundPiece(key, opened, bytes));

@@ -31,7 +31,9 @@ export class GroupCommit {
   readonly #database: LevelDatabase;
   readonly #totals: Totals;
   #waiting: Waiting[] = [];
-  #pumping: Promise<void> | undefined;
+  /** Resolves once the batch under way has landed or failed. */
+  #landing: Promise<void> | undefined;
+  #isScheduled = false;
   #failure: Error | undefined;
   #batches: number;
 
@@ -61,30 +63,37 @@ export class GroupCommit {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ add, resolve, reject });
-      this.#pumping ??= this.#pump();
+      this.#schedule();
     });
+  }
+
+  /** Writes the next batch now, unless one is under way. */
+  start(): void {
+    if (this.#landing !== undefined || this.#waiting.length === 0) return;
+    const group = this.#waiting;
+    this.#waiting = [];
+    this.#landing = this.#land(group).then(
+      () => {
+        this.#landing = undefined;
+        for (const one of group) one.resolve();
+        this.#schedule();
+      },
+      (error: unknown) => this.#fail(group, error),
+    );
   }
 
   /** Resolves once no write is pending. */
   async idle(): Promise<void> {
-    await this.#pumping;
+    for (this.start(); this.#landing !== undefined; this.start()) await this.#landing;
   }
 
-  async #pump(): Promise<void> {
-    await endOfTurn();
-    while (this.#waiting.length > 0) {
-      const group = this.#waiting;
-      this.#waiting = [];
-      try {
-        await this.#land(group);
-      } catch (error) {
-        this.#fail(group, error);
-        break;
-      }
-      for (const one of group) one.resolve();
-      await endOfTurn();
-    }
-    this.#pumping = undefined;
+  #schedule(): void {
+    if (this.#isScheduled || this.#landing !== undefined || this.#waiting.length === 0) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.start();
+    });
   }
 
   async #land(group: readonly Waiting[]): Promise<void> {
@@ -104,12 +113,9 @@ export class GroupCommit {
       "Cannot write to the acceptor log; it takes no more until it is opened again",
       error,
     );
+    this.#landing = undefined;
     const refused = [...group, ...this.#waiting];
     this.#waiting = [];
     for (const one of refused) one.reject(this.#failure);
   }
-}
-
-function endOfTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }

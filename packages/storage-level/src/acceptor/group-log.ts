@@ -105,6 +105,10 @@ export class GroupLog implements AcceptorStorage {
     return this.#landing;
   }
 
+  hurry(): void {
+    this.#commit.start();
+  }
+
   saveImage(slot: Slot, image: Uint8Array): Promise<void> {
     return this.saveImageFrom(slot, [image]);
   }

@@ -19,6 +19,8 @@ export interface JournalLimits {
    * Default: 1 MiB.
    */
   readonly batchBytesMax: number;
+  /** LevelDB gets batches together once they have this size. Default: it gets each one by itself. */
+  readonly gatheredBytes?: number;
 }
 
 export const JOURNAL_LIMITS: JournalLimits = { fileBytesMax: 2 ** 23, batchBytesMax: 2 ** 20 };

@@ -13,6 +13,9 @@ import type { JournalContents } from "./read-journal.ts";
 /** The size of the batches in which records are written to LevelDB again. */
 const REPLAYED_OPERATIONS = 1024;
 
+/** Handing so many operations to LevelDB takes the event loop about a millisecond. */
+const GATHERED_OPERATIONS_MAX = 512;
+
 type IteratorOptions = Parameters<LevelDatabase["iterator"]>[0];
 
 const UNSYNCED = { sync: false };
@@ -30,8 +33,9 @@ export class JournaledDatabase implements LevelDatabase {
   readonly #below: Below;
   readonly #journal: Journal;
   readonly #limits: JournalLimits;
-  /** The batch that the journal has and LevelDB has not been given yet. */
+  /** The operations that the journal has and LevelDB has not been given yet, and their size. */
   #pending: Operation[] | undefined = undefined;
+  #pendingBytes = 0;
   /** Resolves once LevelDB has all batches that it was given. */
   #applied: Promise<void> = Promise.resolve();
   /** The number of batches that the journal has and LevelDB has not. */
@@ -76,14 +80,18 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   async batch(operations: Operation[]): Promise<void> {
-    if (bytesOf(operations) > this.#limits.batchBytesMax) return this.#writeDirectly(operations);
+    const bytes = bytesOf(operations);
+    if (bytes > this.#limits.batchBytesMax) return this.writeDirectly(operations);
     const written = this.#journal.append(operations, this.#settle);
-    const applied = this.#apply();
+    if (this.#isApplicationDue) void this.#apply();
     await written;
-    await applied;
-    this.#pending = operations;
-    this.#behind++;
-    if (this.#isApplicationDue) return;
+    const isDue =
+      this.#pendingBytes + bytes >= (this.#limits.gatheredBytes ?? 0) ||
+      (this.#pending?.length ?? 0) + operations.length >= GATHERED_OPERATIONS_MAX;
+    // LevelDB stays at most two of its batches behind, which bounds the memory.
+    if (isDue) await this.#applied;
+    this.#gather(operations, bytes);
+    if (!isDue || this.#isApplicationDue) return;
     this.#isApplicationDue = true;
     // LevelDB gets the batch later in this turn of the event loop, so that the caller is answered first and
     // can send the next one.
@@ -110,10 +118,10 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   /**
-   * Writes a large batch past the journal. The journal is emptied first, or a replay would put older records
+   * Writes a batch past the journal. The journal is emptied first, or a replay would put older records
    * over the batch.
    */
-  async #writeDirectly(operations: Operation[]): Promise<void> {
+  async writeDirectly(operations: Operation[]): Promise<void> {
     await this.#journal.clear(this.#settle);
     await this.#below.database.batch(operations, { sync: true });
   }
@@ -128,13 +136,21 @@ export class JournaledDatabase implements LevelDatabase {
     await this.#below.flush();
   };
 
+  #gather(operations: readonly Operation[], bytes: number): void {
+    if (this.#pending === undefined) this.#behind++;
+    this.#pending ??= [];
+    for (const operation of operations) this.#pending.push(operation);
+    this.#pendingBytes += bytes;
+  }
+
   /** Gives LevelDB the pending batch, after the earlier ones. */
   #apply(): Promise<void> {
     const operations = this.#pending;
     if (operations === undefined) return this.#applied;
     this.#pending = undefined;
+    this.#pendingBytes = 0;
     this.#applied = this.#applied.then(() => this.#hand(operations));
-    // The next batch reports the error.
+    // A later batch reports the error.
     this.#applied.catch(() => {});
     return this.#applied;
   }
