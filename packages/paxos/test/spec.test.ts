@@ -25,7 +25,7 @@ const rows = new Map(
 
 test("every invariant has a row that says what enforces it, and every row an invariant", () => {
   const numbered = new Set(invariants.match(/^\| (PX-\d+)/gm)?.map((line) => line.slice(2)));
-  expect(numbered.size).toBe(21);
+  expect(numbered.size).toBe(22);
   expect(new Set(rows.keys())).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);

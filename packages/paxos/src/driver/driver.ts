@@ -24,6 +24,7 @@ import { Gathering } from "./gathering.ts";
 import { ImageGain } from "./image-gain.ts";
 import { readChunk, restore, takeCheckpoint } from "./images.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
+import { Reserves } from "./reserves.ts";
 import { Ticks } from "./ticks.ts";
 import type { Outcome, Waiter } from "./waiting.ts";
 import { Writes } from "./writes.ts";
@@ -37,6 +38,11 @@ export interface DriverOptions {
   readonly stateMachine: StateMachine;
   /** The length of a tick in milliseconds. Default 50. */
   readonly tickMilliseconds?: number;
+  /**
+   * How long a busy leader may hold accepts for followers that its quorum does not need, to send them as one.
+   * A command waits that much longer when a needed follower pauses. Keep it below a tick. Default 0: never.
+   */
+  readonly reserveDelayMilliseconds?: number;
   /**
    * Called once when the replica has stopped for good, also when it was removed. The application must alert
    * people.
@@ -66,6 +72,7 @@ export class Driver {
   private cancelHope: () => void = () => {};
   private readonly gathering: Gathering;
   private readonly writes: Writes;
+  private readonly reserves: Reserves;
   private readSequence = 0;
   private isTakingCheckpoint = false;
   private readonly imageGain: ImageGain;
@@ -90,7 +97,16 @@ export class Driver {
     this.tickMilliseconds = options.tickMilliseconds ?? 50;
     const pace = () => (this.ticksSinceWork >= IDLE_TICKS ? this.replica.restTicks : 1);
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
-    this.gathering = new Gathering({ ...DEFAULT_LIMITS, ...options.replica });
+    const limits = { ...DEFAULT_LIMITS, ...options.replica };
+    this.gathering = new Gathering(limits);
+    this.reserves = new Reserves({
+      self: options.replica.self,
+      transport: options.transport,
+      clock: options.clock,
+      limits,
+      delayMs: options.reserveDelayMilliseconds ?? 0,
+      configuration: () => replica.configuration,
+    });
     this.imageGain = new ImageGain(options.stateMachine);
     this.writes = new Writes(options.storage, {
       durable: (effects) => this.onDurable(effects),
@@ -104,7 +120,9 @@ export class Driver {
   }
 
   /** Handles a message for this replica. The caller passes on every message that arrives. */
-  receive({ from, to, message }: Envelope): void {
+  receive(envelope: Envelope): void {
+    const { from, to, message } = envelope;
+    this.reserves.onReceived(envelope);
     this.feed({ kind: "received", from, to, message });
   }
 
@@ -193,6 +211,7 @@ export class Driver {
   async close(): Promise<void> {
     this.closed = true;
     this.ticks.stop();
+    this.reserves.releaseAll();
     this.cancelHope();
     await this.writes.stop();
     this.answers.rejectAll(CLOSED);
@@ -252,6 +271,7 @@ export class Driver {
     if (this.closed) return;
     this.closed = true;
     this.ticks.stop();
+    this.reserves.releaseAll();
     this.cancelHope();
     this.answers.rejectAll(error.message);
     this.options.onFenced(error);
@@ -270,7 +290,7 @@ export class Driver {
         this.writes.add(effect);
         break;
       case "send":
-        this.options.transport.send(effect.envelope);
+        this.reserves.send(effect.envelope);
         break;
       case "decided":
         this.apply(effect.first, effect.entries);
@@ -333,7 +353,7 @@ export class Driver {
 
   private onDurable(effects: readonly PersistEffect[]): void {
     if (this.closed) return;
-    for (const { release } of effects) for (const envelope of release) this.options.transport.send(envelope);
+    for (const { release } of effects) for (const envelope of release) this.reserves.send(envelope);
     this.feed({ kind: "persisted", write: effects[effects.length - 1]!.write });
     this.feedProposals();
   }

@@ -322,6 +322,7 @@ export class TestCluster {
         checkpointEntries: this.#options.checkpointEntries ?? 50,
         retainEntries: 10,
       },
+      reserveDelayMilliseconds: 10,
       storage: {
         ...storage,
         recover: async () => {
