@@ -116,6 +116,7 @@ export class ClusterMember {
       const reason = "it has left the cluster: empty its disk to use its number again";
       throw new ClusterError("KHONSU_MEMBER_RETIRED", `Cannot start node ${this.#self.node}: ${reason}`);
     }
+    if (this.#isClosed) return;
     this.#mover = new Mover({ directory: this.directory, runtime, ask: this.#ask, movesMax, roundMs });
     const onProblem = (shard: number, error: unknown) => this.#options.onShiftProblem?.(shard, error);
     const shared = { directory: this.directory, node: this.node, runtime, onProblem };

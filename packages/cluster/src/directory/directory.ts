@@ -4,9 +4,11 @@
  * without a replica, and those that a change has just deprived of theirs. An older state never replaces a
  * newer one (PL-4).
  */
+
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { decodeDirectoryCommand, encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
@@ -31,6 +33,7 @@ const TOLD_FACTOR = 5;
 
 export class Directory {
   readonly #options: DirectoryOptions;
+  readonly #timer: ChoreTimer;
   readonly #listeners = new Set<(state: DirectoryState) => void>();
   #state: DirectoryState | undefined = undefined;
   #consensus: Consensus | undefined = undefined;
@@ -38,6 +41,7 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
     this.#schedulePoll();
   }
 
@@ -147,6 +151,7 @@ export class Directory {
   /** Stops asking other nodes. */
   close(): void {
     this.#isClosed = true;
+    this.#timer.close();
   }
 
   #schedulePoll(): void {
@@ -154,8 +159,7 @@ export class Directory {
     // A node that follows the log of the directory hears of changes at once. It only asks in case that it was
     // removed from the group and is not told.
     const isTold = this.#consensus?.status().leader !== undefined;
-    runtime.schedule(jittered(runtime, 2 * (isTold ? TOLD_FACTOR * pollMs : pollMs)), () => {
-      if (this.#isClosed) return;
+    this.#timer.set(jittered(runtime, 2 * (isTold ? TOLD_FACTOR * pollMs : pollMs)), () => {
       this.#poll().finally(() => this.#schedulePoll());
     });
   }

@@ -2,10 +2,12 @@
  * Divides shards that have become too large, so that restarts stay short and a replica is soon where it is
  * needed. The node that leads such a shard begins this. Every node runs it.
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { fairCut } from "../shifts/fair-cut.ts";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { Directory } from "./directory.ts";
 import type { ShardChange } from "./plan-shift.ts";
@@ -27,8 +29,8 @@ const REST_MS = 600_000;
 
 export class Growth {
   readonly #options: GrowthOptions;
+  readonly #timer: ChoreTimer;
   readonly #restMs: number;
-  #isClosed = false;
   /** The last shift that this node knows of, and since when there was no other. */
   #last = 0;
   #restsSince: number;
@@ -37,19 +39,19 @@ export class Growth {
 
   constructor(options: GrowthOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
     this.#restMs = options.restMs ?? REST_MS;
     this.#restsSince = options.runtime.now();
     this.#schedule();
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#timer.close();
   }
 
   #schedule(): void {
     const { runtime } = this.#options;
-    runtime.schedule(jittered(runtime, this.#restMs / 5), () => {
-      if (this.#isClosed) return;
+    this.#timer.set(jittered(runtime, this.#restMs / 5), () => {
       void this.#look().finally(() => this.#schedule());
     });
   }

@@ -3,7 +3,9 @@
  * shards at a time, and only while a page is in use. The result may be a few seconds old, and no decision
  * depends on it.
  */
+
 import type { Runtime } from "@khonsu/core";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import type { AskNode, Directory } from "./directory.ts";
 import { GroupAccess } from "./group-access.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
@@ -23,6 +25,7 @@ const SHARDS_MAX = 64;
 
 export class LeaderSurvey {
   readonly #options: LeaderSurveyOptions;
+  readonly #timer: ChoreTimer;
   readonly #groups: GroupAccess;
   readonly #leaders = new Map<number, number>();
   /** By the clock of the runtime. */
@@ -34,6 +37,7 @@ export class LeaderSurvey {
 
   constructor(options: LeaderSurveyOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
     this.#groups = new GroupAccess(options.ask);
   }
 
@@ -50,13 +54,14 @@ export class LeaderSurvey {
   /** Stops asking. */
   close(): void {
     this.#isClosed = true;
+    this.#timer.close();
   }
 
   async #round(): Promise<void> {
     const { directory, runtime } = this.#options;
     if (directory.state !== undefined) await this.#ask(directory.state);
     this.#isRunning = !this.#isClosed && runtime.now() - this.#lookedAt < LOOKED_AT_MS;
-    if (this.#isRunning) runtime.schedule(EVERY_MS, () => void this.#round());
+    if (this.#isRunning) this.#timer.set(EVERY_MS, () => void this.#round());
     else this.#leaders.clear();
   }
 

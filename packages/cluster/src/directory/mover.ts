@@ -4,7 +4,9 @@
  * that a new leader can continue. A step may be repeated, and the group or the directory refuses one that
  * does not fit (PL-6).
  */
+
 import type { Runtime } from "@khonsu/core";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered } from "../time/pause.ts";
 import type { DirectoryCommand } from "./command.ts";
 import type { AskNode, Directory } from "./directory.ts";
@@ -44,6 +46,7 @@ const STEPS_MAX = 6;
 
 export class Mover {
   readonly #options: MoverOptions;
+  readonly #timer: ChoreTimer;
   readonly #groups: GroupAccess;
   readonly #sweep: GroupSweep;
   /** The nodes that should have replicas, for the members and shards of the state when this was computed. */
@@ -52,12 +55,11 @@ export class Mover {
     | undefined;
   /** How many rounds in a row have found nothing to do. */
   #quietRounds = 0;
-  /** Set during the pause between two rounds. */
-  #cancelPause: (() => void) | undefined;
   #isClosed = false;
 
   constructor(options: MoverOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
     this.#groups = new GroupAccess(options.ask);
     this.#sweep = new GroupSweep({
       groups: this.#groups,
@@ -71,14 +73,13 @@ export class Mover {
 
   close(): void {
     this.#isClosed = true;
+    this.#timer.close();
   }
 
   #schedule(): void {
     const { runtime, roundMs = 100 } = this.#options;
     const pauseMs = this.#isQuiet ? QUIET_FACTOR * roundMs : roundMs;
-    this.#cancelPause = runtime.schedule(jittered(runtime, 2 * pauseMs), () => {
-      this.#cancelPause = undefined;
-      if (this.#isClosed) return;
+    this.#timer.set(jittered(runtime, 2 * pauseMs), () => {
       const { directory } = this.#options;
       const round =
         directory.isLeader && directory.state !== undefined
@@ -103,9 +104,7 @@ export class Mover {
   #hurry(): void {
     const wasQuiet = this.#isQuiet;
     this.#quietRounds = 0;
-    if (!wasQuiet || this.#cancelPause === undefined) return;
-    this.#cancelPause();
-    this.#schedule();
+    if (wasQuiet && this.#timer.isSet) this.#schedule();
   }
 
   /** Resolves with whether there was nothing to do. */

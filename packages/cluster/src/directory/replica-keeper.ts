@@ -7,9 +7,11 @@
  * PL-10: the data of a replica is deleted only if a state of the directory that knows its incarnation does
  * not list it any more. Its group has removed it by then.
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -46,6 +48,7 @@ const AGAIN_MS = 1000;
 
 export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
+  readonly #timer: ChoreTimer;
   /** The incarnation of each open replica, by group. */
   readonly #open = new Map<number, number>();
   #log: DirectoryLog | undefined = undefined;
@@ -55,6 +58,7 @@ export class ReplicaKeeper {
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
   }
 
   /**
@@ -70,6 +74,7 @@ export class ReplicaKeeper {
   /** Stops opening and closing replicas. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#timer.close();
     await this.#working;
   }
 
@@ -98,8 +103,7 @@ export class ReplicaKeeper {
   /** Schedules another pass, for what failed or has to wait for the directory. */
   #scheduleAgain(): void {
     const { runtime } = this.#options;
-    runtime.schedule(jittered(runtime, AGAIN_MS), () => {
-      if (this.#isClosed) return;
+    this.#timer.set(jittered(runtime, AGAIN_MS), () => {
       void this.#reconcile();
       this.#scheduleAgain();
     });

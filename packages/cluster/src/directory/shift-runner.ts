@@ -2,10 +2,12 @@
  * Carries out the shift that the directory names. The node that leads the giver does it, so that a new leader
  * goes on where the old one stopped. Every node runs this.
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { KeyLayout, Shift } from "../ports/key-layout.ts";
 import { copyKeys } from "../shifts/copy-keys.ts";
+import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered } from "../time/pause.ts";
 import type { Directory } from "./directory.ts";
 import { shiftsOf } from "./shift-changes.ts";
@@ -25,17 +27,20 @@ const LAST_ROUND = 2 ** 32 - 1;
 
 export class ShiftRunner {
   readonly #options: ShiftRunnerOptions;
+  readonly #timer: ChoreTimer;
   #isRunning = false;
   #isClosed = false;
 
   constructor(options: ShiftRunnerOptions) {
     this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
     options.directory.listen(() => this.#look());
     this.#look();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#timer.close();
   }
 
   /** Begins the next round if a shift is under way. Otherwise the next change of the directory begins it. */
@@ -43,7 +48,7 @@ export class ShiftRunner {
     const { roundMs, runtime } = this.#options;
     if (this.#isRunning || this.#isClosed || this.#underWay() === undefined) return;
     this.#isRunning = true;
-    runtime.schedule(jittered(runtime, 2 * roundMs), () => {
+    this.#timer.set(jittered(runtime, 2 * roundMs), () => {
       void this.#run().finally(() => {
         this.#isRunning = false;
         this.#look();

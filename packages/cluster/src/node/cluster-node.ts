@@ -63,7 +63,7 @@ interface Hosted {
  * second. Without any, the next search is later.
  */
 const LOOK_TICKS = 10;
-const IDLE_LOOK_TICKS = 20;
+const IDLE_LOOK_TICKS = 25;
 
 export class ClusterNode {
   readonly router: Router;

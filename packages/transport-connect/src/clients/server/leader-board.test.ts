@@ -34,11 +34,11 @@ test("who comes is told at once, and then of changes alone", () => {
   clock.pass(1000);
   expect(first.heard).toHaveLength(1);
   world.leaders = [1, 2];
-  clock.pass(100);
+  clock.pass(250);
   const second = join();
   for (const { heard } of [first, second]) expect(heard.at(-1)?.nodes).toEqual([1, 2]);
   world.addresses = ["a:1", "b:1"];
-  clock.pass(100);
+  clock.pass(250);
   for (const { heard } of [first, second]) expect(heard.at(-1)?.members).toHaveLength(2);
   expect([first.heard.length, second.heard.length]).toEqual([3, 2]);
 });
@@ -61,6 +61,6 @@ test("a node that does not know its cluster yet tells nothing, and then all", ()
   const { heard } = join();
   expect(heard).toEqual([{ nodes: [], members: [] }]);
   world.shardCount = 2;
-  clock.pass(100);
+  clock.pass(250);
   expect(heard.at(-1)).toEqual({ nodes: [1, 0], members: [{ node: 1, address: "a:1" }] });
 });

@@ -21,7 +21,7 @@ export interface LeaderBoardOptions {
 type Listener = (hints: LeaderHints) => void;
 
 /** The time between two checks while a session is open, in milliseconds. */
-const LOOK_MS = 100;
+const LOOK_MS = 250;
 
 export class LeaderBoard {
   readonly #options: LeaderBoardOptions;
