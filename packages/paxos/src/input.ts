@@ -15,9 +15,10 @@ export type Input =
    * Time has passed, by default one tick. The driver decides how long a tick is. A round trip to any member
    * should take fewer than `electionTimeoutTicks / 2`. After a pause the driver feeds the missed ticks in one
    * input, before any other. `missed` tells how many of `ticks` went by while the process could not run, by
-   * default none. Elections and repeats do not count them, and leases do.
+   * default none. Elections and repeats do not count them, and leases do. `number` is that of the last
+   * tick on a clock that several replicas share; those that lead then send their heartbeats in the same tick.
    */
-  | { readonly kind: "tick"; readonly ticks?: number; readonly missed?: number }
+  | { readonly kind: "tick"; readonly ticks?: number; readonly missed?: number; readonly number?: number }
   /** A message has arrived. The network may lose, repeat, delay and reorder messages, but not forge them. */
   | { readonly kind: "received"; readonly from: ReplicaId; readonly to: ReplicaId; readonly message: Message }
   /**

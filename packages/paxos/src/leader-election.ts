@@ -41,6 +41,9 @@ const LOST_CAMPAIGNS_MAX = 3;
 /** How many ticks later than a round the leader's next heartbeat may come before a listening voter asks. */
 const LATE_TICKS = 1;
 
+/** A shorter round cannot spare a tick. */
+const BEAT_ROUND_TICKS_MIN = 4;
+
 /** What the replica must do at the end of a round. */
 export type ElectionVerdict = "none" | "campaign" | "resign";
 
@@ -238,6 +241,15 @@ export class LeaderElection {
     this.expecting = false;
     this.isListening = false;
     return verdict;
+  }
+
+  /**
+   * Shortens a healthy leader's new round by a tick, unless it has begun at a multiple of its length. After a
+   * few rounds, the heartbeats of all groups that a process leads travel together.
+   */
+  approachBeat(tickNumber: number): void {
+    const hasTime = this.isHealthy && this.lag === 0 && this.roundTicks >= BEAT_ROUND_TICKS_MIN;
+    if (hasTime && tickNumber % this.roundTicks !== 0) this.roundEndsAt--;
   }
 
   private judge(view: ElectionView): ElectionVerdict {

@@ -92,7 +92,7 @@ export class Leadership {
   }
 
   /** Ends the election round if it is over, acts on the result, and asks all members for the next round. */
-  endRound(): void {
+  endRound(tickNumber?: number): void {
     const { acceptor, election, learner } = this.roles;
     const { ballot, ownLeader } = this;
     const { mayLead, stalled } = this.eligibility;
@@ -102,6 +102,7 @@ export class Leadership {
     const view = { configuration, ballot, promised, leading, mayLead, stalled };
     if (!election.isRoundOver(view)) return;
     const verdict = election.endRound(view);
+    if (leading && tickNumber !== undefined) election.approachBeat(tickNumber);
     if (verdict === "resign") this.resign();
     if (verdict === "campaign") this.begin(false);
     if (!isMember(configuration, this.context.self)) return;

@@ -131,7 +131,7 @@ export class Replica {
   }
 
   private readonly onInput: InputHandlers = {
-    tick: ({ missed = 0, ticks = 1 }) => this.onTick(ticks, missed),
+    tick: ({ missed = 0, number, ticks = 1 }) => this.onTick(ticks, missed, number),
     received: ({ from, to, message }) => this.onReceived(from, to, message),
     proposed: (input) => {
       const { admission, leadership, proposals } = this.roles;
@@ -171,13 +171,13 @@ export class Replica {
     );
   }
 
-  private onTick(ticks: number, missed: number): void {
+  private onTick(ticks: number, missed: number, number: number | undefined): void {
     const { catchUp, confirmation, context, images, leadership, membership, proposals, transfer } =
       this.roles;
     context.now += ticks - missed;
     context.elapsed += ticks;
     context.outbox.settle();
-    leadership.endRound();
+    leadership.endRound(number);
     leadership.leader?.onTick();
     // The leader may have resigned in `endRound`.
     const { leader } = leadership;

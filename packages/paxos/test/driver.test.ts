@@ -246,3 +246,17 @@ test("a disk that fails fences the replica, loudly, and the others go on", async
   await world.pass(5);
   expect((await decided).slot).toBeGreaterThan(0);
 });
+
+test.each([1, 2, 3, 4])(
+  "a leader's heartbeats come to the beat of the clock, if it began %i ticks after it",
+  async (late) => {
+    const world = new World();
+    await world.pass(late);
+    for (const id of IDS) await world.open(id, { kind: "found", configuration: GROUP });
+    await world.pass(70 - late);
+    const times = new Set<number>();
+    world.onSend = ({ message }) => void (message.kind === "ping" && times.add(world.now()));
+    await world.pass(15);
+    expect([...times]).toEqual([3750, 4000, 4250]);
+  },
+);

@@ -229,8 +229,8 @@ export class Driver {
     const ticks = this.ticks.take();
     if (ticks > 0) {
       this.ticksSinceWork += ticks;
-      const { missed } = this.ticks;
-      this.inputs.push(missed > 0 ? { kind: "tick", ticks, missed } : { kind: "tick", ticks });
+      const { missed, number } = this.ticks;
+      this.inputs.push({ kind: "tick", ticks, missed, number });
       if (this.imageGain.isDue) this.inputs.push({ kind: "checkpointRequested" });
       if (!this.gathering.isEmpty) this.inputs.push({ kind: "proposed", proposals: this.gathering.take() });
     }

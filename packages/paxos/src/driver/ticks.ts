@@ -78,6 +78,11 @@ export class Ticks {
     return ticks;
   }
 
+  /** The number of the last tick that was taken, counted from the origin of the clock. */
+  get number(): number {
+    return Math.round(this.takenAt / this.milliseconds);
+  }
+
   /** How many of the ticks that were taken last went by because the process was paused or busy. */
   get missed(): number {
     return this.missedTicks;

@@ -3,6 +3,7 @@
  * answers. The network does not read their content. `docs/spec/wire.md` numbers the rules.
  */
 
+import { untilBeat } from "@khonsu/cluster";
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { messageOf, TransportError } from "../errors.ts";
 import type { Hello } from "../gen/khonsu/peer/v1/peer_pb.ts";
@@ -180,7 +181,7 @@ export class PeerNetwork {
   }
 
   #scheduleBeat(): void {
-    this.#cancelBeat = this.#runtime.schedule(this.#limits.heartbeatMs, () => {
+    this.#cancelBeat = this.#runtime.schedule(untilBeat(this.#runtime, this.#limits.heartbeatMs), () => {
       for (const [node, peer] of this.#peers) {
         peer.beat();
         if (peer.isForgotten) this.#peers.delete(node);
