@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type Ballot, sameBallot } from "./ballot.ts";
 import { Log } from "./log.ts";
 import { replicaId } from "./replica-id.ts";
-import { noOp } from "./seal.ts";
+import { noOp, sealCommand } from "./seal.ts";
 import { NO_SLOT, type Slot, slot } from "./slot.ts";
 
 const ballot = (round: number): Ballot => ({ round, priority: 0, replica: replicaId(1) });
@@ -74,4 +74,24 @@ test("PX-7 a slice with a gap is not handed out", () => {
   expect(() => log.slice(slot(1), slot(3))).toThrow(/PX-7/);
   expect(() => log.slice(slot(3), slot(4))).toThrow(/PX-7/);
   expect(log.slice(slot(3), slot(3))).toEqual([noOp(slot(3))]);
+});
+
+test("entries that were applied long ago come back as they were, also after trimming", () => {
+  const log = new Log(NO_SLOT);
+  const entries = Array.from({ length: 3000 }, (_, i) => {
+    const whole = new Uint8Array(50 + (i % 40)).fill(i);
+    const command = i % 7 === 0 ? whole.subarray(3) : whole;
+    return i % 11 === 0
+      ? noOp(slot(i + 1))
+      : sealCommand({ client: 2 ** 52 + i, sequence: i, command }, slot(i + 1));
+  });
+  for (const [i, entry] of entries.entries()) {
+    log.set(slot(i + 1), ballot(1), entry);
+    log.onApplied(slot(i + 1));
+  }
+  expect(log.entryAt(slot(31))).not.toBe(entries[30]);
+  for (const through of [0, 1021, 1023, 2050]) {
+    log.trim(slot(through));
+    expect(log.slice(slot(through + 1), slot(through + 900))).toEqual(entries.slice(through, through + 900));
+  }
 });

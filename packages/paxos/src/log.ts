@@ -5,16 +5,24 @@
  * The log uses parallel arrays and an offset, because an object for each slot would cost more memory than the
  * slot.
  */
+
 import type { Ballot } from "./ballot.ts";
 import type { Entry } from "./entry.ts";
 import { invariant } from "./errors.ts";
-import { NO_SLOT, type Slot } from "./slot.ts";
+import { PackedCommands } from "./packed-commands.ts";
+import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
 
 /** How many entries are dropped from the front before the arrays are compacted. */
 const COMPACT_AT = 4096;
+/** An entry is packed once so many later ones are applied. Until then the leader may still read it. */
+const PACK_AFTER = 512;
+/** V8 keeps a smaller command without a buffer, and would have to make one. */
+const PACKED_BYTES_MIN = 65;
 
 export class Log {
-  private entries: (Entry | undefined)[] = [];
+  /** A buffer is the command of an entry in `packed`. */
+  private entries: (Entry | ArrayBuffer | undefined)[] = [];
+  private readonly packed = new PackedCommands();
   private ballots: (Ballot | undefined)[] = [];
   private chains: (number | undefined)[] = [];
   /** The slot at index 0 of the arrays. */
@@ -40,7 +48,8 @@ export class Log {
   }
 
   entryAt(at: Slot): Entry | undefined {
-    return at > this.trimmedThrough ? this.entries[at - this.base] : undefined;
+    const held = at > this.trimmedThrough ? this.entries[at - this.base] : undefined;
+    return held instanceof ArrayBuffer ? this.packed.unpack(at, held) : held;
   }
 
   ballotAt(at: Slot): Ballot | undefined {
@@ -81,11 +90,20 @@ export class Log {
     this.chains[index] = chain;
   }
 
+  /** Notes that slot `at` is applied. */
+  onApplied(at: Slot): void {
+    const old = (at - PACK_AFTER) as Slot;
+    const entry = this.entryAt(old);
+    if (entry?.kind === "command" && entry.command.length >= PACKED_BYTES_MIN)
+      this.entries[old - this.base] = this.packed.pack(old, entry);
+  }
+
   /** The entries from `first` to `last`, all of which must be present. */
   slice(first: Slot, last: Slot): Entry[] {
-    const found = this.entries.slice(first - this.base, last - this.base + 1);
-    const isWhole = found.length === last - first + 1 && !found.includes(undefined);
-    invariant(isWhole, "PX-7", `the log has a gap between slots ${first} and ${last}`);
+    const found: (Entry | undefined)[] = [];
+    for (let at = first; at <= last; at = slotAfter(at)) found.push(this.entryAt(at));
+    if (found.includes(undefined))
+      invariant(false, "PX-7", `the log has a gap between slots ${first} and ${last}`);
     return found as Entry[];
   }
 
@@ -97,6 +115,7 @@ export class Log {
     this.chainAtTrim.slot = chain === undefined ? NO_SLOT : through;
     this.chainAtTrim.chain = chain ?? 0;
     if (through > this.lastSlot) this.lastSlot = through;
+    this.packed.trim(through);
     const drop = through + 1 - this.base;
     if (drop >= COMPACT_AT || drop >= this.entries.length) this.compact(drop);
     else this.release(drop);

@@ -14,6 +14,7 @@ import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 export class DirectoryPlacement implements Placement {
   readonly #directory: Directory;
   readonly #nodes = new Map<number, { readonly record: GroupRecord; readonly nodes: readonly number[] }>();
+  #counted: { readonly state: DirectoryState; readonly count: number } | undefined;
   #keys: KeyMap | undefined = undefined;
   /** The shifts of the directory that `#keys` has. */
   #learned: DirectoryState["shifts"];
@@ -26,7 +27,9 @@ export class DirectoryPlacement implements Placement {
   /** One more than the highest number of a shard. */
   get shardCount(): number {
     const { state } = this.#directory;
-    return state === undefined ? 0 : Math.max(...shardsOf(state)) + 1;
+    if (state === undefined) return 0;
+    if (this.#counted?.state !== state) this.#counted = { state, count: Math.max(...shardsOf(state)) + 1 };
+    return this.#counted.count;
   }
 
   shardOf(key: string): number {

@@ -42,7 +42,7 @@ interface UnderWay {
 
 export class Certifications {
   readonly #options: CertificationsOptions;
-  readonly #underWay = new TransactionMap<UnderWay>();
+  #underWay = new TransactionMap<UnderWay>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
@@ -58,8 +58,10 @@ export class Certifications {
     const entry: UnderWay = { since: now, status: undefined };
     this.#underWay.set(id, entry);
     const end = () => {
+      // V8 keeps the former tables of a long-lived map, with their entries, until its next full collection.
       entry.status = undefined;
       if (this.#underWay.get(id) === entry) this.#underWay.delete(id);
+      if (this.#underWay.size === 0) this.#underWay = new TransactionMap();
     };
     entry.status = proposed.then(
       (applied) => {

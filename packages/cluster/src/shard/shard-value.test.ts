@@ -75,7 +75,7 @@ test("an append shares what was there and takes the new rows alone", () => {
   const one = ShardValue.of(rows([1], "a"));
   const added = rows([2], "a");
   const two = ShardValue.merge(one, added, BY_ID, "k");
-  expect(two.chunks()[0]).toBe(one.chunks()[0]);
+  expect(two.chunks()[0]!.buffer).toBe(one.chunks()[0]!.buffer);
   expect(two.chunksBehind(one)).toEqual([added]);
   expect(one.chunksBehind(two)).toBeUndefined();
   expect(contents(two).map((row) => (row as { id: number }).id)).toEqual([1, 2]);

@@ -36,10 +36,12 @@ export class RowError extends Error {
   }
 }
 
-/** A chunk with those before it. */
+/** A chunk with those before it. A view of the chunk would take twice the memory of all this. */
 interface Chunks {
   readonly before: Chunks | undefined;
-  readonly last: Uint8Array;
+  readonly buffer: ArrayBufferLike;
+  readonly offset: number;
+  readonly length: number;
   readonly count: number;
 }
 
@@ -87,7 +89,13 @@ export class ShardValue {
   ) {
     this.#before = decoded === undefined ? before : undefined;
     const chunks = before === undefined ? undefined : before.#chunks;
-    this.#chunks = { before: chunks, last, count: (before?.chunkCount ?? 0) + 1 };
+    this.#chunks = {
+      before: chunks,
+      buffer: last.buffer,
+      offset: last.byteOffset,
+      length: last.length,
+      count: (before?.chunkCount ?? 0) + 1,
+    };
     this.#decoded = decoded;
     this.isTable = chunk !== undefined || before?.isTable === true;
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
@@ -317,7 +325,8 @@ export class ShardValue {
   #chunksAfter(count: number): readonly Uint8Array[] {
     const chunks: Uint8Array[] = [];
     let at: Chunks | undefined = this.#chunks;
-    for (; at !== undefined && at.count > count; at = at.before) chunks.push(at.last);
+    for (; at !== undefined && at.count > count; at = at.before)
+      chunks.push(new Uint8Array(at.buffer, at.offset, at.length));
     return chunks.reverse();
   }
 }

@@ -5,8 +5,8 @@
 import type { Runtime } from "@khonsu/core";
 import { EarliestTimer } from "./earliest-timer.ts";
 
-/** The used part of the list is cut off once it has this many items. */
-const USED_MAX = 1024;
+/** The used part of the list is cut off once it has this many items, and is the larger part. */
+const USED_MAX = 64;
 
 interface Deadline {
   /** By the clock of the runtime. */
@@ -20,7 +20,7 @@ export class Deadlines {
   readonly #milliseconds: number;
   readonly #timer: EarliestTimer;
   /** In the order in which they are due. */
-  readonly #list: Deadline[] = [];
+  #list: Deadline[] = [];
   #next = 0;
 
   /** @param milliseconds from adding a deadline until it is due */
@@ -40,23 +40,23 @@ export class Deadlines {
 
   cancel(deadline: Deadline): void {
     deadline.onDue = undefined;
+    // Most deadlines are cancelled in order, and should not outlive a collection of young objects.
+    const list = this.#list;
+    while (this.#next < list.length && list[this.#next]!.onDue === undefined) this.#next++;
+    if (this.#next < Math.max(USED_MAX, list.length / 2)) return;
+    this.#list = list.slice(this.#next);
+    this.#next = 0;
   }
 
   /** @returns the next deadline */
   #run(now: number): number {
-    for (; this.#next < this.#list.length; this.#next++) {
+    while (this.#next < this.#list.length) {
       const deadline = this.#list[this.#next]!;
       const { onDue } = deadline;
-      if (onDue === undefined) continue;
-      if (deadline.at > now) break;
-      deadline.onDue = undefined;
-      onDue();
+      if (onDue !== undefined && deadline.at > now) break;
+      this.cancel(deadline);
+      onDue?.();
     }
-    const next = this.#list[this.#next]?.at ?? Number.POSITIVE_INFINITY;
-    if (this.#next >= USED_MAX || this.#next === this.#list.length) {
-      this.#list.splice(0, this.#next);
-      this.#next = 0;
-    }
-    return next;
+    return this.#list[this.#next]?.at ?? Number.POSITIVE_INFINITY;
   }
 }

@@ -55,8 +55,8 @@ export class ReplicatedLog {
   readonly #window: number;
   readonly #client: number;
   #sequence = 0;
-  /** The sequences without an answer yet. `#oldest` is not above any of them. */
-  readonly #unanswered = new Set<number>();
+  /** 1 for each sequence without an answer yet, modulo the window. `#oldest` is not above any of them. */
+  readonly #unanswered: Uint8Array;
   #oldest = 1;
   /**
    * Commands that wait for room in the session window, in order. Each gets its sequence when there is room,
@@ -71,6 +71,7 @@ export class ReplicatedLog {
     this.admin = new LogAdmin(driver);
     this.#options = options;
     this.#window = options.replica.sessionWindow ?? DEFAULT_LIMITS.sessionWindow;
+    this.#unanswered = new Uint8Array(this.#window);
     this.#client = Math.floor(options.random() * 2 ** 52);
     this.#pursuits = this.#pursuitContext();
   }
@@ -88,7 +89,7 @@ export class ReplicatedLog {
         return isClosed();
       },
       ended: (sequence) => {
-        this.#unanswered.delete(sequence);
+        this.#unanswered[sequence % this.#window] = 0;
         if (this.#waiting.length > 0) this.#admit();
       },
     };
@@ -128,12 +129,13 @@ export class ReplicatedLog {
 
   /** Whether the next sequence is within the session window of the oldest unanswered one. */
   get #hasRoom(): boolean {
-    while (this.#oldest <= this.#sequence && !this.#unanswered.has(this.#oldest)) this.#oldest++;
+    while (this.#oldest <= this.#sequence && this.#unanswered[this.#oldest % this.#window] === 0)
+      this.#oldest++;
     return this.#sequence + 1 - this.#oldest < this.#window;
   }
 
   #take(): number {
-    this.#unanswered.add(++this.#sequence);
+    this.#unanswered[++this.#sequence % this.#window] = 1;
     return this.#sequence;
   }
 
