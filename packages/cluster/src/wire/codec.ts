@@ -155,6 +155,16 @@ export function writeNested<T>(writer: WireWriter, number: number, codec: Codec<
   writer.end(start);
 }
 
+/** The longest message whose length takes two bytes. */
+const WITH_ROWS_BYTES = 0x3fff;
+
+/** As `writeNested`, for a message that mostly has rows. They need not move to make room for its length. */
+export function writeWithRows<T>(writer: WireWriter, number: number, codec: Codec<T>, value: T): void {
+  const start = writer.begin(number, WITH_ROWS_BYTES);
+  codec.write(writer, value);
+  writer.end(start, WITH_ROWS_BYTES);
+}
+
 /** `field`, or nothing for undefined. */
 export function optional<T>(field: Field<T>): Field<T | undefined> {
   return {

@@ -1,4 +1,5 @@
 /** Encodes and decodes the entries of a shard's log (proto/khonsu/shard/v1/entry.proto). */
+
 import type { TransactionId } from "@khonsu/2pc";
 import { ClusterError } from "../errors.ts";
 import type { Command } from "../shard/command.ts";
@@ -14,6 +15,7 @@ import {
   uint,
   uint32s,
   writeNested,
+  writeWithRows,
 } from "./codec.ts";
 import { decode, encode, itself, malformed, once, rising } from "./fields.ts";
 import { outcome } from "./outcome-codec.ts";
@@ -83,7 +85,7 @@ const participantsOfCommit = uint32s(3);
 const commit: Codec<Kind<"commit">> = {
   write: (writer, { id, request, participants, votes }) => {
     writeNested(writer, 1, transactionId, id);
-    writeNested(writer, 2, transaction, request);
+    writeWithRows(writer, 2, transaction, request);
     if (participants.length > 1) participantsOfCommit.write(writer, participants);
     if (votes !== undefined) writeNested(writer, 4, commitment, votes);
   },

@@ -2,10 +2,21 @@
  * Encodes and decodes the requests of a client to the node that coordinates its transaction, and the results
  * (proto/khonsu/shard/v1/coordinator.proto). They are the calls of `CommitCoordinator`.
  */
+
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitResult } from "../ports/shard-access.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import { type Codec, empty, type Field, nested, oneOf, record, uint32s, writeNested } from "./codec.ts";
+import {
+  type Codec,
+  empty,
+  type Field,
+  nested,
+  oneOf,
+  record,
+  uint32s,
+  writeNested,
+  writeWithRows,
+} from "./codec.ts";
 import { decodeSent, encode, itself, malformed, once, rising } from "./fields.ts";
 import { outcome } from "./outcome-codec.ts";
 import { transaction, transactionId } from "./transaction-codec.ts";
@@ -74,7 +85,7 @@ interface Part {
 const part: Codec<Part> = {
   write: (writer, { shard, request }) => {
     writer.uint(1, shard);
-    writeNested(writer, 2, transaction, request);
+    writeWithRows(writer, 2, transaction, request);
   },
   read: (reader) => {
     let seen = 0;
@@ -94,7 +105,7 @@ const part: Codec<Part> = {
 const parts: Codec<ReadonlyMap<number, ShardTransaction>> = {
   write: (writer, requests) => {
     const shards = requests.size === 1 ? requests.keys() : [...requests.keys()].sort((a, b) => a - b);
-    for (const shard of shards) writeNested(writer, 1, part, { shard, request: requests.get(shard)! });
+    for (const shard of shards) writeWithRows(writer, 1, part, { shard, request: requests.get(shard)! });
   },
   read: (reader) => {
     const requests = new Map<number, ShardTransaction>();
@@ -115,7 +126,7 @@ const recovery = record<{ participants: readonly number[] }>("a recovery", { par
 const request: Codec<CoordinatorRequest> = {
   write: (writer, asked) => {
     writeNested(writer, 1, transactionId, asked.id);
-    if (asked.kind === "commit") writeNested(writer, 2, parts, asked.requests);
+    if (asked.kind === "commit") writeWithRows(writer, 2, parts, asked.requests);
     else writeNested(writer, 3, recovery, asked);
   },
   read: (reader) => {

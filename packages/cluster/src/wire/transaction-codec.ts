@@ -3,6 +3,7 @@
  * Most of these codecs are written by hand, because each commit sends them in several messages. Those made
  * with `record` take about twice the time.
  */
+
 import type { TransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -17,7 +18,7 @@ import {
   versionOf,
   type Write,
 } from "../shard/transaction.ts";
-import { append, bool, type Codec, NO_ITEMS, optional, record, writeNested } from "./codec.ts";
+import { append, bool, type Codec, NO_ITEMS, optional, record, writeNested, writeWithRows } from "./codec.ts";
 import {
   assertWellFormed,
   bound,
@@ -119,7 +120,7 @@ export const transaction: Codec<ShardTransaction> = {
     writer.uint(4, observed);
     for (const each of reads) writeNested(writer, 5, pointRead, each);
     for (const each of ranges) writeNested(writer, 6, range, each);
-    for (const each of writes) writeNested(writer, 7, write, each);
+    for (const each of writes) writeWithRows(writer, 7, write, each);
     writeTexts(writer, 8, readBack);
     writer.uint(9, versionOf(request));
     writer.uint(10, edition ?? 0);

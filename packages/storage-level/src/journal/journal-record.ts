@@ -28,14 +28,21 @@ export function bytesOf(operations: readonly Operation[]): number {
   return bytes;
 }
 
-/** A record with `operations`. `bytes` is `bytesOf(operations)`. */
+/**
+ * A record with `operations`. `bytes` is `bytesOf(operations)`.
+ *
+ * @param spare is overwritten with the record if that fits
+ */
 export function encodeRecord(
   operations: readonly Operation[],
   bytes: number,
   sequence: number,
   salt: number,
+  spare?: Buffer,
 ): Buffer {
-  const record = Buffer.allocUnsafe(alignedUp(RECORD_HEADER_BYTES + bytes));
+  const size = alignedUp(RECORD_HEADER_BYTES + bytes);
+  const record =
+    spare !== undefined && size <= spare.length ? spare.subarray(0, size) : Buffer.allocUnsafe(size);
   record.writeUInt32LE(bytes, 4);
   writeUint64(record, sequence, 8);
   let at = RECORD_HEADER_BYTES;

@@ -25,12 +25,16 @@ export interface JournalLimits {
 
 export const JOURNAL_LIMITS: JournalLimits = { fileBytesMax: 2 ** 23, batchBytesMax: 2 ** 20 };
 
+const SPARE_BYTES = 2 ** 19;
+
 /** Resolves once all batches whose `append` has resolved are in LevelDB's tables on the disk. */
 export type Settle = () => Promise<void>;
 
 export class Journal {
   readonly #files: readonly [JournalFile, JournalFile];
   readonly #limits: JournalLimits;
+  /** Holds the one record that is being written. */
+  readonly #spare = Buffer.allocUnsafeSlow(SPARE_BYTES);
   #current: JournalFile;
   /** The number of the next record. */
   #next: number;
@@ -105,7 +109,9 @@ export class Journal {
   }
 
   #write(operations: readonly Operation[], bytes: number): Promise<void> {
-    return this.#current.append(encodeRecord(operations, bytes, this.#next++, this.#current.header.salt));
+    return this.#current.append(
+      encodeRecord(operations, bytes, this.#next++, this.#current.header.salt, this.#spare),
+    );
   }
 
   /** Changes to the other file. LevelDB then writes the records of this one to its tables. */

@@ -35,10 +35,15 @@ export interface QuestionsOptions {
 
 /** The most bytes that a frame adds to a question. */
 const OVERHEAD_BYTES = 64;
+/**
+ * After so many questions their map is replaced. V8 keeps the former tables of a long-lived map until its
+ * next full collection, and with them every question and answer that they had.
+ */
+const RENEWED_EVERY = 1024;
 
 export class Questions {
   readonly #options: QuestionsOptions;
-  readonly #underWay = new Map<number, Pending>();
+  #underWay = new Map<number, Pending>();
   readonly #waiting = { questions: [] as Pending[], waits: [] as Pending[] };
   readonly #counts = { questions: 0, waits: 0 };
   #number = 0;
@@ -162,6 +167,7 @@ export class Questions {
   #dispatch(pending: Pending): void {
     const { asked } = pending;
     pending.number = this.#nextNumber();
+    if (pending.number % RENEWED_EVERY === 0) this.#underWay = new Map(this.#underWay);
     this.#underWay.set(pending.number, pending);
     this.#counts[asked.isWait ? "waits" : "questions"]++;
     asked.isSent = true;
