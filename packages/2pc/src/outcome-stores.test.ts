@@ -90,9 +90,7 @@ test("settled commits are found until the floor passes their birth, and a copy i
     const expected = inOrder(known);
     const copies = table.stores().map((store) => store.copy());
     run(after);
-    const sorted = copies.flatMap((copy) =>
-      [...copy.entries()].sort(([a], [b]) => compareTransactionIds(a, b)),
-    );
+    const sorted = copies.flatMap((copy) => [...copy.entries()]);
     expect(sorted).toEqual(expected);
   });
   fc.assert(property, { numRuns: howMany(100, 1000) });

@@ -176,8 +176,7 @@ export class OutcomeTable<P, V, R> {
   ): Generator<Entry<P, V, R>, undefined> {
     let next = 0;
     for (const span of spans) {
-      const commits = [...span.entries()].sort(([a], [b]) => compareTransactionIds(a, b));
-      for (const [id, value] of commits) {
+      for (const [id, value] of span.entries()) {
         while (next < others.length && compareTransactionIds(others[next]!.id, id) < 0) yield others[next++]!;
         yield this.#unpack(id, value);
       }

@@ -42,11 +42,16 @@ export class SettledCommits {
     return copy;
   }
 
-  /** All commits, in no particular order. */
+  /** All commits, in the order of `compareTransactionIds`. */
   *entries(): Generator<readonly [TransactionId, number], undefined> {
     const numbers = this.#numbers;
-    for (let at = 0; at < numbers.length; at += FIELDS) {
-      if (numbers[at] === 0) continue;
+    const places: number[] = [];
+    for (let at = 0; at < numbers.length; at += FIELDS) if (numbers[at] !== 0) places.push(at);
+    places.sort(
+      (a, b) =>
+        numbers[a]! - numbers[b]! || numbers[a + 1]! - numbers[b + 1]! || numbers[a + 2]! - numbers[b + 2]!,
+    );
+    for (const at of places) {
       const id = { birth: numbers[at]! - 1, random: numbers[at + 1]!, home: numbers[at + 2]! };
       yield [id, numbers[at + 3]!];
     }

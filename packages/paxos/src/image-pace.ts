@@ -23,12 +23,12 @@ const CHEAP_ENTRIES = 8192;
 /** At a start an entry takes as long as this many bytes of an image, besides its own. */
 export const ENTRY_BYTES = 128;
 /** An image is due once the log since the last one is this many times as large as that image. */
-const LOG_TO_IMAGE = 3;
+export const LOG_TO_IMAGE = 3;
 /**
  * A start takes some five seconds for this much log. If the log has more, an image is due once it costs a
  * start as much as the last one.
  */
-const LONG_LOG_BYTES = 2 ** 28;
+export const LONG_LOG_BYTES = 2 ** 28;
 /**
  * At least this many entries are kept for replicas that lag only a little. An image would replace their whole
  * state.

@@ -121,7 +121,7 @@ test("an image as large as the log is postponed until the state shrinks, also wi
   for (let sequence = 1; sequence <= 25; sequence++) await driver.propose({ client: 1, sequence, command });
   await settled();
   expect(driver.status().checkpoint).toBe(0);
-  bytes /= 2;
+  bytes /= 4;
   await settled();
   const { applied, checkpoint, trimmed } = driver.status();
   await driver.close();

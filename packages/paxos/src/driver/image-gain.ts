@@ -4,12 +4,12 @@
  * as all that it replaces. Only the application knows that, so the driver postpones such an image.
  */
 
-import { ENTRY_BYTES } from "../image-pace.ts";
+import { ENTRY_BYTES, LOG_TO_IMAGE, LONG_LOG_BYTES } from "../image-pace.ts";
 import type { StateMachine } from "./interfaces.ts";
 
 /** An image up to this size costs so little that it is always made. */
 const SMALL_BYTES = 2 ** 20;
-/** An image has to replace this many times its own size. */
+/** Once a start takes seconds, an image needs to replace only this many times its own size. */
 const GAIN_MIN = 1.5;
 
 export class ImageGain {
@@ -34,21 +34,23 @@ export class ImageGain {
 
   /** Whether the driver makes the image that the replica asks for. Otherwise the image is postponed. */
   admit(): boolean {
-    if (this.pays) this.onImage(this.imageBytes);
+    const bytes = this.imageBytes;
+    if (this.pays(bytes)) this.onImage(bytes);
     else this.isPostponed = true;
     return !this.isPostponed;
   }
 
   /** Whether a postponed image pays by now. Until it is made, the log keeps deleted data in memory. */
   get isDue(): boolean {
-    return this.isPostponed && this.pays;
+    return this.isPostponed && this.pays(this.imageBytes);
   }
 
   private get imageBytes(): number {
     return this.application.savedBytes?.() ?? 0;
   }
 
-  private get pays(): boolean {
-    return this.imageBytes <= Math.max(SMALL_BYTES, this.startBytes / GAIN_MIN);
+  private pays(imageBytes: number): boolean {
+    const gain = this.startBytes < LONG_LOG_BYTES ? LOG_TO_IMAGE : GAIN_MIN;
+    return imageBytes <= Math.max(SMALL_BYTES, this.startBytes / gain);
   }
 }

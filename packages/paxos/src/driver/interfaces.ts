@@ -32,7 +32,7 @@ export interface StateMachine {
   save(): Iterable<Uint8Array>;
   /**
    * About how many bytes `save` would give now, rather too few than too many. An image above 1 MiB is then
-   * postponed until it saves a third of what a start reads. Default: none is postponed.
+   * postponed until it saves a good part of what a start reads. Default: none is postponed.
    */
   savedBytes?(): number;
   /** Replaces the state by an image, whose pieces are joined. */
