@@ -3,8 +3,10 @@
  * are updated when the events happen. All other metrics come from the node's status, which is read once for
  * each scrape. docs/operations.md lists the metrics.
  */
+
 import { setTimeout } from "node:timers/promises";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { GatheredDurations } from "./gathered-durations.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { type Series, STATUS_COUNTERS, STATUS_GAUGES } from "./status-metrics.ts";
 
@@ -20,9 +22,9 @@ export class NodeMetrics {
   readonly #registry = new Registry();
   readonly #readStatus: () => NodeStatus;
   readonly #commits: Counter<"result">;
-  readonly #commitSeconds: Histogram;
+  readonly #commitSeconds: GatheredDurations;
   readonly #validations: Counter<"result">;
-  readonly #syncSeconds: Histogram;
+  readonly #syncSeconds: GatheredDurations;
   readonly #fenced: Counter;
   /**
    * Whether metrics of the process are still to be added. That is done at the first scrape, because a timer
@@ -48,24 +50,28 @@ export class NodeMetrics {
       labelNames: ["result"],
       registers,
     });
-    this.#commitSeconds = new Histogram({
-      name: "khonsu_commit_seconds",
-      help: "From the request to commit to the acknowledgement, of those that committed.",
-      buckets: SECONDS,
-      registers,
-    });
+    this.#commitSeconds = new GatheredDurations(
+      new Histogram({
+        name: "khonsu_commit_seconds",
+        help: "From the request to commit to the acknowledgement, of those that committed.",
+        buckets: SECONDS,
+        registers,
+      }),
+    );
     this.#validations = new Counter({
       name: "khonsu_validations_total",
       help: "Validations of transactions that only read, one a shard.",
       labelNames: ["result"],
       registers,
     });
-    this.#syncSeconds = new Histogram({
-      name: "khonsu_disk_sync_seconds",
-      help: "Synced writes to the consensus log.",
-      buckets: SECONDS,
-      registers,
-    });
+    this.#syncSeconds = new GatheredDurations(
+      new Histogram({
+        name: "khonsu_disk_sync_seconds",
+        help: "Synced writes to the consensus log.",
+        buckets: SECONDS,
+        registers,
+      }),
+    );
     this.#fenced = new Counter({
       name: "khonsu_groups_fenced_total",
       help: "Consensus groups that a fault has stopped. Above 0 somebody has to look.",
@@ -90,12 +96,14 @@ export class NodeMetrics {
     // The delays of the event loop are no numbers before the first is measured.
     if (this.#addProcess()) await setTimeout(FIRST_DELAYS_MS);
     this.#status = this.#readStatus();
+    this.#commitSeconds.flush();
+    this.#syncSeconds.flush();
     return this.#registry.metrics();
   }
 
   onCommit(result: string, milliseconds: number): void {
     this.#commits.inc({ result });
-    if (result === "committed") this.#commitSeconds.observe(milliseconds / 1000);
+    if (result === "committed") this.#commitSeconds.add(milliseconds);
   }
 
   onValidation(isValid: boolean): void {
@@ -103,7 +111,7 @@ export class NodeMetrics {
   }
 
   onSync(milliseconds: number): void {
-    this.#syncSeconds.observe(milliseconds / 1000);
+    this.#syncSeconds.add(milliseconds);
   }
 
   onFenced(): void {
