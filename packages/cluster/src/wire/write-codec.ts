@@ -26,7 +26,6 @@ import {
   optional,
   presentBytes,
   record,
-  single,
   string,
   union,
   writeNested,
@@ -93,8 +92,16 @@ const rows: Codec<Rows> = checked(
   },
 );
 
+/** `single` would make each operation with a computed key, which is slow. */
+const put: Field<Extract<Operation, { kind: "put" }>> = {
+  numbers: [2],
+  absent: undefined,
+  write: (writer, { value }) => writer.presentBytes(2, value),
+  read: (reader) => ({ kind: "put", value: reader.bytes() }),
+};
+
 const operations: Field<Operation> = union<Operation>({
-  put: single("put", "value", presentBytes(2)),
+  put,
   delete: empty(3, "delete"),
   merge: nested(4, merge),
   ensure: empty(5, "ensure"),
@@ -109,8 +116,7 @@ export const write: Codec<Write> = {
     writer.string(1, key);
     // Fields are written in the order of their numbers.
     const isLast = operation.kind === "rows";
-    if (operation.kind === "put") writer.presentBytes(2, operation.value);
-    else if (!isLast) operations.write(writer, operation);
+    if (!isLast) operations.write(writer, operation);
     writer.uint(6, RESOLUTIONS.indexOf(onConflict));
     if (typeof baseline === "number") writer.presentUint(7, baseline);
     if (mergeBy !== undefined) {
@@ -135,8 +141,7 @@ export const write: Codec<Write> = {
       if (field === 1) key = reader.string();
       else if ((field >= 2 && field <= 5) || field === 11) {
         if (operation !== undefined) throw malformed("a write is two things");
-        operation =
-          field === 2 ? { kind: "put", value: reader.bytes() } : operations.read(reader, DELETE, field);
+        operation = operations.read(reader, DELETE, field);
       } else if (field === 6) resolution = reader.uint();
       else if (field === 7) baseline = reader.uint() as CommitTimestamp;
       else if (field === 8) mergeBy = reader.nested(keyColumn.read);
