@@ -4,10 +4,12 @@
  * acknowledgements. In the rows a pause counts as an operation: its rate is one divided by the pause. Before
  * and afterwards all nodes are killed and started again, which shows how long a restart takes.
  */
+
 import { KeyMap } from "@khonsu/cluster";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Field, makeData, RecordBatch, Schema, Struct, Uint8 } from "apache-arrow";
 import { ClientFork } from "../cluster/client-fork.ts";
+import { longestSyncDuring } from "../cluster/disk-pause.ts";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
 import { startCluster, type TestCluster, untilReady } from "../cluster/test-cluster.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
@@ -34,13 +36,20 @@ export async function dividing({ quick, progress }: SuiteOptions): Promise<Suite
     const calm = await pausesDuring(cluster, () => new Promise((resolve) => setTimeout(resolve, 5000)));
     progress.step("dividing the shard");
     const begun = performance.now();
-    const pauses = await pausesDuring(cluster, () => divide(cluster));
+    let diskMs = 0;
+    const pauses = await pausesDuring(cluster, async () => {
+      diskMs = await longestSyncDuring(() => divide(cluster));
+    });
     const seconds = (performance.now() - begun) / 1000;
     progress.step("restarting all nodes again");
     const again = await restartSeconds(cluster);
     const details: Detail[] = [
       { figure: "MB in the shard", value: megabytes },
       { figure: "seconds to divide it", value: Number(seconds.toFixed(1)) },
+      {
+        figure: "longest synced write of one byte by another process meanwhile, ms",
+        value: Math.round(diskMs),
+      },
       { figure: "seconds until all nodes serve after a restart", value: Number(restart.toFixed(1)) },
       {
         figure: "the same right after the division, when both logs hold the moved half",
