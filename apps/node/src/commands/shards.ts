@@ -1,5 +1,7 @@
 /** `khonsu shards`: lists the shards of a cluster, divides and merges them. */
+
 import { Command } from "commander";
+import type { Answer } from "../client/status/fetch-status.ts";
 import type { AdminCommand } from "../node/admin-route.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
@@ -98,7 +100,13 @@ async function merge(
       code: "KHONSU_INVALID_OPTION",
     });
   }
-  for (const each of await shardsWithKeys(flags)) {
+  const shards = await shardsWithKeys(flags);
+  if (shards.length === 0) {
+    throw new CommandError("The node does not know its shards yet: try again", {
+      code: "KHONSU_UNAVAILABLE",
+    });
+  }
+  for (const each of shards) {
     if (each !== into) {
       await shift(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
     }
@@ -113,22 +121,28 @@ async function shardsOf(flags: WaitFlags): Promise<NodeStatus["shards"]> {
   return (await statusOf({ ...flags, timeout: undefined })).shards;
 }
 
-/** The status of the first node that answers. */
 async function statusOf(flags: ConnectionFlags): Promise<NodeStatus> {
   const [{ connectionOf }, { fetchCluster }] = await Promise.all([
     import("../client/connection.ts"),
     import("../client/status/fetch-status.ts"),
   ]);
-  const answers = await fetchCluster(await connectionOf(flags));
-  return answers.find(({ status }) => status !== undefined)!.status!;
+  return newestOf(await fetchCluster(await connectionOf(flags)));
+}
+
+/** The status with the newest directory. A node that has just started may know an old one. */
+function newestOf(answers: readonly Answer[]): NodeStatus {
+  return answers
+    .flatMap(({ status }) => status ?? [])
+    .reduce((newest, status) => (status.placement.version > newest.placement.version ? status : newest));
 }
 
 /** Begins a shift, and waits until it is complete. */
 async function shift(flags: WaitFlags, command: ShiftCommand, done: string): Promise<void> {
-  const shareOf = async () => (await shardsOf(flags)).find(({ shard }) => shard === command.shard)?.keyShare;
+  const shareOf = ({ shards }: NodeStatus) => shards.find(({ shard }) => shard === command.shard)?.keyShare;
   // Here `--timeout` limits the waiting for the shift and not a single answer.
   const access = { ...flags, timeout: undefined };
-  const before = await shareOf();
+  const before = await statusOf(access);
+  const hasKeys = shareOf(before) !== 0;
   await change(access, command);
   if (flags.wait === false) {
     process.stderr.write("keys begin to move\n");
@@ -139,20 +153,22 @@ async function shift(flags: WaitFlags, command: ShiftCommand, done: string): Pro
     import("../client/connection.ts"),
     import("../failure.ts"),
   ]);
-  await waitFor(
+  // The node that took the command may die before the others have heard of the shift.
+  const isHeardOf = ({ placement }: NodeStatus) => !hasKeys || placement.version > before.placement.version;
+  const after = await waitFor(
     await connectionOf(access),
-    (answers) => answers.some(({ status }) => status !== undefined) && answers.every(isAtRest),
+    (answers) => isHeardOf(newestOf(answers)) && answers.every(isAtRest),
     done,
     flags.timeout,
   );
-  if (before === 0 || (await shareOf()) !== before) process.stderr.write(`${done}\n`);
+  if (!hasKeys || shareOf(newestOf(after)) !== shareOf(before)) process.stderr.write(`${done}\n`);
   else {
     const message = `Shard ${command.shard} has its keys as before: the shift was given up`;
     throw new CommandError(message, { code: "KHONSU_SHIFT_REFUSED" });
   }
 }
 
-function isAtRest({ status }: import("../client/status/fetch-status.ts").Answer): boolean {
+function isAtRest({ status }: Answer): boolean {
   return status === undefined || status.placement.shift === null;
 }
 

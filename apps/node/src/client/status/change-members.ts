@@ -44,6 +44,7 @@ function refused(text: string, otherwise: string): CommandError {
 /**
  * Asks the cluster repeatedly until `holds` returns true. Nodes that do not answer are asked again.
  *
+ * @returns the answers for which it did
  * @throws CommandError `KHONSU_TIMEOUT` after `seconds`
  */
 export async function waitFor(
@@ -51,12 +52,13 @@ export async function waitFor(
   holds: (answers: readonly Answer[]) => boolean,
   what: string,
   seconds: number,
-): Promise<void> {
+): Promise<readonly Answer[]> {
   const deadline = performance.now() + seconds * 1000;
   let last: unknown;
   do {
     try {
-      if (holds(await fetchCluster(connection))) return;
+      const answers = await fetchCluster(connection);
+      if (holds(answers)) return answers;
     } catch (error) {
       last = error;
     }

@@ -1,0 +1,56 @@
+/** Commands that wait for a change do not go by a node that has not heard of it yet. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, test } from "vitest";
+import { runKhonsu } from "./run-khonsu.ts";
+
+/** Runs a command against a node that reports `before`, and after a change each of `later` in turn. */
+async function runAgainst(before: object, later: object[], ...args: string[]) {
+  let isChanged = false;
+  let status = before;
+  await using server = createServer((request, response) => {
+    if (request.method === "POST") isChanged = true;
+    else if (isChanged) status = later.shift() ?? status;
+    response.end(JSON.stringify({ format: 1, node: 1, members: [], shards: [], ...status }));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const outcome = await runKhonsu(
+    ...args,
+    "--address",
+    `127.0.0.1:${(server.address() as AddressInfo).port}`,
+  );
+  return { ...outcome, unread: later.length };
+}
+
+const at = (version: number, keyShare: number) => ({
+  placement: { version, shift: null },
+  shards: [{ shard: 0, keyShare }],
+});
+
+test("a division is not taken for given up before the node knows that it began", async () => {
+  const outcome = await runAgainst(at(5, 1), [at(5, 1), at(4, 1), at(7, 0.5)], "shards", "split", "0");
+  expect(outcome).toMatchObject({ status: 0, stderr: "shard 0 is divided\n", unread: 0 });
+});
+
+test("a division that was given up is reported", async () => {
+  const outcome = await runAgainst(at(5, 1), [at(8, 1)], "shards", "split", "0");
+  expect(outcome).toMatchObject({ status: 1, stderr: expect.stringContaining("the shift was given up") });
+});
+
+test("a member is not taken for gone because a node that starts knows no members", async () => {
+  const members = (state: string) => ({ members: [{ node: 1, state, link: "self" }] });
+  const outcome = await runAgainst(
+    members("active"),
+    [{}, members("leaving"), members("gone")],
+    "members",
+    "remove",
+    "1",
+  );
+  expect(outcome).toMatchObject({ status: 0, unread: 0 });
+});
+
+test("shards are not taken for merged because a node that starts knows none", async () => {
+  const outcome = await runAgainst({ ...at(0, 0), shards: [] }, [], "shards", "merge", "--all");
+  expect(outcome.stderr).toContain("KHONSU_UNAVAILABLE: The node does not know its shards yet");
+});
