@@ -77,6 +77,7 @@ export class Churn {
   async run(troubles: number, others: readonly Trouble[] = []): Promise<void> {
     const { cluster } = this;
     const { runtime } = cluster;
+    this.#isOver = false;
     this.#clients = Promise.all(CLIENTS.map((client) => this.#client(client)));
     for (let trouble = 0; trouble < troubles; trouble++) {
       await runtime.elapse(runtime.choices.integer(20, 1500));
@@ -116,7 +117,7 @@ export class Churn {
 
   async #client(client: number): Promise<void> {
     const { runtime } = this.cluster;
-    for (let next = 1; !this.#isOver; next++) {
+    for (let next = this.#acknowledged[client]! + 1; !this.#isOver; next++) {
       const nodes = this.cluster.members.filter(({ directory }) => directory.state !== undefined);
       if (nodes.length === 0) {
         await runtime.sleep(50);

@@ -17,13 +17,16 @@ test.each(seeds)("seed %i: nothing is lost, and each key has one owner", async (
     loss: seed % 2 === 0 ? 0.02 : 0,
   });
   const { cluster } = churn;
-  await churn.run(14, [...SHIFTS, ...SHIFTS]);
-  await cluster.until(() => isAtRest(cluster), 240_000);
-  checkMembers(cluster);
-  checkShards(cluster);
-  await churn.check();
-  const { done } = shiftsOf(cluster.directory.state!);
-  expect(done.length).toBeGreaterThan(0);
+  const done = () => shiftsOf(cluster.directory.state!).done;
+  // Chance may pick no shift in a round, or cancel them all.
+  for (let round = 0; round < 3 && (round === 0 || done().length === 0); round++) {
+    await churn.run(14, [...SHIFTS, ...SHIFTS]);
+    await cluster.until(() => isAtRest(cluster), 240_000);
+    checkMembers(cluster);
+    checkShards(cluster);
+    await churn.check();
+  }
+  expect(done().length).toBeGreaterThan(0);
   expect(shardsOf(cluster.directory.state!).length).toBeGreaterThan(1);
   cluster.close();
 });
