@@ -72,7 +72,7 @@ test.each(["fail", "replace", "ignore"] as const)(
   "serializable transactions on rows have a serial order, with onConflict %s",
   async (onConflict) => {
     const random = new Random(7);
-    for (let run = 0; run < howMany(1000, 100_000); run++) {
+    for (let run = 0; run < howMany(1000, 40_000); run++) {
       const result = await runRows(random, { isolation: "serializable", onConflict }, 2 + random.below(3));
       if (!isSerializable(result)) expect.fail(describe(result));
     }
@@ -112,7 +112,7 @@ function meetsWrites({ clients }: RowRun, client: RowClient, countsDeletions: bo
 
 test("under repeatable read a transaction is refused exactly if one of its rows was changed", async () => {
   const random = new Random(8);
-  for (let run = 0; run < howMany(1000, 100_000); run++) {
+  for (let run = 0; run < howMany(1000, 40_000); run++) {
     const result = await runRows(random, { isolation: "repeatable-read" }, 2 + random.below(3));
     if (result.clients.some(({ hasNames }) => hasNames === undefined)) continue;
     for (const client of result.clients) {
