@@ -237,3 +237,16 @@ test("a start reads the database once, and a group that is opened again or remov
   await log.remove("h");
   expect((await opened(log, "h")).recovered.replica).toBeUndefined();
 });
+
+test("AL-3 a log is whole after a crash while an image replaces the remains of one at the same slot", async () => {
+  const database = memoryDatabase();
+  const { storage } = await opened(await LevelAcceptorLog.over(database), "g");
+  await storage.saveImage(5 as Slot, Uint8Array.of(1));
+  async function* pieces() {
+    await storage.write(batchOf(identity, promised(1)));
+    const { recovered } = await opened(await LevelAcceptorLog.over(database), "g");
+    expect(recovered.promised.round).toBe(1);
+    yield Uint8Array.of(2);
+  }
+  await storage.saveImageFrom!(5 as Slot, pieces());
+});

@@ -14,7 +14,7 @@ import type { Operation } from "../write-batch.ts";
 /** Adds operations to a batch that is about to be written, and updates the totals for them. */
 export type AddOperations = (operations: Operation[]) => void;
 
-/** Adds operations whose totals are updated already, in this turn of the event loop. */
+/** Adds operations whose totals are updated already. The caller must not wait between the two. */
 export function addAll(made: readonly Operation[]): AddOperations {
   return (operations) => {
     for (const operation of made) operations.push(operation);

@@ -117,6 +117,8 @@ export class GroupLog implements AcceptorStorage {
     this.#requireOpen();
     const operations: Operation[] = [];
     this.#images.remove((other) => other === slot, operations);
+    // The totals have changed, so the next batch needs the deletions. A failure also fails the writes below.
+    this.#commit.write(addAll(operations.splice(0))).catch(() => {});
     let offset = 0;
     for await (const piece of inPieces(pieces, PIECE_BYTES)) {
       // A newer image has come from a peer meanwhile, and what was stored of this one is deleted.
