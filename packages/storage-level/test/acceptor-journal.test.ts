@@ -113,3 +113,14 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops taking bat
   }
   expect(acknowledged).toBeGreaterThan(2 * taken);
 });
+
+test("a batch under way is in LevelDB after the close, and a later one is refused", async () => {
+  const disk = memoryDatabase();
+  await (await LevelAcceptorLog.over(disk)).close();
+  const database = await withJournal(root, disk);
+  const keys = [Uint8Array.of(9, 1), Uint8Array.of(9, 2)];
+  const put = (key: Uint8Array) => database.batch([{ type: "put", key, value: key }], { sync: true });
+  const results = await Promise.allSettled([put(keys[0]!), database.close(), put(keys[1]!)]);
+  expect(results.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
+  expect((await disk.getMany(keys)).map((value) => value?.length)).toEqual([2, undefined]);
+});

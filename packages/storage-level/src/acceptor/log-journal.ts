@@ -46,15 +46,26 @@ export async function withJournal(
     await journaled.withoutJournal();
     throw error;
   }
+  return untilClosed(journaled);
+}
+
+/** The database whose `close` empties the journal. Nothing may enter the journal from then on. */
+function untilClosed(journaled: JournaledDatabase): LevelDatabase {
+  let last = Promise.resolve();
+  let isClosed = false;
   return {
     pristine: false,
     isJournaled: true,
-    batch: (operations) => journaled.batch(operations),
+    batch: (operations) => {
+      last = isClosed ? Promise.reject(new Error("The log is closed")) : journaled.batch(operations);
+      return last;
+    },
     getMany: (keys) => journaled.getMany(keys),
     iterator: (options) => journaled.iterator(options),
     close: async () => {
+      isClosed = true;
       // If the disk fails here, the log keeps its version and its journal, as after a crash.
-      await mark(journaled, LOG_FORMAT).catch(() => {});
+      await last.then(() => mark(journaled, LOG_FORMAT)).catch(() => {});
       await journaled.close();
     },
   };
