@@ -103,9 +103,9 @@ describe("a question to a shard", () => {
       { kind: "turn", request: turn(Array(TURN_KEYS_MAX).fill("a"), ["b"]) },
     ],
     [
-      "how far it can be read, given more shards than there are",
+      "how far it can be read, given more shards than there can be",
       1,
-      { kind: "reach", since: at(1), cut: Array(5).fill(at(1)) },
+      { kind: "reach", since: at(1), cut: Array(16_385).fill(at(1)) },
     ],
     ["for identities of another shard", 1, { kind: "identities", keys: [keyOf[3]!] }],
     ["to validate what is elsewhere", 2, { kind: "validate", validation }],
@@ -185,5 +185,14 @@ test("keys are checked by the client's map, unless the shard refuses it or the n
   );
   expect(() => after.checkShardRequest(1, { kind: "shift", command: { kind: "forget", shift: 3 } })).toThrow(
     malformed,
+  );
+});
+
+test("a client that knows a new shard before this node does is told to ask again", () => {
+  const early = expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true });
+  expect(() => gate.checkShardRequest(4, { kind: "identities", keys: [], edition: 1 })).toThrow(early);
+  const requests = new Map([[4, part(1, { edition: 1 })]]);
+  expect(() => gate.checkCoordinatorRequest({ kind: "commit", id: { ...id, home: 4 }, requests })).toThrow(
+    early,
   );
 });

@@ -8,6 +8,7 @@ import {
   ClusterError,
   type CoordinatorRequest,
   type KeyPlacement,
+  SHARDS_MAX,
   type ShardRequest,
   type ShardTransaction,
   TURN_KEYS_MAX,
@@ -55,7 +56,7 @@ export class QuestionGate {
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
   checkShardRequest(shard: number, asked: ShardRequest): void {
-    this.#checkShard(shard);
+    this.#checkShard(shard, editionIn(asked));
     switch (asked.kind) {
       case "commit":
         if (asked.request.kind !== "inquire")
@@ -70,7 +71,7 @@ export class QuestionGate {
         this.#checkKeys(shard, asked.edition, [asked.keys], []);
         return;
       case "reach":
-        atMost("shards", asked.cut.length, this.#placement.shardCount);
+        atMost("shards", asked.cut.length, SHARDS_MAX);
         return;
       case "turn":
         // A turn names keys of any shard, and reads none of them.
@@ -96,14 +97,14 @@ export class QuestionGate {
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
   checkCoordinatorRequest(asked: CoordinatorRequest): void {
-    this.#checkShard(asked.id.home);
     if (asked.kind === "recover") {
-      for (const shard of asked.participants) this.#checkShard(shard);
+      for (const shard of [asked.id.home, ...asked.participants]) this.#checkShard(shard);
       return;
     }
     const home = asked.requests.get(asked.id.home);
+    this.#checkShard(asked.id.home, home?.edition);
     asked.requests.forEach((request, shard) => {
-      this.#checkShard(shard);
+      this.#checkShard(shard, request.edition);
       this.#checkPart(shard, request);
       if (request === home) return;
       for (const field of SHARED) {
@@ -146,7 +147,12 @@ export class QuestionGate {
     atMost("ranges", ranges, this.#limits.transactionRangesMax);
   }
 
-  #checkShard(shard: number): void {
+  /** A client may hear of a shift, and of a new shard, before this node does. It then asks again. */
+  #checkShard(shard: number, edition = 0): void {
+    if (edition > 0 && edition > (this.#placement.keys?.editionOf(shard) ?? 0)) {
+      const message = `This node does not know yet which keys shard ${shard} has now`;
+      throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
+    }
     const { shardCount } = this.#placement;
     if (shard >= shardCount) refuse(`there is no shard ${shard}, they are 0 to ${shardCount - 1}`);
   }
@@ -156,12 +162,7 @@ export class QuestionGate {
    * by an older map than its own (SH-1), so there is nothing to check then.
    */
   #checkKeys(shard: number, edition = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
-    const known = this.#placement.keys?.editionOf(shard) ?? 0;
-    if (edition > known) {
-      const message = `This node does not know yet which keys shard ${shard} has now`;
-      throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
-    }
-    if (edition < known) return;
+    if (edition < (this.#placement.keys?.editionOf(shard) ?? 0)) return;
     for (const keys of lists) {
       for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
     }
@@ -176,6 +177,11 @@ export class QuestionGate {
   #checkRange(shard: number, range: KeyRange): void {
     if (!this.#placement.shardsOf(range).includes(shard)) refuse(`shard ${shard} has no keys of a range`);
   }
+}
+
+function editionIn(asked: ShardRequest): number | undefined {
+  if ("validation" in asked) return asked.validation.edition;
+  return "edition" in asked ? asked.edition : undefined;
 }
 
 function rowCount(reads: readonly { readonly rows: readonly unknown[] }[]): number {
