@@ -91,6 +91,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     kind: fc.constant("reach" as const),
     since: timestamp,
     cut: fc.array(timestamp, { maxLength: 3 }),
+    edition,
   }),
   fc.record({ kind: fc.constant("rules" as const), isOfNode: fc.boolean() }),
   fc.record({
@@ -166,7 +167,12 @@ export const shardAnswer: fc.Arbitrary<ShardAnswer> = fc.oneof(
   }),
   fc.constant({ kind: "valid" as const }),
   fc.record({ kind: fc.constant("turn" as const), isGranted: fc.boolean() }),
-  fc.record({ kind: fc.constant("reach" as const), upTo: timestamp, ageMs: fc.nat() }),
+  fc.record({
+    kind: fc.constant("reach" as const),
+    upTo: timestamp,
+    ageMs: fc.nat(),
+    takenUpTo: timestamp.map((each) => each || undefined),
+  }),
   fc.record({ kind: fc.constant("moved" as const), layout }),
   fc.record({
     kind: fc.constant("shifting" as const),

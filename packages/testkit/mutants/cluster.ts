@@ -224,8 +224,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-34-seen-in-part",
     description: "A reader without a majority reads each shard as far as it goes, whatever the others show.",
     file: cluster("session/nearby-cut.ts"),
-    search: "if (next.length === 1 || ",
-    replace: "if (next.length >= 1 || ",
+    search: "if (owners.size === 1 || ",
+    replace: "if (owners.size >= 1 || ",
     profile: "nearby",
   },
   {
@@ -240,8 +240,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-36-session-goes-back",
     description: "A reader without a majority takes what is older than what its session has seen.",
     file: cluster("session/nearby-cut.ts"),
-    search: "answer !== undefined && answer.upTo < all[shard]!",
-    replace: "answer !== undefined && answer.upTo < 0",
+    search: "answer !== undefined && answer.upTo < Math.max(",
+    replace: "answer !== undefined && answer.upTo < Math.min(0, ",
     profile: "nearby",
   },
   {

@@ -26,7 +26,7 @@ export type ReadTime =
   | { readonly kind: "newest"; readonly timestamp: CommitTimestamp };
 
 /**
- * The edition of the shard in the asker's map of keys (SH-1), or undefined for 0. A question without keys and
+ * The edition of the shard in the asker's map of keys (SH-1), or undefined for 0. A read without keys and
  * ranges needs none.
  */
 export type Edition = number | undefined;
@@ -52,6 +52,7 @@ export type ShardRequest =
       readonly since: CommitTimestamp;
       /** The times at which the shards are read, by shard. Empty in the first question. */
       readonly cut: readonly CommitTimestamp[];
+      readonly edition?: Edition;
     }
   /** Asks for the newest versions of keys that a transaction writes and has not read. */
   | { readonly kind: "identities"; readonly keys: readonly string[]; readonly edition?: Edition }
@@ -115,6 +116,8 @@ export type ShardAnswer =
       readonly upTo: CommitTimestamp;
       /** How long ago the replica had everything that was committed, in whole milliseconds. */
       readonly ageMs: number;
+      /** All commits that came from other shards are at or below this (SH-14). Undefined: none came. */
+      readonly takenUpTo?: CommitTimestamp | undefined;
     }
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
   | { readonly kind: "valid" }

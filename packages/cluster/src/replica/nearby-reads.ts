@@ -40,11 +40,14 @@ export class NearbyReads {
     this.#options = options;
   }
 
-  async reach({ since, cut }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardAnswer> {
+  async reach({ since, cut, edition = 0 }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardAnswer> {
     // Later questions of a transaction only fit the times to each other.
-    if (cut.length === 0) await this.#meetOthers(since);
+    if (cut.length === 0) await this.#meetOthers(since, edition);
     const { log, clock } = this.#options;
-    const { machine, shared } = log;
+    const { machine, shared, takenUpTo } = log;
+    const refusal = machine.shifting.refuse(edition);
+    if (refusal?.kind === "moved") return refusal;
+    if (refusal !== undefined) return { kind: "unavailable", message: "this replica lacks a shift of keys" };
     const age = this.#age();
     if (age === undefined) return { kind: "unavailable", message: "this replica has heard nothing yet" };
     let upTo = machine.watermark;
@@ -53,14 +56,14 @@ export class NearbyReads {
     }
     // What is above the answer is hidden, although it is here.
     const ageMs = upTo < machine.clock ? Math.max(age, clock.since(upTo)) : age;
-    return { kind: "reach", upTo, ageMs: Math.ceil(ageMs) };
+    return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo };
   }
 
   /** Lets the replica catch up, and come to `since`, if that takes no longer than `WAIT_MS`. */
-  async #meetOthers(since: CommitTimestamp): Promise<void> {
-    const { log, runtime } = this.#options;
+  async #meetOthers(since: CommitTimestamp, edition: number): Promise<void> {
+    const { runtime } = this.#options;
     const isRecent = this.#completeAt !== undefined && runtime.now() - this.#completeAt <= RECENT_MS;
-    if (isRecent && log.machine.watermark >= since) return;
+    if (isRecent && this.#hasReached(since, edition)) return;
     this.#confirming ??= this.#confirm();
     const confirming = this.#confirming;
     let cancel = () => {};
@@ -70,7 +73,7 @@ export class NearbyReads {
         resolve();
       });
     });
-    await Promise.race([confirming.then(() => this.#comeTo(since)), late]);
+    await Promise.race([confirming.then(() => this.#comeTo(since, edition)), late]);
     cancel();
   }
 
@@ -90,12 +93,17 @@ export class NearbyReads {
   }
 
   /** An idle shard has an old clock, which only an entry of its log raises. Never rejects. */
-  async #comeTo(since: CommitTimestamp): Promise<void> {
+  async #comeTo(since: CommitTimestamp, edition: number): Promise<void> {
     const { advance, clock, log, runtime } = this.#options;
     const { machine } = log;
-    if (this.#isAlone || machine.watermark >= since || !clock.admits(since, machine.clock)) return;
+    if (this.#isAlone || !clock.admits(since, machine.clock)) return;
     if (machine.clock < since) await advance(since).catch(() => {});
-    await log.until(() => log.machine.watermark >= since, runtime, WAIT_MS);
+    await log.until(() => this.#hasReached(since, edition), runtime, WAIT_MS);
+  }
+
+  #hasReached(since: CommitTimestamp, edition: number): boolean {
+    const { shifting, watermark } = this.#options.log.machine;
+    return watermark >= since && shifting.edition >= edition;
   }
 
   /**

@@ -22,6 +22,7 @@ export class ShardLog implements LogApplication {
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   #edition = 0;
+  #takenUpTo: CommitTimestamp | undefined = undefined;
   readonly #listeners = new Set<() => void>();
   #machine: ShardStateMachine;
   #shared = new SharedCommits(BEFORE_ANY);
@@ -50,6 +51,11 @@ export class ShardLog implements LogApplication {
   /** The applied commits that have a part in other shards. It is another object after a `restore`. */
   get shared(): SharedCommits {
     return this.#shared;
+  }
+
+  /** All commits that shifts have brought are at or below this. `shared` knows none of them. */
+  get takenUpTo(): CommitTimestamp | undefined {
+    return this.#takenUpTo;
   }
 
   apply(_index: number, command: Uint8Array): Applied {
@@ -118,6 +124,7 @@ export class ShardLog implements LogApplication {
     const { edition } = shifting;
     if (edition !== this.#edition) {
       this.#edition = edition;
+      if (shifting.state.taken !== undefined) this.#takenUpTo = clock;
       this.#onLayout(shifting.state.layout!);
     }
     this.#onTimestamp(Math.max(clock, idFloor) as CommitTimestamp);

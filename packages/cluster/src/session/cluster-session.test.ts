@@ -6,7 +6,7 @@ import { ClusterSession } from "./cluster-session.ts";
 
 test("a session that catches up notes the time of each shard, also if one in between has no keys", async () => {
   const shards = {
-    placement: { shardCount: 3, keys: { shards: [0, 2] } },
+    placement: { shardCount: 3, keys: { shards: [0, 2], editionOf: () => 1 } },
     ask: async (shard: number) => ({ kind: "read", at: 10 + shard }),
   } as unknown as ShardAccess;
   const session = new ClusterSession({

@@ -224,8 +224,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async #fetchNearby(part: Part, request: ReadRequest): Promise<ReadAnswer> {
     this.#taking ??= takeCut(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
+    // The client may have learned of a shift while it took the cut.
+    if ((part.edition ?? 0) < (this.cut.keys?.editionOf(part.shard) ?? 0)) throw new KeysMoved();
     try {
-      return await this.#ask(part, request, { kind: "exact", timestamp: timeIn(this.cut, part.shard) });
+      return await this.#ask(part, request, { kind: "exact", timestamp: timeIn(this.cut, part) });
     } catch (error) {
       // The keys may be in a shard that the cut does not have. Before anything is read, another one does.
       if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;

@@ -4,11 +4,13 @@
  * renews the lease. All shards get it, because a scan may still reach any of them. Short transactions need no
  * lease.
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { jittered } from "../time/pause.ts";
-import { shardsWithKeys } from "./parts.ts";
+import { readNothing } from "./empty-read.ts";
+import { dividedBy, partOf, shardsWithKeys } from "./parts.ts";
 
 /** A transaction that still reads at this age gets a lease, in milliseconds. */
 export const RENEWED_FROM_MS = 5000;
@@ -49,14 +51,14 @@ export function renewLease({ lastReadAt, runtime, shards, snapshot }: RenewalOpt
  * time.
  */
 async function tell(shards: ShardAccess, shard: number, timestamp: CommitTimestamp): Promise<boolean> {
-  const request = { keys: [], ranges: [] };
+  const { keys } = shards.placement;
   try {
-    const answer = await shards.ask(shard, {
-      kind: "read",
-      time: { kind: "exact", timestamp },
-      isFresh: true,
-      request,
-    });
+    const answer = await readNothing(shards, shard, { kind: "exact", timestamp });
+    if (answer.kind === "moved") {
+      const heirs = dividedBy(shards.placement, partOf(keys, shard, undefined));
+      const kept = await Promise.all(heirs.map((heir) => tell(shards, heir.shard, timestamp)));
+      return !kept.includes(false);
+    }
     return answer.kind !== "snapshot-too-old";
   } catch (error) {
     return (error as { readonly code?: string }).code !== "KHONSU_STORE_CLOSED";

@@ -1,6 +1,9 @@
 /** Tests how a reader without a majority finds times for all shards that fit each other (TX-34, TX-36). */
+
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
+import { ClusterError } from "../errors.ts";
+import { KeyMap } from "../placement/key-map.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { takeCut } from "./nearby-cut.ts";
 import { SeenTimes } from "./seen-times.ts";
@@ -30,6 +33,26 @@ test("shards whose commits overlap without an end are read at the lowest of thei
   const { times } = await takeCut(shards, new SeenTimes());
   expect(times[0]).toBe(times[1]);
   expect(times[0]).toBeGreaterThan(900);
+});
+
+test("the search for times ends although a shard cannot be reached", async () => {
+  const shards = shardsWith(3, (shard, cut) => {
+    if (shard === 2) throw new ClusterError("KHONSU_UNAVAILABLE", "gone");
+    const [own = 1000, other = 1000] = shard === 0 ? cut : [cut[1], cut[0]];
+    return [own === other && cut.length > 0 ? own : Math.min(own, other) - 1 - shard, 0];
+  });
+  const { times } = await takeCut(shards, new SeenTimes());
+  expect(times).toEqual([times[1], expect.any(Number), undefined]);
+});
+
+test("SH-14: a taker is not read before what the session has seen at the giver", async () => {
+  const merged = { number: 1, giver: 1, taker: 0, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
+  const placement = new KeyMap({ shardCount: 2, shifts: [merged] });
+  const ask = async () => ({ kind: "reach", upTo: at(50), ageMs: 0, takenUpTo: at(70) }) as const;
+  const seen = new SeenTimes();
+  expect((await takeCut({ placement, ask }, seen)).times).toEqual([50, undefined]);
+  seen.note(1, at(60));
+  await expect(takeCut({ placement, ask }, seen)).rejects.toMatchObject({ code: "KHONSU_DATA_TOO_OLD" });
 });
 
 test("the age is that of the oldest part", async () => {

@@ -2,10 +2,13 @@
  * The times at which a transaction with `consistency: "available"` reads, one for each shard. The replicas
  * that can be reached serve them without a majority. They show each commit in all shards or in none (TX-34).
  */
+
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
 import type { Answer } from "../ports/messages.ts";
+import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { type Part, shardsWithKeys } from "./parts.ts";
 import type { SeenTimes } from "./seen-times.ts";
 
 export interface NearbyCut {
@@ -13,9 +16,13 @@ export interface NearbyCut {
   readonly times: readonly (CommitTimestamp | undefined)[];
   /** How long ago the oldest part held everything that was committed, in milliseconds. */
   readonly ageMs: number;
+  /** The map of keys that the times are for. */
+  readonly keys: KeyTable | undefined;
 }
 
 type Reach = Extract<Answer, { kind: "reach" }>;
+/** By shard; undefined for a shard that has no keys or cannot be reached. */
+type Reaches = readonly (Reach | undefined)[];
 
 /** After so many rounds all shards are read at the lowest time, which always fits. */
 const ROUNDS_MAX = 8;
@@ -30,20 +37,24 @@ export async function takeCut(
   seen: SeenTimes,
   maxAgeMs = Number.POSITIVE_INFINITY,
 ): Promise<NearbyCut> {
-  const { shardCount } = shards.placement;
+  const { keys, shardCount } = shards.placement;
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
+  const lastSeen = Math.max(...all);
+  // The session may have seen keys of a taker while another shard had them.
   const isBehind = (answer: Reach | undefined, shard: number) =>
-    answer !== undefined && answer.upTo < all[shard]!;
+    answer !== undefined && answer.upTo < Math.max(all[shard]!, Math.min(lastSeen, answer.takenUpTo ?? 0));
   let answers = await reachTogether(shards, all);
-  if (answers.some(isBehind)) {
-    // A replica that has started from a checkpoint is read no later than the shards whose clocks are behind.
-    // With a majority these can come to the latest time that the session has seen.
-    const latest = Math.max(...all) as CommitTimestamp;
+  if (answers.some(isBehind) || lowestIn(answers) < takenIn(answers)) {
+    // After a start from a checkpoint or a shift, a replica is read no later than the shards whose clocks are
+    // behind. With a majority these can come to a later time.
+    const latest = Math.max(lastSeen, takenIn(answers)) as CommitTimestamp;
     answers = await reachTogether(
       shards,
       all.map(() => latest),
     );
   }
+  if (shards.placement.keys !== keys) return takeCut(shards, seen, maxAgeMs);
+  if (answers.every((answer) => answer === undefined)) throw unavailable("any shard");
   const ageMs = Math.max(...answers.map((answer) => answer?.ageMs ?? 0));
   if (ageMs > maxAgeMs) {
     throw tooOld(`is ${ageMs} ms old, and ${maxAgeMs} ms are allowed`, { ageMs, maxAgeMs });
@@ -51,31 +62,44 @@ export async function takeCut(
   const shard = answers.findIndex(isBehind);
   if (shard !== -1)
     throw tooOld(`is older than what this session has seen of shard ${shard}`, { ageMs, shard });
-  return { times: answers.map((answer) => answer?.upTo), ageMs };
+  return { times: answers.map((answer) => answer?.upTo), ageMs, keys };
 }
 
-/** The answers of all shards, by shard, once their times fit each other. */
-async function reachTogether(
-  shards: ShardAccess,
-  since: readonly CommitTimestamp[],
-): Promise<readonly (Reach | undefined)[]> {
+/** The answers of all shards with keys, once their times fit each other. */
+async function reachTogether(shards: ShardAccess, since: readonly CommitTimestamp[]): Promise<Reaches> {
+  const owners = new Set(shardsWithKeys(shards.placement));
   let cut: readonly CommitTimestamp[] = [];
-  let answers: readonly (Reach | undefined)[] = [];
+  let answers: Reaches = [];
   for (let round = 1; ; round++) {
-    const isAsked = (shard: number) => round === 1 || answers[shard] !== undefined;
+    const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : answers[shard] !== undefined);
     answers = await Promise.all(
       since.map((each, shard) => (isAsked(shard) ? askReach(shards, shard, each, cut) : undefined)),
     );
-    const reached = answers.filter((answer) => answer !== undefined);
-    if (reached.length === 0) throw unavailable("any shard");
     const next = answers.map((answer) => answer?.upTo ?? TIMESTAMP_MAX);
-    if (next.length === 1 || next.every((time, shard) => time === cut[shard])) return answers;
-    cut = round < ROUNDS_MAX ? next : next.map(() => Math.min(...next) as CommitTimestamp);
+    const lowest = lowestIn(answers);
+    // SH-14: nobody knows which shards share the commits that a shift has brought.
+    const isAtOneTime = round >= ROUNDS_MAX || lowest < takenIn(answers);
+    const fitting = isAtOneTime ? answers.map((answer) => (answer ? lowest : TIMESTAMP_MAX)) : next;
+    const isSettled = next.every((time, shard) => time === cut[shard] && time === fitting[shard]);
+    if (owners.size === 1 || isSettled) return answers;
+    cut = fitting;
   }
 }
 
-/** The time at which `shard` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
-export function timeIn({ times }: NearbyCut, shard: number): CommitTimestamp {
+function lowestIn(answers: Reaches): CommitTimestamp {
+  return Math.min(...answers.map((answer) => answer?.upTo ?? TIMESTAMP_MAX)) as CommitTimestamp;
+}
+
+function takenIn(answers: Reaches): number {
+  return Math.max(...answers.map((answer) => answer?.takenUpTo ?? 0));
+}
+
+/** The time at which `part` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
+export function timeIn({ keys, times }: NearbyCut, { edition, shard }: Part): CommitTimestamp {
+  if ((edition ?? 0) > (keys?.editionOf(shard) ?? 0)) {
+    const message = "Cannot read: keys have moved to another shard since the first read";
+    throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
+  }
   const time = times[shard];
   if (time === undefined) throw unavailable(`shard ${shard}`);
   return time;
@@ -88,8 +112,13 @@ async function askReach(
   cut: readonly CommitTimestamp[],
 ): Promise<Reach | undefined> {
   try {
-    const answer = await shards.ask(shard, { kind: "reach", since, cut });
+    const edition = shards.placement.keys?.editionOf(shard);
+    const answer = await shards.ask(shard, { kind: "reach", since, cut, edition });
     if (answer.kind === "reach") return answer;
+    if (answer.kind === "moved") {
+      shards.placement.learn?.(answer.layout);
+      return undefined;
+    }
     throw new Error(`Invariant: a question for the reach is answered with one, not ${answer.kind}`);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

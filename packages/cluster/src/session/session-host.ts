@@ -2,6 +2,7 @@
  * What the transactions of a session share: access to the shards, the coordinator, the clock, and what the
  * session has seen.
  */
+
 import type { Runtime, TransactionOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
@@ -12,6 +13,7 @@ import type { HybridClock } from "../time/hybrid-clock.ts";
 import { TurnBoard } from "../turns/turn-board.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, type CommitHost, commitReadOnly, commitWrites } from "./commit.ts";
+import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { SeenTimes } from "./seen-times.ts";
 
@@ -109,11 +111,9 @@ export class SessionHost implements ClusterHost, CommitHost {
 
   async catchUp(): Promise<void> {
     const time: ReadTime = { kind: "at-least", timestamp: this.observed };
-    const request = { keys: [], ranges: [] };
     const shards = shardsWithKeys(this.shards.placement);
-    const answers = await Promise.all(
-      shards.map((shard) => this.shards.ask(shard, { kind: "read", time, isFresh: true, request })),
-    );
+    const answers = await Promise.all(shards.map((shard) => readNothing(this.shards, shard, time)));
+    if (answers.some(({ kind }) => kind === "moved")) return this.catchUp();
     for (const [i, answer] of answers.entries()) {
       if (answer.kind !== "read")
         throw new Error(`Invariant: a read is answered with one, not ${answer.kind}`);

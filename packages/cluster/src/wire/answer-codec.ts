@@ -1,4 +1,3 @@
-/** Encodes and decodes the answers of a shard (`ShardAnswer` of proto/khonsu/shard/v1/request.proto). */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ShardAnswer } from "../ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
@@ -173,6 +172,7 @@ const reach: Codec<Kind<"reach">> = record("a reach", {
   kind: constant("reach"),
   upTo: uint(1),
   ageMs: uint(2),
+  takenUpTo: optional(uint<CommitTimestamp>(3)),
 });
 
 const shifting: Codec<Kind<"shifting">> = record("how far shifts have come", {

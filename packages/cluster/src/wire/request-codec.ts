@@ -175,7 +175,8 @@ const reach: Codec<Kind<"reach">> = record("a question for the reach", {
   kind: constant("reach"),
   since: uint(1),
   cut: uints(2),
-});
+  edition: optional(uint32(3)),
+} as Fields<Kind<"reach">>);
 
 const changes: Codec<Kind<"changes">> = record("a question for changes", {
   kind: constant("changes"),

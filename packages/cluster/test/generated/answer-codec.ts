@@ -43,7 +43,11 @@ export function fromAnswer(answer: ShardAnswer): pb.ShardAnswer["answer"] {
     case "clock-skew":
       return { case: "clockSkew", value: BigInt(answer.clock) };
     case "reach": {
-      const fields = { upTo: BigInt(answer.upTo), ageMs: BigInt(answer.ageMs) };
+      const fields = {
+        upTo: BigInt(answer.upTo),
+        ageMs: BigInt(answer.ageMs),
+        takenUpTo: BigInt(answer.takenUpTo ?? 0),
+      };
       return { case: "reach", value: create(pb.ReachAnswerSchema, fields) };
     }
     case "turn":

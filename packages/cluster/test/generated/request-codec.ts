@@ -50,7 +50,11 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       return { case: "identities", value: create(pb.IdentitiesRequestSchema, fields) };
     }
     case "reach": {
-      const fields = { since: BigInt(request.since), cut: request.cut.map(BigInt) };
+      const fields = {
+        since: BigInt(request.since),
+        cut: request.cut.map(BigInt),
+        edition: request.edition ?? 0,
+      };
       return { case: "reach", value: create(pb.ReachRequestSchema, fields) };
     }
     case "changes": {

@@ -1,6 +1,8 @@
 // Provides a test with a cluster of three nodes and two shards, and with values to write.
 
+import { ClusterSession, LiveKeyMap, type ShardChange, shiftsOf } from "@khonsu/cluster";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { isAtRest } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
 
 /** A key of each of the two shards. */
@@ -22,4 +24,19 @@ export async function inCluster(
   } finally {
     cluster.close();
   }
+}
+
+/** Divides or merges shards, and waits until all nodes know that it is done. */
+export async function shift(cluster: TestCluster, change: ShardChange): Promise<void> {
+  const done = () => shiftsOf(cluster.directory.state!).done.length;
+  const before = done();
+  await cluster.runtime.settle(cluster.members[0]!.changeShards(change));
+  await cluster.until(() => done() > before && isAtRest(cluster));
+}
+
+/** The session of a client outside the cluster. It learns of later shifts from answers alone. */
+export function outsideSession(cluster: TestCluster, through = 1): ClusterSession {
+  const { clock, coordinators: coordinator, router } = cluster.node(through);
+  const shards = { placement: new LiveKeyMap(router.placement.keys!), ask: router.ask.bind(router) };
+  return new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
 }

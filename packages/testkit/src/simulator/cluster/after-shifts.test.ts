@@ -1,0 +1,82 @@
+/** Tests that reads which are not strict keep their promises when keys have changed their shard. */
+import type { ClusterSession } from "@khonsu/cluster";
+import { expect, test } from "vitest";
+import { batch, EVEN, inCluster, numberIn, ODD, outsideSession, shift } from "./in-cluster.ts";
+import type { TestCluster } from "./test-cluster.ts";
+
+function keyOf(cluster: TestCluster, shard: number): string {
+  return [..."abcdefghijklmnopqrstuvwxyz"].find((key) => cluster.placement.shardOf(key) === shard)!;
+}
+
+function write(cluster: TestCluster, keys: string[], value: number, node = 1) {
+  const session = cluster.node(node).session();
+  return cluster.runtime.settle(
+    session.transact((tx) => {
+      for (const key of keys) tx.write(key, batch(value));
+    }),
+  );
+}
+
+function read(
+  cluster: TestCluster,
+  session: ClusterSession,
+  keys: string[],
+  consistency: "snapshot" | "available",
+) {
+  const reading = session.transact(
+    async (tx) => {
+      const found = [];
+      for (const key of keys) found.push(numberIn(await tx.read(key)));
+      return found;
+    },
+    { consistency },
+  );
+  return cluster.runtime.settle(reading);
+}
+
+test("a client catches up with a shard that it has not heard of", () =>
+  inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
+    const session = outsideSession(cluster);
+    await shift(cluster, { kind: "split", shard: 0 });
+    const key = keyOf(cluster, 1);
+    await write(cluster, [key], 7);
+    await cluster.runtime.settle(session.catchUp());
+    expect(await read(cluster, session, [key], "snapshot")).toEqual([7]);
+  }));
+
+test("a transaction that is open for long keeps its snapshot at a shard that it has not heard of", () =>
+  inCluster({ shards: 1, retention: { snapshotMs: 12_000, everyMs: 1000 } }, async (cluster) => {
+    const session = outsideSession(cluster);
+    await write(cluster, [EVEN, ODD], 1);
+    const tx = session.begin({ isolation: "repeatable-read" });
+    await cluster.runtime.settle(tx.read("first"));
+    await cluster.runtime.elapse(5500);
+    await cluster.runtime.settle(tx.read("second"));
+    await shift(cluster, { kind: "split", shard: 0 });
+    await write(cluster, [EVEN, ODD], 2);
+    await cluster.runtime.elapse(25_000);
+    expect(numberIn(await cluster.runtime.settle(tx.read(ODD)))).toBe(1);
+  }));
+
+test("a reader without a majority follows a division that it has not heard of", () =>
+  inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
+    const session = outsideSession(cluster);
+    await write(cluster, [EVEN, ODD], 1);
+    await shift(cluster, { kind: "split", shard: 0 });
+    await write(cluster, [EVEN, ODD], 2);
+    expect(await read(cluster, session, [EVEN, ODD], "available")).toEqual([2, 2]);
+  }));
+
+test("SH-14: a commit whose part has moved is shown whole or not at all beside a replica that lags", () =>
+  inCluster({ shards: 3, isOnTime: true, checkpointEntries: 10_000 }, async (cluster) => {
+    const keys = [keyOf(cluster, 1), keyOf(cluster, 2)];
+    await write(cluster, keys, 1);
+    await cluster.runtime.elapse(3000);
+    const leader = cluster.leaderOf(2)!;
+    const lagging = (leader % 3) + 1;
+    // The replica of shard 2 on one node hears nothing more.
+    cluster.logOf(lagging, 2)!.receive = () => {};
+    await write(cluster, keys, 2, leader);
+    await shift(cluster, { kind: "merge", shard: 1, into: 0 });
+    expect(await read(cluster, cluster.node(lagging).session(), keys, "available")).toEqual([1, 1]);
+  }));
