@@ -2,6 +2,7 @@
  * The logs of a node's groups in one etcd. They share the requests, the watch and the lease of the node.
  * `EtcdLogs.open` is the `OpenConsensus` of a node.
  */
+
 import { type Consensus, type LogApplication, pause, type ReplicaStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import type { Change, Etcd, WatchedRange } from "./client/etcd.ts";
@@ -9,6 +10,7 @@ import { EtcdError } from "./errors.ts";
 import { Compaction } from "./log/compaction.ts";
 import { DEFAULT_LIMITS, EtcdLog, type LogLimits } from "./log/etcd-log.ts";
 import { type KeyRange, Keys } from "./log/keys.ts";
+import { dissolve } from "./log/membership.ts";
 import { NodeLease } from "./log/node-lease.ts";
 import { SharedRequests } from "./log/shared-requests.ts";
 
@@ -104,6 +106,12 @@ export class EtcdLogs {
     const log = this.#logs.get(group);
     this.#logs.delete(group);
     await log?.close();
+  }
+
+  /** Closes the replica of a group that has ended on all nodes, and deletes its log from etcd. */
+  async dissolve(group: number): Promise<void> {
+    await this.drop(group);
+    if (this.#shared !== undefined) await dissolve(this.#options.etcd, this.#shared.keys, group);
   }
 
   /** Closes all replicas, and gives up the node's leadership. The client of etcd stays open. */

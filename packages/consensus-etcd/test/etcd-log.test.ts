@@ -61,6 +61,32 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     return node;
   }
 
+  test("a group that has ended leaves one key, and no replica goes on or begins anew (ET-11)", async () => {
+    const limits = { checkpointCommands: 5, retainEntries: 1 };
+    const stopped: string[] = [];
+    const first = nodeOf(1, { limits });
+    const second = nodeOf(2, { limits, onStopped: (_, { code }) => stopped.push(code) });
+    const [{ log }, other] = await Promise.all([
+      first.open(undefined, 3),
+      first.open(undefined, 30),
+      second.open(undefined, 3),
+    ]);
+    const keysOfGroup = async () => {
+      const [key, rangeEnd] = [encoder.encode(`khonsu/${cluster}/`), encoder.encode(`khonsu/${cluster}0`)];
+      const { kvs } = await first.etcd.range({ key, rangeEnd });
+      return kvs
+        .map((kv) => Buffer.from(kv.key.subarray(key.length)).toString())
+        .filter((name) => name.includes("/3/"));
+    };
+    while (!(await keysOfGroup()).includes("group/3/checkpoint")) await log.propose(command("one more"));
+    await first.logs.dissolve(3);
+    await expect.poll(() => stopped, { timeout: 20_000 }).toHaveLength(1);
+    await expect(nodeOf(3).open(undefined, 3)).rejects.toMatchObject({ code: "KHONSU_LOG_DIVERGED" });
+    await second.logs.dissolve(3);
+    expect(await keysOfGroup()).toEqual(["group/3/members"]);
+    await other.log.propose(command("another group goes on"));
+  });
+
   test("commands larger than a request arrive whole, amid those of others, in one order (ET-5)", async () => {
     const opened = await Promise.all([1, 2, 3].map((number) => nodeOf(number).open()));
     const names = opened.map((_, index) => `large ${index}`);

@@ -14,7 +14,7 @@ const rows = [...enforcement.matchAll(/^\| (ET-\d+) +\| (.*?) +\| (.*?) +\|$/gm)
 const filesIn = (cell: string): string[] => [...cell.matchAll(/`([\w./-]+)`/g)].map((match) => match[1]!);
 
 test("every rule has one row", () => {
-  expect(ids).toEqual(Array.from({ length: 10 }, (_, i) => `ET-${i + 1}`));
+  expect(ids).toEqual(Array.from({ length: 11 }, (_, i) => `ET-${i + 1}`));
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });
 

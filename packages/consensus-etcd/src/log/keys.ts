@@ -64,6 +64,15 @@ export class Keys {
     ];
   }
 
+  /** All keys of a group but the record of its members, which sorts behind its other records. */
+  allButMembers(group: number): readonly KeyRange[] {
+    return [
+      this.entries(group, 0),
+      { key: this.#key(`image/${group}/`), end: this.#key(`image/${group}0`) },
+      { key: this.#key(`group/${group}/`), end: this.record(group, "members") },
+    ];
+  }
+
   get compacted(): Uint8Array {
     return this.#key("compacted");
   }

@@ -3,7 +3,7 @@
  * decides nothing about data. It tells the directory how far a move has come, and a replica when it may go.
  */
 import type { GroupMembership, ReplicaIdentity } from "@khonsu/cluster";
-import { compareAbsent, compareModified, type Etcd, put, rangeOf, readBy } from "../client/etcd.ts";
+import { compareAbsent, compareModified, type Etcd, put, rangeOf, readBy, remove } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";
 import type { KeyValue } from "../gen/etcdserverpb/rpc_pb.ts";
 import { decodeJson, encodeJson } from "./json.ts";
@@ -145,6 +145,16 @@ export async function found(
     failure: [rangeOf({ key })],
   });
   return readBy(answer, answer.succeeded ? 2 : 0)[0]!;
+}
+
+/**
+ * ET-11: deletes the log of a group that has ended. A record without members stays. It retires the replicas
+ * that are still open, and keeps a late founder from beginning an empty log.
+ */
+export async function dissolve(etcd: Etcd, keys: Keys, group: number): Promise<void> {
+  const nobody: MembersRecord = { format: FORMAT, voters: [], learners: [] };
+  const deletions = keys.allButMembers(group).map(({ end, key }) => remove(key, end));
+  await etcd.txn({ success: [put(keys.record(group, "members"), encodeJson(nobody)), ...deletions] });
 }
 
 /** @throws EtcdError `KHONSU_ETCD_LOG_MISSING` */
