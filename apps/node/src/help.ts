@@ -104,7 +104,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   },
   "shards split": {
     summary: "moves half of a shard's keys to another shard",
-    examples: ["khonsu shards split 0"],
+    examples: ["khonsu shards split 0", "khonsu shards split 0 --into 4"],
   },
   "shards merge": {
     summary: "moves all keys of a shard to another one",
@@ -113,6 +113,14 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   "shards cancel": {
     summary: "gives up the shift that is under way",
     examples: ["khonsu shards cancel"],
+  },
+  "shards auto": {
+    summary: "sets whether shards are divided and merged by themselves",
+    examples: ["khonsu shards auto off"],
+  },
+  "shards limit": {
+    summary: "sets the size above which a shard is divided",
+    examples: ["khonsu shards limit --bytes 2GiB"],
   },
   certificates: {
     summary: "makes what mutual TLS needs, for nodes and clients",

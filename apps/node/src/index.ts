@@ -12,6 +12,7 @@ export type {
   Quantiles,
   ReplicaRole,
   ShardStatusReport,
+  ShardUsage,
   StorageStatus,
   TransactionCounters,
 } from "./node/node-status.ts";

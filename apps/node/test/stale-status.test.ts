@@ -12,7 +12,9 @@ async function runAgainst(before: object, later: object[], ...args: string[]) {
   await using server = createServer((request, response) => {
     if (request.method === "POST") isChanged = true;
     else if (isChanged) status = later.shift() ?? status;
-    response.end(JSON.stringify({ format: 1, node: 1, members: [], shards: [], ...status }));
+    response.end(
+      JSON.stringify({ format: 1, node: 1, placement: { version: 0 }, members: [], shards: [], ...status }),
+    );
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const outcome = await runKhonsu(
@@ -39,7 +41,7 @@ test("a division that was given up is reported", async () => {
 });
 
 test("a member is not taken for gone because a node that starts knows no members", async () => {
-  const members = (state: string) => ({ members: [{ node: 1, state, link: "self" }] });
+  const members = (state: string) => ({ ...at(1, 1), members: [{ node: 1, state, link: "self" }] });
   const outcome = await runAgainst(
     members("active"),
     [{}, members("leaving"), members("gone")],
@@ -52,5 +54,20 @@ test("a member is not taken for gone because a node that starts knows no members
 
 test("shards are not taken for merged because a node that starts knows none", async () => {
   const outcome = await runAgainst({ ...at(0, 0), shards: [] }, [], "shards", "merge", "--all");
-  expect(outcome.stderr).toContain("KHONSU_UNAVAILABLE: The node does not know its shards yet");
+  expect(outcome.stderr).toContain("KHONSU_UNAVAILABLE: The node does not know its cluster yet");
+});
+
+test("the list says why a leader does nothing, and copes with what an older node leaves out", async () => {
+  const usage = { bytes: 3 * 2 ** 30, load: 0.8, outlook: "indivisible-data" };
+  const led = { keyShare: 0.5, leader: 1, replicas: [1], here: { role: "leader" } };
+  const status = {
+    ...at(5, 1),
+    shards: [
+      { shard: 0, ...led, usage },
+      { shard: 2, ...led },
+    ],
+  };
+  const text = String((await runAgainst(status, [], "shards", "list")).stdout);
+  expect(text).toMatch(/0 │ +50% │ +3 GiB │ +80% │.*\n.* 2 │ +50% │ +– │ +– │/);
+  expect(text).toContain("Shard 0 is large, but one key or placement prefix has most of its data.");
 });

@@ -3,8 +3,8 @@ import fc from "fast-check";
 import { applyCommand } from "../src/directory/apply.ts";
 import type { Admission, DirectoryCommand } from "../src/directory/command.ts";
 import { foundingState } from "../src/directory/found.ts";
-import { planShift } from "../src/directory/plan-shift.ts";
-import { shardsOf, shiftsOf } from "../src/directory/shift-changes.ts";
+import { planShift, type ShardChange } from "../src/directory/plan-shift.ts";
+import { keysOf, shardsOf, shiftsOf, spareShards } from "../src/directory/shift-changes.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../src/directory/state.ts";
 
 export const admissionOf = (node: number, life = 1): Admission => ({
@@ -39,6 +39,8 @@ export const intention = fc.record({
     "merge",
     "cancelShift",
     "endShift",
+    "removeShard",
+    "setGrowth",
   ),
   node,
   group,
@@ -75,6 +77,16 @@ export function commandFor(
     case "split":
     case "merge":
       return beginningOf(state, kind, which, node);
+    case "removeShard": {
+      const shard = spareShards(state)[0] ?? group;
+      return { kind, shard, edition: keysOf(state).editionOf(shard), idFloor: which * 2 ** 48 };
+    }
+    case "setGrowth":
+      return {
+        kind,
+        isAutomatic: hasAdd ? hasRemove : undefined,
+        bytesMax: hasRemove ? which * 2 ** 32 : undefined,
+      };
     case "cancelShift":
       return { kind, shift: shiftsOf(state).last + (which % 2) };
     case "endShift":
@@ -125,4 +137,17 @@ export function* history(start: DirectoryState, intentions: readonly Intention[]
     yield { before, command, after, outcome };
     before = after;
   }
+}
+
+/** The state after a command that must not be refused. */
+export function done(state: DirectoryState, command: DirectoryCommand): DirectoryState {
+  const { outcome, state: next } = applyCommand(state, command);
+  if (outcome.kind === "refused") throw new Error(outcome.refusal.message);
+  return next!;
+}
+
+/** The state after a whole shift. */
+export function shifted(state: DirectoryState, change: ShardChange): DirectoryState {
+  const begun = done(state, planShift(state, change)!);
+  return done(begun, { kind: "endShift", shift: shiftsOf(begun).last, isDone: true });
 }

@@ -124,8 +124,6 @@ async function remove(node: number, flags: WaitFlags): Promise<void> {
   await waitFor(
     connection,
     (answers) => {
-      // A node that has just started knows no members yet.
-      if (!answers.some(({ status }) => status !== undefined && status.members.length > 0)) return false;
       const known = answers.find(({ status }) => status?.members.some((member) => member.node === node));
       const member = known?.status?.members.find((member) => member.node === node);
       return known === undefined || member?.state === "gone";

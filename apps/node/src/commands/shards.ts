@@ -1,9 +1,9 @@
 /** `khonsu shards`: lists the shards of a cluster, divides and merges them. */
 
-import { Command } from "commander";
-import type { Answer } from "../client/status/fetch-status.ts";
+import { Argument, Command } from "commander";
+import type { ShiftCommand } from "../client/status/shift-keys.ts";
 import type { AdminCommand } from "../node/admin-route.ts";
-import type { NodeStatus } from "../node/node-status.ts";
+import { byteSize } from "./byte-size.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
 
 interface WaitFlags extends ConnectionFlags {
@@ -11,8 +11,6 @@ interface WaitFlags extends ConnectionFlags {
   /** False if the user gave `--no-wait`. */
   readonly wait?: boolean;
 }
-
-type ShiftCommand = Extract<AdminCommand, { kind: "split" | "merge" }>;
 
 const shardNumber = wholeNumber(0, 16_384);
 const DEFAULT_SECONDS = 3600;
@@ -25,12 +23,16 @@ export function shardsCommand(): Command {
     .addCommand(listCommand())
     .addCommand(splitCommand())
     .addCommand(mergeCommand())
-    .addCommand(cancelCommand());
+    .addCommand(cancelCommand())
+    .addCommand(autoCommand())
+    .addCommand(limitCommand());
 }
 
 function listCommand(): Command {
   const command = new Command("list")
-    .description("Lists the shards with their share of the keys, and the shift that is under way.")
+    .description(
+      "Lists the shards with their keys, size and load, the shift that is under way, and what is due.",
+    )
     .option("--json", "as JSON")
     .action(list);
   return withNodes(command);
@@ -40,9 +42,8 @@ function splitCommand(): Command {
   const command = new Command("split")
     .description("Moves half of a shard's keys to a shard without keys, or to a new one.")
     .argument("<shard>", "its number", shardNumber)
-    .action((shard: number, flags: WaitFlags) =>
-      shift(flags, { kind: "split", shard }, `shard ${shard} is divided`),
-    );
+    .option("--into <parts>", "how many equal parts to make", wholeNumber(2, 256), 2)
+    .action(split);
   return withAccess(waiting(command));
 }
 
@@ -66,6 +67,30 @@ function cancelCommand(): Command {
   return withNodes(command);
 }
 
+function autoCommand(): Command {
+  const command = new Command("auto")
+    .description("Sets whether shards are divided and merged by themselves, for all nodes.")
+    .addArgument(new Argument("<state>", "on also merges shards of the foundation").choices(["on", "off"]))
+    .action(async (state: "on" | "off", flags: ConnectionFlags) => {
+      await change(flags, { kind: "setGrowth", isAutomatic: state === "on" });
+      process.stderr.write(
+        `shards are divided and merged by ${state === "on" ? "themselves" : "hand only"}\n`,
+      );
+    });
+  return withNodes(command);
+}
+
+function limitCommand(): Command {
+  const command = new Command("limit")
+    .description("Sets the size above which a shard is divided, for all nodes.")
+    .requiredOption("--bytes <size>", "such as 2GiB or 500MB", byteSize)
+    .action(async (flags: ConnectionFlags & { readonly bytes: number }) => {
+      await change(flags, { kind: "setGrowth", bytesMax: flags.bytes });
+      process.stderr.write(`the limit of a shard is ${flags.bytes.toLocaleString("en-US")} bytes\n`);
+    });
+  return withNodes(command);
+}
+
 function waiting(command: Command): Command {
   return command
     .option("--timeout <seconds>", "how long to wait", wholeNumber(1, 604_800), DEFAULT_SECONDS)
@@ -73,103 +98,57 @@ function waiting(command: Command): Command {
 }
 
 async function list(flags: ConnectionFlags & { readonly json?: true }): Promise<void> {
-  const [status, { shardsText }] = await Promise.all([
-    statusOf(flags),
-    import("../client/status/shards-text.ts"),
-  ]);
-  const { placement, shards } = status;
-  const json = shards.map(({ keyShare, leader, replicas, shard }) => ({ shard, keyShare, leader, replicas }));
-  const text = JSON.stringify({ shift: placement.shift, shards: json }, undefined, 2);
-  process.stdout.write(flags.json ? `${text}\n` : shardsText(status));
+  const shards = await listOf(flags);
+  const { shardsText } = await import("../client/status/shards-text.ts");
+  process.stdout.write(flags.json ? `${JSON.stringify(shards, undefined, 2)}\n` : shardsText(shards));
+}
+
+async function split(shard: number, flags: WaitFlags & { readonly into: number }): Promise<void> {
+  if (flags.into > 2 && flags.wait === false)
+    await refuse("--into makes one part after the other, so it has to wait");
+  for (let parts = flags.into; parts > 2; parts--) {
+    await shift(flags, { kind: "split", shard, parts }, `shard ${shard} has given one part of ${flags.into}`);
+  }
+  await shift(flags, { kind: "split", shard }, `shard ${shard} is divided`);
 }
 
 async function merge(
   shard: number | undefined,
   flags: WaitFlags & { readonly into: number; readonly all?: true },
 ): Promise<void> {
-  const { CommandError } = await import("../failure.ts");
   const { all, into } = flags;
-  if ((shard === undefined) === (all === undefined)) {
-    throw new CommandError("Name the shard to merge, or --all", { code: "KHONSU_INVALID_OPTION" });
-  }
-  if (shard !== undefined) {
-    return shift(flags, { kind: "merge", shard, into }, `shard ${shard} is merged into shard ${into}`);
-  }
-  if (flags.wait === false) {
-    throw new CommandError("--all merges one shard after the other, so it has to wait", {
-      code: "KHONSU_INVALID_OPTION",
-    });
-  }
-  const shards = await shardsWithKeys(flags);
-  if (shards.length === 0) {
-    throw new CommandError("The node does not know its shards yet: try again", {
-      code: "KHONSU_UNAVAILABLE",
-    });
-  }
-  for (const each of shards) {
-    if (each !== into) {
-      await shift(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
-    }
-  }
+  const mergeOne = (each: number) =>
+    shift(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
+  if ((shard === undefined) === (all === undefined)) await refuse("Name the shard to merge, or --all");
+  if (shard !== undefined) return mergeOne(shard);
+  if (flags.wait === false) await refuse("--all merges one shard after the other, so it has to wait");
+  const { shards } = await listOf({ ...flags, timeout: undefined });
+  for (const each of shards) if (each.keyShare > 0 && each.shard !== into) await mergeOne(each.shard);
 }
 
-async function shardsWithKeys(flags: WaitFlags): Promise<readonly number[]> {
-  return (await shardsOf(flags)).filter(({ keyShare }) => keyShare > 0).map(({ shard }) => shard);
+async function refuse(message: string): Promise<never> {
+  const { CommandError } = await import("../failure.ts");
+  throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
 }
 
-async function shardsOf(flags: WaitFlags): Promise<NodeStatus["shards"]> {
-  return (await statusOf({ ...flags, timeout: undefined })).shards;
-}
-
-async function statusOf(flags: ConnectionFlags): Promise<NodeStatus> {
-  const [{ connectionOf }, { fetchCluster }] = await Promise.all([
+async function listOf(flags: ConnectionFlags) {
+  const [{ connectionOf }, { fetchKnownCluster }, { shardsList }] = await Promise.all([
     import("../client/connection.ts"),
     import("../client/status/fetch-status.ts"),
+    import("../client/status/shards-text.ts"),
   ]);
-  return newestOf(await fetchCluster(await connectionOf(flags)));
+  return shardsList(await fetchKnownCluster(await connectionOf(flags)));
 }
 
-/** The status with the newest directory. A node that has just started may know an old one. */
-function newestOf(answers: readonly Answer[]): NodeStatus {
-  return answers
-    .flatMap(({ status }) => status ?? [])
-    .reduce((newest, status) => (status.placement.version > newest.placement.version ? status : newest));
-}
-
-/** Begins a shift, and waits until it is complete. */
 async function shift(flags: WaitFlags, command: ShiftCommand, done: string): Promise<void> {
-  const shareOf = ({ shards }: NodeStatus) => shards.find(({ shard }) => shard === command.shard)?.keyShare;
-  // Here `--timeout` limits the waiting for the shift and not a single answer.
-  const access = { ...flags, timeout: undefined };
-  const before = await statusOf(access);
-  const hasKeys = shareOf(before) !== 0;
-  await change(access, command);
-  if (flags.wait === false) {
-    process.stderr.write("keys begin to move\n");
-    return;
-  }
-  const [{ waitFor }, { connectionOf }, { CommandError }] = await Promise.all([
-    import("../client/status/change-members.ts"),
+  const [{ connectionOf }, { shiftKeys }] = await Promise.all([
     import("../client/connection.ts"),
-    import("../failure.ts"),
+    import("../client/status/shift-keys.ts"),
   ]);
-  // The node that took the command may die before the others have heard of the shift.
-  const isHeardOf = ({ placement }: NodeStatus) => !hasKeys || placement.version > before.placement.version;
-  const after = await waitFor(
-    await connectionOf(access),
-    (answers) => isHeardOf(newestOf(answers)) && answers.every(isAtRest),
-    done,
-    flags.timeout,
-  );
-  if (!hasKeys || shareOf(newestOf(after)) !== shareOf(before)) process.stderr.write(`${done}\n`);
-  else {
-    const message = `Shard ${command.shard} has its keys as before: the shift was given up`;
-    throw new CommandError(message, { code: "KHONSU_SHIFT_REFUSED" });
-  }
-}
-
-function isAtRest({ status }: Answer): boolean {
-  return status === undefined || status.placement.shift === null;
+  // Here `--timeout` limits the waiting for the shift and not a single answer.
+  const connection = await connectionOf({ ...flags, timeout: undefined });
+  await shiftKeys(connection, command, flags.wait === false ? undefined : flags.timeout);
+  process.stderr.write(flags.wait === false ? "keys begin to move\n" : `${done}\n`);
 }
 
 async function change(flags: ConnectionFlags, command: AdminCommand): Promise<void> {

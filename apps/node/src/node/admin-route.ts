@@ -23,9 +23,19 @@ const commandSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("remove"), node }),
   z.strictObject({ kind: z.literal("update"), node, weight }),
   z.strictObject({ kind: z.literal("setReplicas"), replicas: z.int().min(1).max(REPLICAS_MAX) }),
-  z.strictObject({ kind: z.literal("split"), shard }),
+  z.strictObject({
+    kind: z.literal("split"),
+    shard,
+    parts: z.int().min(2).max(SHARDS_MAX).optional(),
+    edition: z.uint32().optional(),
+  }),
   z.strictObject({ kind: z.literal("merge"), shard, into: shard }),
   z.strictObject({ kind: z.literal("cancel") }),
+  z.strictObject({
+    kind: z.literal("setGrowth"),
+    isAutomatic: z.boolean().optional(),
+    bytesMax: z.int().min(1).optional(),
+  }),
 ]);
 
 /** The commands that this route accepts. */
@@ -75,9 +85,9 @@ async function serve(
     return;
   }
   try {
-    if (command.kind === "split" || command.kind === "merge" || command.kind === "cancel") {
-      await member.changeShards(command);
-    } else await member.directory.change(command);
+    if (command.kind === "remove" || command.kind === "update" || command.kind === "setReplicas") {
+      await member.directory.change(command);
+    } else await member.changeShards(command);
     respond(response, 200, {});
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

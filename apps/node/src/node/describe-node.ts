@@ -4,6 +4,7 @@ import {
   type ClusterNode,
   DIRECTORY_GROUP,
   type DirectoryState,
+  type GrowthReport,
   shardsOf,
   shiftsOf,
 } from "@khonsu/cluster";
@@ -17,6 +18,7 @@ import type {
   NodeStatus,
   PlacementStatus,
   ShardStatusReport,
+  ShardUsage,
 } from "./node-status.ts";
 import type { Telemetry } from "./telemetry.ts";
 import { VERSION } from "./version.ts";
@@ -42,7 +44,12 @@ export function describeNode(sources: StatusSources): NodeStatus {
   const now = Date.now();
   const state = member?.directory.state;
   const numbers = state === undefined ? [] : shardsOf(state);
-  const shards = numbers.map((shard) => describeShard(shard, sources));
+  const growth = member?.growth;
+  const usages = usagesIn(growth);
+  const shards = numbers.map((shard) => ({
+    ...describeShard(shard, sources),
+    usage: usages.get(shard) ?? null,
+  }));
   const problems = [...sources.problems, ...problemsOf(shards, sources)];
   return {
     format: 1,
@@ -63,6 +70,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
       version: state?.version ?? 0,
       directoryReplicas: directoryReplicasOf(state),
       shift: state === undefined ? null : describeShift(state),
+      growth: growth === undefined ? null : { isAutomatic: growth.isAutomatic, bytesMax: growth.bytesMax },
     },
     members: describeMembers(config.node, state, links),
     shards,
@@ -99,12 +107,27 @@ function describeShard(shard: number, { groups, member }: StatusSources): ShardS
   const here = log === undefined || replica === undefined ? null : describeReplica(log, replica);
   const replicas = member?.node.router.placement.replicasOf(shard) ?? [];
   const leader = log === undefined ? member?.leaders.leaderOf(shard) : log.leader;
-  return { shard, keyShare: keyShareOf(shard, member), leader: leader ?? null, replicas, here };
+  const keys = member?.node.router.placement.keys;
+  const spans = keys?.spansOf(shard) ?? [];
+  const keyShare = spans.reduce((sum, { from, to }) => sum + to - from, 0) / 2 ** 32;
+  return {
+    shard,
+    keyShare,
+    spans,
+    edition: keys?.editionOf(shard) ?? 0,
+    leader: leader ?? null,
+    replicas,
+    here,
+  };
 }
 
-function keyShareOf(shard: number, member: ClusterMember | undefined): number {
-  const spans = member?.node.router.placement.keys?.spansOf(shard) ?? [];
-  return spans.reduce((sum, { from, to }) => sum + to - from, 0) / 2 ** 32;
+function usagesIn(growth: GrowthReport | undefined): ReadonlyMap<number, ShardUsage> {
+  return new Map(
+    growth?.usage.replicas.map(({ bytes, load, shard }) => [
+      shard,
+      { bytes, load, outlook: growth.outlooks.get(shard) ?? null },
+    ]),
+  );
 }
 
 type Replica = NonNullable<ReturnType<ClusterNode["replicaOf"]>>;

@@ -3,6 +3,7 @@
  * on disk, the links to other nodes, the node's identity, and the port. The node takes part in its cluster as
  * soon as `open` has returned. It may learn its cluster later, because founding nodes wait for one another.
  */
+
 import { join } from "node:path";
 import {
   ClusterMember,
@@ -12,6 +13,7 @@ import {
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
+  SHARD_BYTES_DEFAULT,
 } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level";
@@ -35,7 +37,7 @@ import { Closers } from "./closers.ts";
 import { readSecret } from "./config/cluster-secret.ts";
 import { NodeError } from "./config/errors.ts";
 import { portOf, readIdentity } from "./config/parts.ts";
-import { MEMORY_PERCENT_DEFAULT, type NodeConfig, SHARD_BYTES_DEFAULT } from "./config/schema.ts";
+import { MEMORY_PERCENT_DEFAULT, type NodeConfig } from "./config/schema.ts";
 import { seedsOf } from "./config/seeds.ts";
 import { hostGroups } from "./consensus/host-groups.ts";
 import type { HostedGroups } from "./consensus/hosted-groups.ts";
@@ -343,10 +345,12 @@ export class KhonsuNode implements RunningNode {
         this.#identity = { clusterId, incarnation };
       },
       openConsensus: this.#groups.open,
-      dropConsensus: (group) => this.#groups.drop(group),
+      dropConsensus: (group, isEnded = false) => this.#groups.drop(group, isEnded),
       onProblem: (group, err) => log.error({ group, err }, "a replica could not be opened or deleted, yet"),
       onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard, yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
+      restMs: placement.restMs,
+      processorMs,
       transport: shardTransport(peers),
       runtime: systemRuntime,
       wallClock: Date.now,
@@ -439,4 +443,9 @@ async function atMost(milliseconds: number, work: Promise<void>): Promise<void> 
     cancel = systemRuntime.schedule(milliseconds, resolve);
   });
   await Promise.race([work, isLate]).finally(() => cancel());
+}
+
+function processorMs(): number {
+  const { system, user } = process.cpuUsage();
+  return (system + user) / 1000;
 }

@@ -1,9 +1,11 @@
+import type { Outlook } from "@khonsu/cluster";
+
 /**
  * The status of a node and of the cluster as this node sees it: plain JSON for `khonsu status`, `GET
  * /status.json` and the status page. Another node may see another leader, or a link that this one does not.
  *
  * Points in time are milliseconds since 1970 by this node's clock, durations are milliseconds. Unknown values
- * are null, so that they appear in JSON.
+ * are null, so that they appear in JSON. Optional fields are missing at nodes of earlier versions.
  */
 export interface NodeStatus {
   /**
@@ -74,6 +76,8 @@ export interface PlacementStatus {
     readonly to: number;
     readonly isCancelled: boolean;
   } | null;
+  /** Whether this node divides and merges its shards by itself, and their limit; null until it is open. */
+  readonly growth?: { readonly isAutomatic: boolean; readonly bytesMax: number } | null;
 }
 
 export interface MemberStatus {
@@ -109,6 +113,12 @@ export interface ShardStatusReport {
   readonly shard: number;
   /** The share of all hashes whose keys the shard has: from 0 to 1. */
   readonly keyShare: number;
+  /** These hashes, each span from `from` up to before `to`. */
+  readonly spans?: readonly { readonly from: number; readonly to: number }[];
+  /** The number of the last shift that has changed them; 0 before the first. */
+  readonly edition?: number;
+  /** Size and load of the replica on this node; null if there is none. */
+  readonly usage?: ShardUsage | null;
   /**
    * The shard's leader as far as this node knows; null if none is known. For shards without a replica here,
    * the node asks others.
@@ -118,6 +128,15 @@ export interface ShardStatusReport {
   readonly replicas: readonly number[];
   /** The replica on this node; null if there is none. */
   readonly here: HostedShardStatus | null;
+}
+
+export interface ShardUsage {
+  /** The bytes of the newest values. */
+  readonly bytes: number;
+  /** The share of one processor that the replica has taken lately. */
+  readonly load: number;
+  /** On the leader of a shard outside its limits: what is due, or why nothing is done. Otherwise null. */
+  readonly outlook: Outlook | null;
 }
 
 export interface HostedShardStatus {

@@ -2,7 +2,9 @@
  * Three nodes whose logs are in a real etcd serve as nodes with Paxos do. A cluster moves from one consensus
  * to the other by a backup, and a node does not change its consensus by itself.
  */
+
 import { join } from "node:path";
+import { EtcdClient } from "@khonsu/consensus-etcd";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
@@ -88,6 +90,25 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     await cluster.node(1).transact((tx) => {
       for (const [index, key] of keys.entries()) tx.write(key, batch(index));
     });
+  });
+
+  test.runIf(isLong)("the log of a shard that was merged away leaves etcd", async () => {
+    const merging = await LocalCluster.open(3, { ...settings, retention: { outcomeMs: 1000 } });
+    const client = new EtcdClient({ endpoints: etcd.endpoints });
+    const log = `khonsu/${merging.node(1).status().clusterId}/log/3`;
+    const entries = async () =>
+      (await client.range({ key: Buffer.from(`${log}/`), rangeEnd: Buffer.from(`${log}0`) })).kvs.length;
+    try {
+      expect(await entries()).toBeGreaterThan(0);
+      await runKhonsu("shards", "merge", "3", "--address", merging.addresses[0]!);
+      await expect.poll(entries, { timeout: 30_000 }).toBe(0);
+      await expect
+        .poll(() => merging.nodes.flatMap((node) => node.status().problems), { timeout: 30_000 })
+        .toEqual([]);
+    } finally {
+      client.close();
+      await merging.close();
+    }
   });
 
   test("a backup moves the tables to a cluster with Paxos, and back to another in the same etcd", async () => {

@@ -1,6 +1,6 @@
 /**
- * The shards of real processes are merged and divided under load, by the command line, while nodes are
- * killed. That is also how a cluster of an earlier release comes to have one shard.
+ * The shards of real processes are merged, removed and divided under load, by the command line, while nodes
+ * are killed. That is also how a cluster of an earlier release comes to have one shard.
  */
 import { expect, test } from "vitest";
 import { isLong } from "../../../../tools/properties/src/how-many.ts";
@@ -10,7 +10,7 @@ import { runUnderLoad } from "./load-run.ts";
 
 test.runIf(isLong)("four shards become one and then two: clients see one history", async () => {
   const report = await runUnderLoad(
-    { seed: "shards", clients: 2, betweenMs: 40, settings: PATIENT },
+    { seed: "shards", clients: 2, betweenMs: 40, settings: { ...PATIENT, retention: { outcomeMs: 3000 } } },
     async (cluster) => {
       const addresses = cluster.nodes.flatMap(({ address }) => ["--address", address]);
       const shards = async (...args: string[]) => {
@@ -21,11 +21,12 @@ test.runIf(isLong)("four shards become one and then two: clients see one history
         await node!.start().serves;
         const { status, stderr } = await done;
         expect([status, stderr]).toEqual([0, expect.stringContaining("shard 0")]);
+        await cluster.until(({ shards }) => shards.every(({ keyShare }) => keyShare > 0));
         const [settled] = await cluster.untilSettled();
-        return settled!.shards.map(({ keyShare }) => keyShare);
+        return Object.fromEntries(settled!.shards.map(({ keyShare, shard }) => [shard, keyShare]));
       };
-      expect(await shards("merge", "--all")).toEqual([1, 0, 0, 0]);
-      expect(await shards("split", "0")).toEqual([0.5, 0.5, 0, 0]);
+      expect(await shards("merge", "--all")).toEqual({ 0: 1 });
+      expect(await shards("split", "0")).toEqual({ 0: 0.5, 4: 0.5 });
     },
   );
   expect(report.violations).toEqual([]);

@@ -7,7 +7,7 @@ import { type Change, Refused } from "./change.ts";
 import type { DirectoryCommand, DirectoryOutcome } from "./command.ts";
 import { admit, remove, retire, setReplicas, update } from "./member-changes.ts";
 import { beginMove, cancelMove, endMove } from "./move-changes.ts";
-import { beginShift, cancelShift, endShift } from "./shift-changes.ts";
+import { beginShift, cancelShift, endShift, removeShard, setGrowth } from "./shift-changes.ts";
 import type { DirectoryState } from "./state.ts";
 
 export interface Applied {
@@ -61,5 +61,9 @@ function change(state: DirectoryState, command: DirectoryCommand): Change {
       return cancelShift(state, command.shift);
     case "endShift":
       return endShift(state, command.shift, command.isDone);
+    case "removeShard":
+      return removeShard(state, command.shard, command.edition, command.idFloor);
+    case "setGrowth":
+      return setGrowth(state, command);
   }
 }

@@ -36,17 +36,22 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly onCluster?: ((clusterId: string, incarnation: number) => void) | undefined;
   /**
    * Closes the replica of a group on this node, if it is open, and deletes its data. Resolves once that is
-   * durable.
+   * durable. `isEnded` tells that the group has ended on all nodes.
    */
-  readonly dropConsensus: (group: number) => Promise<void>;
+  readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
   /** Receives the error if a replica cannot be opened or deleted. The node tries again. */
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node tries again. */
   readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
-  /** A shard with more bytes than this is divided. Default: none is. */
+  /**
+   * A shard with more bytes than this is divided, unless the directory has a limit. Default: no shard is
+   * divided or merged by itself.
+   */
   readonly shardBytesMax?: number | undefined;
-  /** The time without a shift before a large shard is divided, in milliseconds. Default: ten minutes. */
+  /** The time without a shift before one begins by itself, in milliseconds. Default: ten minutes. */
   readonly restMs?: number | undefined;
+  /** The milliseconds of processor time that the process has used. Default: no shard counts as busy. */
+  readonly processorMs?: (() => number) | undefined;
   /** How long another node may take to answer, in milliseconds. Default 2,000. */
   readonly answerMs?: number | undefined;
   /** The time between two questions for news to other nodes, in milliseconds. Default 200. */

@@ -7,15 +7,18 @@
 import { ClusterError } from "../errors.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { jittered, pause, within } from "../time/pause.ts";
+import { DEFAULT_RETENTION } from "../replica/floor-keeper.ts";
+import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
-import type { Admission } from "./command.ts";
+import type { Admission, DirectoryCommand } from "./command.ts";
 import { type AskNode, Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
 import { enrol } from "./enrolment.ts";
 import { firstNews } from "./first-news.ts";
-import { Growth } from "./growth.ts";
+import { Growth, type GrowthReport } from "./growth/growth.ts";
+import { ShardRemoval } from "./growth/shard-removal.ts";
 import { handOver } from "./hand-over.ts";
+import { ensureKnown } from "./known-commands.ts";
 import { LeaderSurvey } from "./leader-survey.ts";
 import { Mover } from "./mover.ts";
 import { NodeRecordKeeper } from "./node-record.ts";
@@ -23,12 +26,8 @@ import { planShift, type ShardChange } from "./plan-shift.ts";
 import { type Answer, decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./question.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
 import { serveQuestion } from "./serve.ts";
-import { shiftsOf } from "./shift-changes.ts";
 import { ShiftRunner } from "./shift-runner.ts";
-import { activeMembers, DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
-
-/** How long to wait for a node that does not answer before the first shift, in milliseconds. */
-const STARTING_MS = 8000;
+import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {
   readonly node: ClusterNode;
@@ -38,10 +37,11 @@ export class ClusterMember {
   readonly leaders: LeaderSurvey;
   readonly #options: ClusterMemberOptions;
   readonly #keeper: ReplicaKeeper;
+  readonly #growth: Growth;
   #self: Admission;
   #mover: Mover | undefined = undefined;
   #shiftRunner: ShiftRunner | undefined = undefined;
-  #growth: Growth | undefined = undefined;
+  #removal: ShardRemoval | undefined = undefined;
   #isStopping = false;
   #isClosed = false;
 
@@ -83,6 +83,18 @@ export class ClusterMember {
       dropConsensus,
       onProblem,
     });
+    this.#growth = new Growth({
+      self: self.node,
+      directory: this.directory,
+      node: this.node,
+      runtime,
+      ask: this.#ask,
+      bytesMax: options.shardBytesMax,
+      restMs: options.restMs,
+      processorMs: options.processorMs,
+      changeShards: (change) => this.changeShards(change),
+      onProblem: (shard, error) => options.onShiftProblem?.(shard, error),
+    });
   }
 
   /**
@@ -94,7 +106,7 @@ export class ClusterMember {
    */
   async join(address = this.#self.address): Promise<void> {
     this.#self = { ...this.#self, address };
-    const { movesMax, onCluster, roundMs, runtime, seeds, shardBytesMax } = this.#options;
+    const { movesMax, onCluster, retention, roundMs, runtime, seeds } = this.#options;
     this.directory.listen((state) => this.#onState(state));
     const isNew = this.record.current.cluster === undefined;
     // A founder that restarts does not use the founding state, because it may have left the cluster since.
@@ -121,52 +133,37 @@ export class ClusterMember {
     const onProblem = (shard: number, error: unknown) => this.#options.onShiftProblem?.(shard, error);
     const shared = { directory: this.directory, node: this.node, runtime, onProblem };
     this.#shiftRunner = new ShiftRunner({ ...shared, roundMs: roundMs ?? 100 });
-    if (shardBytesMax !== undefined) {
-      this.#growth = new Growth({
-        ...shared,
-        bytesMax: shardBytesMax,
-        restMs: this.#options.restMs,
-        changeShards: (change) => this.changeShards(change),
-      });
-    }
+    this.#removal = new ShardRemoval({
+      ...shared,
+      outcomeMs: retention?.outcomeMs ?? DEFAULT_RETENTION.outcomeMs,
+      change: (command) => this.#changeIfKnown(command),
+    });
     if (!isNew) void this.#tellAddress();
   }
 
   /**
-   * Begins to divide or to merge shards, or gives that up. The shift itself takes its time; the directory's
-   * state tells how far it is.
+   * Begins to divide or to merge shards, gives that up, or sets when it happens by itself. A shift takes its
+   * time; the directory's state tells how far it is.
    *
    * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if a member does not answer, or runs a
-   *   version that knows no shifts
+   *   version that does not know the change
    */
   async changeShards(change: ShardChange): Promise<void> {
     const { state } = this.directory;
     if (state === undefined) throw new ClusterError("KHONSU_NOT_FOUNDED", "The cluster is not known yet");
     const command = planShift(state, change);
-    if (command === undefined) return;
-    // After the first shift no older version can take part any more.
-    if (change.kind !== "cancel" && shiftsOf(state).last === 0)
-      await Promise.all(activeMembers(state).map(({ node }) => this.#askForShifts(node)));
+    if (command !== undefined) await this.#changeIfKnown(command);
+  }
+
+  async #changeIfKnown(command: DirectoryCommand): Promise<void> {
+    const asker = { runtime: this.#options.runtime, ask: this.#ask, isClosed: () => this.#isClosed };
+    await ensureKnown(command, this.directory.state!, asker);
     await this.directory.change(command);
   }
 
-  /** Asks whether a node knows shifts. A node that starts again is asked once more. */
-  async #askForShifts(node: number): Promise<void> {
-    const { runtime } = this.#options;
-    const deadline = runtime.now() + STARTING_MS;
-    for (;;) {
-      try {
-        await this.#ask(node, { kind: "knowsShifts" });
-        return;
-      } catch (cause) {
-        if (runtime.now() < deadline && !this.#isClosed) {
-          await pause(runtime, jittered(runtime, 500));
-          continue;
-        }
-        const message = `Node ${node} does not answer, or runs an older version that knows no shifts of keys`;
-        throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
-      }
-    }
+  /** Size and load of the replicas on this node, and what is due for the shards that it leads. */
+  get growth(): GrowthReport {
+    return this.#growth.report();
   }
 
   /** Whether this node has left the cluster. It has no replicas any more and may be stopped for good. */
@@ -210,7 +207,8 @@ export class ClusterMember {
     this.leaders.close();
     this.#mover?.close();
     this.#shiftRunner?.close();
-    this.#growth?.close();
+    this.#growth.close();
+    this.#removal?.close();
     this.node.close();
     await this.#keeper.close();
   }
@@ -234,6 +232,7 @@ export class ClusterMember {
       directory,
       consensusOf,
       ask: this.#ask,
+      usage: () => this.growth.usage,
       isStopping: this.#isStopping,
     };
     return serveQuestion(context, question, from);

@@ -2,10 +2,10 @@
  * Encodes and decodes the directory's state, its commands and their outcomes (proto/khonsu/directory/v1).
  * Unknown fields are errors.
  */
+
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { ClusterError } from "../errors.ts";
 import * as pb from "../gen/khonsu/directory/v1/directory_pb.ts";
-import type { Shift, Span } from "../ports/key-layout.ts";
 import { malformed, rising } from "../wire/fields.ts";
 import { known, toInteger } from "../wire/generated-messages.ts";
 import type {
@@ -15,6 +15,7 @@ import type {
   DirectoryRefusal,
   DirectoryRefusalCode,
 } from "./command.ts";
+import { fromGrowth, fromShifts, fromSpan, toGrowth, toRemoved, toShifts, toSpans } from "./shifts-codec.ts";
 import type {
   DirectoryState,
   GroupMove,
@@ -22,7 +23,6 @@ import type {
   Member,
   MemberState,
   ReplicaIdentity,
-  ShiftRecord,
 } from "./state.ts";
 
 const STATE: Readonly<Record<MemberState, pb.MemberState>> = {
@@ -89,6 +89,7 @@ export function fromState(state: DirectoryState): pb.State {
   const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, members, groups } = state;
   return create(pb.StateSchema, {
     ...(state.shifts === undefined ? {} : { shifts: fromShifts(state.shifts) }),
+    ...(state.growth === undefined ? {} : { growth: fromGrowth(state.growth) }),
     version: BigInt(version),
     clusterId,
     shardCount,
@@ -101,10 +102,8 @@ export function fromState(state: DirectoryState): pb.State {
 }
 
 export function toState(message: pb.State | undefined): DirectoryState {
-  const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, shifts, ...lists } = known(
-    message,
-    "a state",
-  );
+  const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, shifts, growth, ...lists } =
+    known(message, "a state");
   const members = rising(lists.members.map(toMember), ({ node }) => node, "members");
   const groups = rising(lists.groups.map(toGroup), ({ group }) => group, "groups");
   return {
@@ -118,50 +117,8 @@ export function toState(message: pb.State | undefined): DirectoryState {
     groups: new Map(groups.map((group) => [group.group, group])),
     // A state without shifts equals the one that its founders made, also in its properties (PL-3).
     ...(shifts !== undefined && { shifts: toShifts(shifts) }),
+    ...(growth !== undefined && { growth: toGrowth(growth) }),
   };
-}
-
-function fromShifts({ done, isCancelled, last, underWay }: ShiftRecord): pb.Shifts {
-  return create(pb.ShiftsSchema, {
-    last,
-    done: done.map(fromShift),
-    ...(underWay === undefined ? {} : { underWay: fromShift(underWay) }),
-    cancelled: isCancelled,
-  });
-}
-
-function toShifts(message: pb.Shifts): ShiftRecord {
-  const { cancelled, done, last, underWay } = known(message, "the shifts");
-  return {
-    last,
-    done: rising(done.map(toShift), ({ number }) => number, "shifts"),
-    underWay: optional(underWay, toShift),
-    isCancelled: cancelled,
-  };
-}
-
-function fromShift({ spans, ...rest }: Shift): pb.Shift {
-  return create(pb.ShiftSchema, { ...rest, spans: spans.map(fromSpan) });
-}
-
-function toShift(message: pb.Shift): Shift {
-  const { giver, number, spans, taker } = known(message, "a shift");
-  return { number, giver, taker, spans: toSpans(spans) };
-}
-
-function fromSpan({ from, to }: Span): pb.Span {
-  return create(pb.SpanSchema, { from: BigInt(from), to: BigInt(to) });
-}
-
-function toSpans(messages: readonly pb.Span[]): readonly Span[] {
-  const spans = messages.map((message) => {
-    const { from, to } = known(message, "a span");
-    const span = { from: toInteger(from, "a hash"), to: toInteger(to, "a hash") };
-    if (!(span.from < span.to && span.to <= 2 ** 32)) throw malformed("a span is empty or too long");
-    return span;
-  });
-  if (spans.length === 0) throw malformed("a shift moves nothing");
-  return rising(spans, ({ from }) => from, "spans");
 }
 
 function fromMember({ zone, state, ...rest }: Member): pb.Member {
@@ -258,6 +215,12 @@ function commandCase(command: DirectoryCommand): pb.Command["command"] {
       const fields = { shift: command.shift, done: command.isDone };
       return { case: "endShift", value: create(pb.EndShiftSchema, fields) };
     }
+    case "removeShard": {
+      const fields = { shard: command.shard, edition: command.edition, idFloor: BigInt(command.idFloor) };
+      return { case: "removeShard", value: create(pb.RemoveShardSchema, fields) };
+    }
+    case "setGrowth":
+      return { case: "setGrowth", value: fromGrowth(command) };
   }
 }
 
@@ -300,6 +263,10 @@ export function toCommand(message: pb.Command | undefined): DirectoryCommand {
       const { done, shift } = known(command.value, "the end of a shift");
       return { kind: "endShift", shift, isDone: done };
     }
+    case "removeShard":
+      return { kind: "removeShard", edition: command.value.edition, ...toRemoved(command.value) };
+    case "setGrowth":
+      return { kind: "setGrowth", ...toGrowth(command.value) };
     case undefined:
       throw malformed("a command is empty");
   }

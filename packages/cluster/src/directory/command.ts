@@ -1,6 +1,6 @@
 /** The commands in the directory's log, and their outcomes. Each may be proposed again. */
 import type { Span } from "../ports/key-layout.ts";
-import type { DirectoryState, GroupMove, ReplicaIdentity } from "./state.ts";
+import type { DirectoryState, GroupMove, GrowthPolicy, ReplicaIdentity } from "./state.ts";
 
 /** A node that asks to become a member, or reports its current address. */
 export interface Admission {
@@ -49,7 +49,16 @@ export type DirectoryCommand =
     }
   | { readonly kind: "cancelShift"; readonly shift: number }
   /** Records that the taker owns the keys, or that the shift was given up. */
-  | { readonly kind: "endShift"; readonly shift: number; readonly isDone: boolean };
+  | { readonly kind: "endShift"; readonly shift: number; readonly isDone: boolean }
+  /** Ends the group of a shard that had no keys and no unfinished transactions in `edition`. */
+  | {
+      readonly kind: "removeShard";
+      readonly shard: number;
+      readonly edition: number;
+      readonly idFloor: number;
+    }
+  /** Undefined values stay as they are. */
+  | ({ readonly kind: "setGrowth" } & GrowthPolicy);
 
 /** Why a change was refused. A refused change has no effect. */
 export type DirectoryRefusalCode =

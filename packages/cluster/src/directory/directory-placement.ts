@@ -5,10 +5,10 @@
 import type { KeyRange } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";
 import { isNewer } from "../placement/live-key-map.ts";
-import type { KeyLayout } from "../ports/key-layout.ts";
+import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Directory } from "./directory.ts";
-import { shardsOf, shiftsOf } from "./shift-changes.ts";
+import { keysOf, shardsEverIn, shiftsOf } from "./shift-changes.ts";
 import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 
 export class DirectoryPlacement implements Placement {
@@ -24,11 +24,11 @@ export class DirectoryPlacement implements Placement {
     this.#directory = directory;
   }
 
-  /** One more than the highest number of a shard. */
+  /** One more than the highest number that a shard has had. */
   get shardCount(): number {
     const { state } = this.#directory;
     if (state === undefined) return 0;
-    if (this.#counted?.state !== state) this.#counted = { state, count: Math.max(...shardsOf(state)) + 1 };
+    if (this.#counted?.state !== state) this.#counted = { state, count: shardsEverIn(state) };
     return this.#counted.count;
   }
 
@@ -58,6 +58,10 @@ export class DirectoryPlacement implements Placement {
     return nodes;
   }
 
+  removed(shard: number): RemovedShard | undefined {
+    return this.#directory.state?.shifts?.removed.find((each) => each.shard === shard);
+  }
+
   get keys(): KeyMap {
     const { state } = this.#directory;
     if (state === undefined && this.#keys !== undefined) return this.#keys;
@@ -65,10 +69,9 @@ export class DirectoryPlacement implements Placement {
       throw new Error("Invariant PL-1: keys are placed only once the cluster is known");
     if (this.#keys !== undefined && this.#learned === state.shifts) return this.#keys;
     this.#learned = state.shifts;
-    const { delimiter, shardCount } = state;
     const shifts = shiftsOf(state).done;
     if (this.#keys === undefined || isNewer({ shifts }, this.#keys)) {
-      this.#keys = new KeyMap({ shardCount, delimiter, shifts });
+      this.#keys = keysOf(state);
     }
     return this.#keys;
   }

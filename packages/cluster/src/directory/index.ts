@@ -3,24 +3,33 @@
  *
  * A group is a replicated log with its replicas. Each shard is one, and so is the directory itself.
  * `apply.ts` changes the directory's state, `mover.ts` moves replicas when nodes join or leave,
- * `replica-keeper.ts` opens and closes the replicas of one node, and `cluster-member.ts` puts the parts
- * together.
+ * `replica-keeper.ts` opens and closes the replicas of one node, `growth/` divides, merges and removes
+ * shards, and `cluster-member.ts` puts the parts together.
  */
 export { ClusterMember } from "./cluster-member.ts";
 export type { ClusterMemberOptions } from "./cluster-member-options.ts";
 export type { Admission, DirectoryCommand, DirectoryRefusalCode } from "./command.ts";
 export { Directory } from "./directory.ts";
 export { DirectoryPlacement } from "./directory-placement.ts";
-export { type ClusterLayout, REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "./layout.ts";
+export {
+  type ClusterLayout,
+  REPLICAS_DEFAULT,
+  REPLICAS_MAX,
+  REST_MS_DEFAULT,
+  SHARD_BYTES_DEFAULT,
+  SHARDS_DEFAULT,
+  SHARDS_MAX,
+} from "./layout.ts";
 export type { RecordStore } from "./node-record.ts";
 export type { ShardChange } from "./plan-shift.ts";
-export { shardsOf, shiftsOf } from "./shift-changes.ts";
+export { shardsOf, shiftsOf, spareShards } from "./shift-changes.ts";
 export { relationOf, type SeenStart, type Starts } from "./starts.ts";
 export {
   DIRECTORY_GROUP,
   type DirectoryState,
   type GroupMove,
   type GroupRecord,
+  type GrowthPolicy,
   type Member,
   type MemberState,
   type ReplicaIdentity,

@@ -4,7 +4,7 @@
  */
 
 export interface ClusterLayout {
-  /** How many shards there are, for the life of the cluster. From 1 to 16384. Default 1. */
+  /** How many shards the cluster begins with. From 1 to 16384. Default 1. */
   readonly shardCount?: number | undefined;
   /** The character that ends the placement prefix, for the life of the cluster. Default: none. */
   readonly delimiter?: string | undefined;
@@ -19,3 +19,5 @@ export const SHARDS_MAX = 16_384;
 export const SHARDS_DEFAULT = 1;
 export const REPLICAS_MAX = 32;
 export const REPLICAS_DEFAULT = 3;
+export const SHARD_BYTES_DEFAULT = 2 ** 30;
+export const REST_MS_DEFAULT = 600_000;

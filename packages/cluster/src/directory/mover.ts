@@ -172,7 +172,7 @@ export class Mover {
   }
 
   #targetOf(state: DirectoryState): ReadonlyMap<number, readonly number[]> {
-    const key = [state.members, state.replicas, state.groups.size];
+    const key = [state.members, state.replicas, state.groups.size, state.shifts?.removed.length];
     if (this.#target === undefined || key.some((part, index) => part !== this.#target?.key[index])) {
       this.#target = { key, nodes: targetNodes(state) };
     }

@@ -1,24 +1,13 @@
 /** Tests which keys a division or a merge shifts, and what the directory refuses. */
+
 import { describe, expect, test } from "vitest";
-import { founded } from "../../test/directory-arbitraries.ts";
+import { done, founded, shifted } from "../../test/directory-arbitraries.ts";
 import { applyCommand } from "./apply.ts";
-import type { DirectoryCommand } from "./command.ts";
-import { planShift, type ShardChange } from "./plan-shift.ts";
-import { shardsOf, shiftsOf } from "./shift-changes.ts";
-import type { DirectoryState } from "./state.ts";
+import { decodeState, encodeState } from "./codec.ts";
+import { planShift } from "./plan-shift.ts";
+import { keysOf, shardsOf, shiftsOf } from "./shift-changes.ts";
 
 const END = 2 ** 32;
-
-function done(state: DirectoryState, command: DirectoryCommand): DirectoryState {
-  const { outcome, state: next } = applyCommand(state, command);
-  expect(outcome.kind, JSON.stringify(outcome)).toBe("done");
-  return next!;
-}
-
-function shifted(state: DirectoryState, change: ShardChange): DirectoryState {
-  const begun = done(state, planShift(state, change)!);
-  return done(begun, { kind: "endShift", shift: shiftsOf(begun).last, isDone: true });
-}
 
 describe("dividing", () => {
   test("gives the upper half of the hashes to a new shard, on nodes of its own", () => {
@@ -40,11 +29,33 @@ describe("dividing", () => {
     expect(shiftsOf(again).done.at(-1)).toMatchObject({ giver: 1, taker: 0 });
   });
 
+  test("makes equal parts", () => {
+    let state = founded(3, 1);
+    for (const parts of [4, 3, 2]) state = shifted(state, { kind: "split", shard: 0, parts });
+    const sizes = shardsOf(state).flatMap((shard) =>
+      keysOf(state)
+        .spansOf(shard)
+        .map(({ from, to }) => to - from),
+    );
+    expect(sizes).toEqual(Array(4).fill(END / 4));
+  });
+
+  test("happens once, however often and late it is asked for", () => {
+    const change = { kind: "split", shard: 0, edition: 0 } as const;
+    const command = planShift(founded(3, 1), change)!;
+    const begun = done(founded(3, 1), command);
+    expect(done(begun, planShift(begun, change)!)).toBe(begun);
+    const ended = done(begun, { kind: "endShift", shift: 1, isDone: true });
+    expect(done(ended, command)).toBe(ended);
+    expect(planShift(ended, change)).toBeUndefined();
+    expect(() => planShift(begun, { ...change, edition: 1 })).toThrow(/does not know yet/);
+  });
+
   test("refuses a shard without keys, and a second shift at a time", () => {
     const merged = shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 });
     expect(() => planShift(merged, { kind: "split", shard: 0 })).toThrow(/Shard 0 .* has no keys/);
     const begun = done(merged, planShift(merged, { kind: "split", shard: 1 })!);
-    const second = planShift(begun, { kind: "split", shard: 1 })!;
+    const second = planShift(begun, { kind: "split", shard: 1, parts: 3 })!;
     expect(applyCommand(begun, second).outcome).toMatchObject({
       kind: "refused",
       refusal: { code: "KHONSU_SHIFT_REFUSED" },
@@ -56,4 +67,43 @@ test("merging a shard without keys, or cancelling nothing, is nothing to do", ()
   const merged = shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 });
   expect(planShift(merged, { kind: "merge", shard: 0, into: 1 })).toBeUndefined();
   expect(planShift(merged, { kind: "cancel" })).toBeUndefined();
+});
+
+describe("SH-15: removing", () => {
+  const merged = shifted(founded(3, 2), { kind: "merge", shard: 1, into: 0 });
+  const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 2 ** 52 } as const;
+  const split = { kind: "split", shard: 0 } as const;
+
+  test("ends the group, and its number is not used again", () => {
+    const state = decodeState(encodeState(done(merged, removal)));
+    expect(shardsOf(state)).toEqual([0]);
+    expect(done(state, { ...removal, idFloor: 1 })).toBe(state);
+    const again = shifted(state, split);
+    expect(shardsOf(again)).toEqual([0, 2]);
+    expect(shiftsOf(again).removed).toEqual([{ shard: 1, idFloor: 2 ** 52 }]);
+  });
+
+  test.each([
+    ["has keys", founded(3, 2), { edition: 0 }],
+    ["is to get keys", done(merged, planShift(merged, split)!), {}],
+    ["has had keys again", shifted(shifted(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
+    ["gives turns", shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 }), { shard: 0 }],
+  ])("is refused for a shard that %s", (_, state, other) => {
+    expect(() => done(state, { ...removal, ...other })).toThrow(/cannot be removed/);
+  });
+});
+
+test("a setting of growth leaves the other one as it is", () => {
+  const off = done(founded(3, 1), { kind: "setGrowth", isAutomatic: false });
+  const limited = decodeState(encodeState(done(off, { kind: "setGrowth", bytesMax: 2 ** 33 })));
+  expect(limited.growth).toEqual({ isAutomatic: false, bytesMax: 2 ** 33 });
+});
+
+test("a stored state with a removed shard and settings of growth is read", () => {
+  const stored =
+    "CAUSB2NsdXN0ZXIYAigDMAE6JwgBEgxob3N0LTE6NTAwNTEhAAAAAAAA8D8oATIIZGlzay0xLTE4AUIGEgQIARABQgoIgIBAEgQIARABShwIARISCAEQASIMCICAgIAIEICAgIAQKgQIARBNUggIABCAgICAIA==";
+  expect(decodeState(Buffer.from(stored, "base64"))).toMatchObject({
+    shifts: { removed: [{ shard: 1, idFloor: 77 }] },
+    growth: { isAutomatic: false, bytesMax: 2 ** 33 },
+  });
 });

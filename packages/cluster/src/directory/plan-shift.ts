@@ -1,34 +1,49 @@
 /** Chooses which keys to shift when a shard is divided, and the nodes of a new shard. */
 import { HashRing, placeShards } from "@khonsu/hash-ring";
 import { ClusterError } from "../errors.ts";
-import { KeyMap } from "../placement/key-map.ts";
 import type { Span } from "../ports/key-layout.ts";
 import type { DirectoryCommand } from "./command.ts";
-import { shardsOf, shiftsOf } from "./shift-changes.ts";
-import { activeMembers, afterMove, type DirectoryState } from "./state.ts";
+import { keysOf, shardsOf, shiftsOf } from "./shift-changes.ts";
+import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "./state.ts";
 
 export type ShardChange =
-  /**
-   * Gives keys of a shard to a shard without keys, or to a new one. Default: the upper half of its hashes.
-   */
-  | { readonly kind: "split"; readonly shard: number; readonly spans?: readonly Span[] }
+  /** Gives keys of a shard to a shard without keys, or to a new one. */
+  | {
+      readonly kind: "split";
+      readonly shard: number;
+      /** The hashes to give. Default: the uppermost of `parts` equal parts. */
+      readonly spans?: readonly Span[];
+      /** Default 2. */
+      readonly parts?: number | undefined;
+      /** The edition of the shard that is meant, so that a repeated request does not divide it again. */
+      readonly edition?: number | undefined;
+    }
   /** Gives all keys of a shard to another one. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
   /** Gives up the shift that is under way. */
-  | { readonly kind: "cancel" };
+  | { readonly kind: "cancel" }
+  /** Sets when shards are divided and merged by themselves. */
+  | ({ readonly kind: "setGrowth" } & GrowthPolicy);
 
 /** @returns the command for the directory; undefined if there is nothing to do */
 export function planShift(state: DirectoryState, change: ShardChange): DirectoryCommand | undefined {
-  const { delimiter, shardCount } = state;
-  const { done, underWay } = shiftsOf(state);
+  if (change.kind === "setGrowth") return change;
+  const { underWay } = shiftsOf(state);
   if (change.kind === "cancel") {
     return underWay === undefined ? undefined : { kind: "cancelShift", shift: underWay.number };
   }
-  const keys = new KeyMap({ shardCount, delimiter, shifts: done });
+  const keys = keysOf(state);
   const spans = keys.spansOf(change.shard);
   if (change.kind === "merge") {
     if (spans.length === 0) return undefined;
     return { kind: "beginShift", giver: change.shard, taker: change.into, spans, founders: [] };
+  }
+  const known = keys.editionOf(change.shard);
+  const { edition = known, parts = 2 } = change;
+  if (edition < known) return undefined;
+  if (edition > known) {
+    const message = `This node does not know yet which keys shard ${change.shard} has now`;
+    throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
   }
   if (spans.length === 0) {
     throw new ClusterError("KHONSU_SHIFT_REFUSED", `Shard ${change.shard} cannot be divided: it has no keys`);
@@ -39,14 +54,14 @@ export function planShift(state: DirectoryState, change: ShardChange): Directory
     kind: "beginShift",
     giver: change.shard,
     taker,
-    spans: change.spans ?? upperHalf(spans),
+    spans: change.spans ?? upperPart(spans, parts),
     founders,
   };
 }
 
-/** The hashes from the middle on. */
-function upperHalf(spans: readonly Span[]): Span[] {
-  let left = Math.floor(spans.reduce((sum, { from, to }) => sum + to - from, 0) / 2);
+/** The uppermost of `parts` equal parts of the hashes. */
+function upperPart(spans: readonly Span[], parts: number): Span[] {
+  let left = Math.floor((spans.reduce((sum, { from, to }) => sum + to - from, 0) * (parts - 1)) / parts);
   const upper: Span[] = [];
   for (const { from, to } of spans) {
     const skipped = Math.min(left, to - from);

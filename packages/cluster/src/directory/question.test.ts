@@ -38,6 +38,7 @@ const command = fc.oneof(
 );
 
 const question: fc.Arbitrary<Question> = fc.oneof(
+  fc.constantFrom<Question>({ kind: "knowsShifts" }, { kind: "usage" }),
   fc.record({ kind: fc.constant("hello" as const), node, nonce: fc.string() }),
   admission.map((each): Question => ({ kind: "join", admission: each })),
   version.map((after): Question => ({ kind: "fetch", after })),
@@ -53,7 +54,13 @@ const question: fc.Arbitrary<Question> = fc.oneof(
   }),
 );
 
+const load = fc.double({ min: 0, max: 4, noNaN: true });
 const answer: fc.Arbitrary<Answer> = fc.oneof(
+  fc.record({
+    kind: fc.constant("usage" as const),
+    load,
+    replicas: fc.array(fc.record({ shard: group, isLeader: fc.boolean(), bytes: version, load })),
+  }),
   fc.record({
     kind: fc.constant("greeting" as const),
     self: admission,

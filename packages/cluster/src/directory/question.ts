@@ -2,6 +2,7 @@
  * The questions that nodes ask each other about membership, and the answers, with their encoding
  * (proto/khonsu/directory/v1). They do not pass through a replicated log.
  */
+
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as pb from "../gen/khonsu/directory/v1/question_pb.ts";
 import { malformed } from "../wire/fields.ts";
@@ -22,6 +23,7 @@ import {
   toState,
 } from "./codec.ts";
 import type { Admission, DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
+import type { NodeUsage, ReplicaUsage } from "./growth/usage.ts";
 import type { DirectoryState, ReplicaIdentity } from "./state.ts";
 
 export interface GroupChange {
@@ -49,6 +51,8 @@ export type Question =
   | { readonly kind: "inspect"; readonly group: number }
   /** Asks whether the node can take part in shifts of keys. An older version refuses the question. */
   | { readonly kind: "knowsShifts" }
+  /** Asks for size and load of the node's replicas. A node that answers knows all commands about shards. */
+  | { readonly kind: "usage" }
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
 
@@ -66,6 +70,7 @@ export type Answer =
   | { readonly kind: "outcome"; readonly outcome: DirectoryOutcome }
   | ({ readonly kind: "group" } & GroupView)
   | { readonly kind: "groupChanged" }
+  | ({ readonly kind: "usage" } & NodeUsage)
   | { readonly kind: "refused"; readonly refusal: DirectoryRefusal };
 
 const CHANGE: Readonly<Record<GroupChange["kind"], pb.GroupChangeKind>> = {
@@ -113,6 +118,8 @@ function fromQuestion(question: Question): pb.Question["question"] {
       return { case: "inspect", value: create(pb.InspectGroupSchema, { group: question.group }) };
     case "knowsShifts":
       return { case: "knowsShifts", value: create(pb.KnowsShiftsSchema) };
+    case "usage":
+      return { case: "usage", value: create(pb.AskUsageSchema) };
     case "changeGroup": {
       const { group, change } = question;
       const fields = { group, kind: CHANGE[change.kind], replica: fromReplica(change.replica) };
@@ -144,6 +151,9 @@ function toQuestion(question: pb.Question["question"]): Question {
     case "knowsShifts":
       known(question.value, "a question for shifts");
       return { kind: "knowsShifts" };
+    case "usage":
+      known(question.value, "a question for the usage");
+      return { kind: "usage" };
     case undefined:
       throw malformed("a question is empty");
   }
@@ -178,6 +188,10 @@ function fromAnswer(answer: Answer): pb.Answer["answer"] {
     }
     case "groupChanged":
       return { case: "groupChanged", value: create(pb.GroupChangedSchema) };
+    case "usage": {
+      const replicas = answer.replicas.map((each) => ({ ...each, bytes: BigInt(each.bytes) }));
+      return { case: "usage", value: create(pb.NodeUsageSchema, { load: answer.load, replicas }) };
+    }
     case "refused":
       return { case: "refused", value: fromRefusal(answer.refusal) };
   }
@@ -213,9 +227,18 @@ function toAnswer(answer: pb.Answer["answer"]): Answer {
     }
     case "groupChanged":
       return { kind: "groupChanged" };
+    case "usage": {
+      const { load, replicas } = known(answer.value, "the usage of a node");
+      return { kind: "usage", load, replicas: replicas.map(toReplicaUsage) };
+    }
     case "refused":
       return { kind: "refused", refusal: toRefusal(answer.value) };
     case undefined:
       throw malformed("an answer is empty");
   }
+}
+
+function toReplicaUsage(message: pb.ReplicaUsage): ReplicaUsage {
+  const { bytes, isLeader, load, shard } = known(message, "the usage of a replica");
+  return { shard, isLeader, bytes: toInteger(bytes, "a size"), load };
 }

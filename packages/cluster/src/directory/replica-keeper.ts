@@ -5,7 +5,7 @@
  * its data must exist, or the replica is given up.
  *
  * PL-10: the data of a replica is deleted only if a state of the directory that knows its incarnation does
- * not list it any more. Its group has removed it by then.
+ * not list it any more. Its group has removed it by then, or has ended.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -13,6 +13,7 @@ import type { ClusterNode } from "../node/cluster-node.ts";
 import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
 import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
+import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { FIRST_INCARNATION } from "./found.ts";
@@ -33,11 +34,7 @@ export interface ReplicaKeeperOptions {
   readonly runtime: Runtime;
   /** Opens the replica of the directory's log. */
   readonly openConsensus: OpenConsensus;
-  /**
-   * Closes the replica of a group on this node, if it is open, and deletes its data. Resolves once that is
-   * durable.
-   */
-  readonly dropConsensus: (group: number) => Promise<void>;
+  readonly dropConsensus: ClusterMemberOptions["dropConsensus"];
   /** Receives the error if a replica cannot be opened or deleted. The node tries again. */
   readonly onProblem: (group: number, error: unknown) => void;
 }
@@ -117,7 +114,8 @@ export class ReplicaKeeper {
     const isListed = ({ group, incarnation }: OpenedReplica) => listed.get(group) === incarnation;
     const isGone = (replica: OpenedReplica) =>
       !isListed(replica) && replica.incarnation <= state.lastIncarnation;
-    for (const { group } of record.current.replicas.filter(isGone)) await this.#drop(group);
+    for (const { group } of record.current.replicas.filter(isGone))
+      await this.#drop(group, !state.groups.has(group));
     const kept = record.current.replicas.filter((replica) => !isGone(replica));
     // A founder's record has its first replicas from the beginning. If it lacks them, its disk was emptied,
     // and they are not opened again.
@@ -153,12 +151,12 @@ export class ReplicaKeeper {
     return listed;
   }
 
-  async #drop(group: number): Promise<void> {
+  async #drop(group: number, isEnded: boolean): Promise<void> {
     const { node, directory, dropConsensus } = this.#options;
     if (group === DIRECTORY_GROUP) directory.host(undefined);
     else node.closeReplica(group);
     this.#open.delete(group);
-    await dropConsensus(group);
+    await dropConsensus(group, isEnded);
   }
 
   async #openAll(): Promise<void> {

@@ -42,6 +42,7 @@ async function nodeOne(
     consensusOf: () => undefined,
     ask,
     isStopping: false,
+    usage: () => ({ load: 0, replicas: [] }),
   };
 }
 

@@ -4,6 +4,7 @@ import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Admission, DirectoryRefusal, DirectoryRefusalCode } from "./command.ts";
 import type { AskNode, Directory } from "./directory.ts";
+import type { NodeUsage } from "./growth/usage.ts";
 import type { NodeRecordKeeper } from "./node-record.ts";
 import type { Answer, GroupChange, Question } from "./question.ts";
 
@@ -13,6 +14,7 @@ export interface ServeContext {
   readonly directory: Directory;
   readonly consensusOf: (group: number) => Consensus | undefined;
   readonly ask: AskNode;
+  readonly usage: () => NodeUsage;
   readonly isStopping: boolean;
 }
 
@@ -43,6 +45,8 @@ export async function serveQuestion(
       return inspect(context, question.group);
     case "knowsShifts":
       return { kind: "nothingNew" };
+    case "usage":
+      return { kind: "usage", ...context.usage() };
     case "changeGroup":
       return changeGroup(context, question.group, question.change);
   }

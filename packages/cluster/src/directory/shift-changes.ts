@@ -1,14 +1,22 @@
 /**
  * Changes the directory when keys shift from one shard to another: the beginning, the cancellation and the
- * end of a shift. One shift is under way at a time. Its steps are in the logs of the two shards, and the map
- * of keys here follows them (docs/spec/shifts.md).
+ * end of a shift, and the removal of a shard that is left without keys. One shift is under way at a time. Its
+ * steps are in the logs of the two shards, and the map of keys here follows them (docs/spec/shifts.md).
  */
-import { SpanTable } from "../placement/span-table.ts";
+import { KeyMap } from "../placement/key-map.ts";
 import type { Shift, Span } from "../ports/key-layout.ts";
+import { TURNS_SHARD } from "../turns/turn-taking.ts";
 import { type Change, Refused } from "./change.ts";
-import { DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type ShiftRecord } from "./state.ts";
+import { SHARDS_MAX } from "./layout.ts";
+import {
+  DIRECTORY_GROUP,
+  type DirectoryState,
+  type GroupRecord,
+  type GrowthPolicy,
+  type ShiftRecord,
+} from "./state.ts";
 
-const NO_SHIFTS: ShiftRecord = { last: 0, done: [], underWay: undefined, isCancelled: false };
+const NO_SHIFTS: ShiftRecord = { last: 0, done: [], underWay: undefined, isCancelled: false, removed: [] };
 
 export function shiftsOf({ shifts = NO_SHIFTS }: Pick<DirectoryState, "shifts">): ShiftRecord {
   return shifts;
@@ -17,6 +25,23 @@ export function shiftsOf({ shifts = NO_SHIFTS }: Pick<DirectoryState, "shifts">)
 /** The shards by number, those without keys included. */
 export function shardsOf({ groups }: Pick<DirectoryState, "groups">): readonly number[] {
   return [...groups.keys()].filter((group) => group !== DIRECTORY_GROUP).sort((a, b) => a - b);
+}
+
+/** One more than the highest number that a shard has had. */
+export function shardsEverIn(state: DirectoryState): number {
+  return Math.max(...shardsOf(state), shiftsOf(state).removed.at(-1)?.shard ?? 0) + 1;
+}
+
+/** The map of keys after the shifts that are complete. */
+export function keysOf(state: DirectoryState): KeyMap {
+  const { delimiter, shardCount } = state;
+  return new KeyMap({ shardCount, delimiter, shifts: shiftsOf(state).done });
+}
+
+/** The shards that have no keys and are to get none, except the one that gives turns. */
+export function spareShards(state: DirectoryState): readonly number[] {
+  const needed = new Set([TURNS_SHARD, shiftsOf(state).underWay?.taker, ...keysOf(state).shards]);
+  return shardsOf(state).filter((shard) => !needed.has(shard));
 }
 
 /**
@@ -31,20 +56,34 @@ export function beginShift(
   founders: readonly number[],
 ): Change {
   const shifts = shiftsOf(state);
+  const latest = shifts.underWay ?? shifts.done.at(-1);
+  // A node proposes a command again if it has not heard the outcome.
+  if (latest !== undefined && !shifts.isCancelled && isSame(latest, giver, taker, spans)) return state;
   if (shifts.underWay !== undefined) {
     return misfit(`shift ${shifts.underWay.number} is under way, from shard ${shifts.underWay.giver}`);
   }
-  const owners = new SpanTable({ shardCount: state.shardCount, shifts: shifts.done }).ownersOf(spans);
+  const owners = keysOf(state).ownersOf(spans);
   const isOwned = owners.size === 1 && owners.has(giver);
   if (!isOwned) return misfit(`shard ${giver} does not have these keys`);
-  const to = taker ?? Math.max(...shardsOf(state), ...shifts.done.map((shift) => shift.taker)) + 1;
+  const to = taker ?? shardsEverIn(state);
   const shift: Shift = { number: shifts.last + 1, giver, taker: to, spans };
   const next = { ...state, shifts: { ...shifts, last: shift.number, underWay: shift, isCancelled: false } };
   if (taker !== undefined) {
     const isPossible = taker !== giver && shardsOf(state).includes(taker);
     return isPossible ? next : misfit(`shard ${taker} cannot take them`);
   }
-  return withShard(next, to, founders);
+  return to < SHARDS_MAX
+    ? withShard(next, to, founders)
+    : misfit(`all ${SHARDS_MAX} numbers of shards are used`);
+}
+
+function isSame(shift: Shift, giver: number, taker: number | undefined, spans: readonly Span[]): boolean {
+  return (
+    shift.giver === giver &&
+    shift.taker === (taker ?? shift.taker) &&
+    shift.spans.length === spans.length &&
+    shift.spans.every(({ from, to }, index) => from === spans[index]!.from && to === spans[index]!.to)
+  );
 }
 
 /** The shift is given up unless the giver has given the keys already. */
@@ -63,8 +102,28 @@ export function endShift(state: DirectoryState, number: number, isDone: boolean)
   }
   return {
     ...state,
-    shifts: { last, done: isDone ? [...done, underWay] : done, underWay: undefined, isCancelled: false },
+    shifts: { ...shifts, done: isDone ? [...done, underWay] : done, underWay: undefined, isCancelled: false },
   };
+}
+
+/** SH-15: a shard that has had keys again since `edition` may have commits above `idFloor`, so it stays. */
+export function removeShard(state: DirectoryState, shard: number, edition: number, idFloor: number): Change {
+  const shifts = shiftsOf(state);
+  if (shifts.removed.some((each) => each.shard === shard)) return state;
+  if (!spareShards(state).includes(shard) || keysOf(state).editionOf(shard) !== edition) {
+    return new Refused("KHONSU_SHIFT_REFUSED", `Shard ${shard} cannot be removed: it is in use`);
+  }
+  const groups = new Map([...state.groups].filter(([group]) => group !== shard));
+  const removed = [...shifts.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
+  return { ...state, groups, shifts: { ...shifts, removed } };
+}
+
+export function setGrowth(state: DirectoryState, policy: GrowthPolicy): Change {
+  const before = state.growth ?? {};
+  const { bytesMax = before.bytesMax, isAutomatic = before.isAutomatic } = policy;
+  if (bytesMax === 0) return new Refused("KHONSU_INVALID_OPTION", "The limit of a shard is above 0 bytes");
+  if (bytesMax === before.bytesMax && isAutomatic === before.isAutomatic) return state;
+  return { ...state, growth: { isAutomatic, bytesMax } };
 }
 
 /** Adds a shard whose founders begin with an empty disk. Each gets an incarnation of its own (PL-7). */

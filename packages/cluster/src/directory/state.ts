@@ -5,7 +5,7 @@
  * One counter gives each member and each replica its incarnation. A replica with a lower incarnation than its
  * member was on a disk that was emptied since. It is lost and does not count.
  */
-import type { Shift } from "../ports/key-layout.ts";
+import type { RemovedShard, Shift } from "../ports/key-layout.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. */
 export const DIRECTORY_GROUP = 2 ** 20;
@@ -67,6 +67,16 @@ export interface ShiftRecord {
   readonly underWay: Shift | undefined;
   /** Whether the shift under way is to be given up if it can be. */
   readonly isCancelled: boolean;
+  /** Rising by shard. */
+  readonly removed: readonly RemovedShard[];
+}
+
+/** When shards are divided and merged by themselves. Undefined values: as the nodes are configured. */
+export interface GrowthPolicy {
+  /** True also lets a cluster merge to fewer shards than it was founded with. */
+  readonly isAutomatic?: boolean | undefined;
+  /** A shard with more bytes than this is divided. */
+  readonly bytesMax?: number | undefined;
 }
 
 export interface DirectoryState {
@@ -84,6 +94,8 @@ export interface DirectoryState {
   readonly groups: ReadonlyMap<number, GroupRecord>;
   /** Undefined before the first shift. */
   readonly shifts?: ShiftRecord | undefined;
+  /** Undefined until an operator sets it. */
+  readonly growth?: GrowthPolicy | undefined;
 }
 
 export function sameReplica(a: ReplicaIdentity | undefined, b: ReplicaIdentity | undefined): boolean {

@@ -29,6 +29,7 @@ import { ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
 import { TurnBoard } from "../turns/turn-board.ts";
+import { answerOfRemoved } from "./removed-shard.ts";
 import { Router } from "./router.ts";
 
 export interface ClusterNodeOptions {
@@ -136,7 +137,7 @@ export class ClusterNode {
 
   /** Answers a request of another node, or of a client through it, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardAnswer> {
-    const { rules = ROWS_VERSION } = this.#options;
+    const { placement, rules = ROWS_VERSION } = this.#options;
     if (request.kind === "rules" && rules < ROWS_VERSION) {
       return Promise.reject(
         new ClusterError("KHONSU_REQUEST_MALFORMED", "This version knows no such question"),
@@ -146,6 +147,8 @@ export class ClusterNode {
       return Promise.resolve({ kind: "rules", version: rules });
     const hosted = this.#isClosed ? undefined : this.#hosted.get(shard);
     if (hosted !== undefined) return hosted.replica.serve(request);
+    const removed = placement.removed?.(shard);
+    if (removed !== undefined) return Promise.resolve(answerOfRemoved(removed, placement.keys!, request));
     const message = `node ${this.#options.self} does not serve shard ${shard}`;
     return Promise.resolve({ kind: "unavailable", message });
   }
@@ -164,6 +167,11 @@ export class ClusterNode {
 
   replicaOf(shard: number): ShardReplica | undefined {
     return this.#hosted.get(shard)?.replica;
+  }
+
+  /** The replicas of shards on this node. */
+  get replicas(): readonly ShardReplica[] {
+    return Array.from(this.#hosted.values(), ({ replica }) => replica);
   }
 
   /** Stops serving and recovering. The caller closes the logs that it opened. */
@@ -205,8 +213,7 @@ export class ClusterNode {
   async #doAllTakeRows(shard: number): Promise<boolean> {
     const { placement, self, transport } = this.#options;
     const nodes = new Set<number>();
-    const { shardCount } = placement.keys ?? placement;
-    for (let each = 0; each < shardCount; each++) {
+    for (let each = 0; each < placement.shardCount; each++) {
       for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
     }
     const asked = Array.from(nodes, async (node) => {

@@ -164,7 +164,10 @@ export class Router implements ShardAccess {
   }
 
   #candidates(shard: number, request: ShardRequest): readonly number[] {
-    const replicas = this.#options.placement.replicasOf(shard);
+    const { placement, self } = this.#options;
+    const replicas = placement.replicasOf(shard);
+    // SH-16: every node answers for a shard that was removed.
+    if (replicas.length === 0 && self !== undefined && placement.removed?.(shard)) return [self];
     const first = this.#first(shard, replicas, request);
     return first === undefined ? replicas : [first, ...replicas.filter((node) => node !== first)];
   }

@@ -100,14 +100,14 @@ export class KeyMap implements KeyPlacement {
   }
 
   shardsOf(range: KeyRange): readonly number[] {
-    return this.#isInOneShard(range) ? [this.shardOf(range.low)] : this.#all;
+    return this.hasOneHash(range) ? [this.shardOf(range.low)] : this.#all;
   }
 
   /**
-   * Whether the range lies in one shard: a single key, or keys with one prefix, from "prefix/" to before
+   * Whether no cut can divide the range: a single key, or keys with one prefix, from "prefix/" to before
    * "prefix0".
    */
-  #isInOneShard({ low, high, isHighIncluded }: KeyRange): boolean {
+  hasOneHash({ low, high, isHighIncluded }: KeyRange): boolean {
     if (high === low) return true;
     if (this.delimiter === undefined || high === undefined) return false;
     const end = low.indexOf(this.delimiter);

@@ -17,7 +17,7 @@ export type {
   ReplicaStart,
   StartMode,
 } from "./consensus.ts";
-export type { KeyLayout, Shift, Span } from "./key-layout.ts";
+export type { KeyLayout, RemovedShard, Shift, Span } from "./key-layout.ts";
 export {
   type Answer,
   type CommitRequest,

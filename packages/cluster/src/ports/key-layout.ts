@@ -18,6 +18,13 @@ export interface Shift {
   readonly spans: readonly Span[];
 }
 
+/** What is left of a shard whose group has ended. Its number is not used again. */
+export interface RemovedShard {
+  readonly shard: number;
+  /** No transaction that was born later has committed in it. */
+  readonly idFloor: number;
+}
+
 export interface KeyLayout {
   /** The number of shards at the foundation. */
   readonly shardCount: number;

@@ -1,6 +1,6 @@
 /** The interface that tells which shard a key belongs to, and which nodes have replicas of a shard. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { KeyLayout, Shift, Span } from "./key-layout.ts";
+import type { KeyLayout, RemovedShard, Shift, Span } from "./key-layout.ts";
 
 /** Tells the shards of keys as of one moment. */
 export interface KeyTable {
@@ -31,6 +31,8 @@ export interface Placement {
   learn?(layout: KeyLayout): void;
   /** The nodes with replicas of `shard`, in order of preference. */
   replicasOf(shard: number): readonly number[];
+  /** What is left of `shard`; undefined unless it was removed. */
+  removed?(shard: number): RemovedShard | undefined;
 }
 
 /** The part of a placement that clients need. They do not know where replicas are. */

@@ -2,6 +2,7 @@
  * Connects a replicated log to the state machine of a shard: it decodes commands, saves checkpoints, and
  * tells listeners of each change.
  */
+
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import type { LogApplication } from "../ports/consensus.ts";
@@ -9,6 +10,7 @@ import type { KeyLayout } from "../ports/key-layout.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { Demand } from "./demand.ts";
 import { Restoring } from "./restoring.ts";
 import { SharedCommits } from "./shared-commits.ts";
 
@@ -19,6 +21,7 @@ const RECORD_BYTES = 32;
 
 export class ShardLog implements LogApplication {
   readonly shard: number;
+  readonly demand = new Demand();
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   #edition = 0;
@@ -59,7 +62,9 @@ export class ShardLog implements LogApplication {
   }
 
   apply(_index: number, command: Uint8Array): Applied {
-    const applied = this.#machine.apply(decodeCommand(command));
+    const decoded = decodeCommand(command);
+    const applied = this.#machine.apply(decoded);
+    this.demand.note(decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined);
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};
     if (participants.length > 1) {
       const others = participants.filter((shard) => shard !== this.shard);

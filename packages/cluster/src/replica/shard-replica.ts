@@ -269,6 +269,7 @@ export class ShardReplica {
     edition,
   }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardAnswer> {
     const { log, consensus, runtime, patience } = this.#options;
+    log.demand.note(request);
     let isBehindIndex = isFresh || time.kind === "newest";
     if (isBehindIndex) await consensus.readBarrier();
     const at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
@@ -369,6 +370,7 @@ export class ShardReplica {
 
   async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardAnswer> {
     const { log, consensus, runtime, patience } = this.#options;
+    log.demand.note(validation);
     await consensus.readBarrier();
     const deadline = runtime.now() + patience.readMs;
     const answers = new Answers();

@@ -50,6 +50,7 @@ export async function takesRows(
 async function ask(shards: ShardAccess, shard: number): Promise<boolean | undefined> {
   try {
     const answer = await shards.ask(shard, { kind: "rules", isOfNode: false });
+    if (answer.kind === "moved") shards.placement.learn?.(answer.layout);
     return answer.kind === "rules" && answer.version >= ROWS_VERSION;
   } catch (error) {
     return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED" ? false : undefined;

@@ -137,3 +137,29 @@ describe("the giver", () => {
     expect(readNewest(shard.machine, { keys: [a], ranges: [] }, undefined, 0).kind).toBe("moved");
   });
 });
+
+describe("a giver without keys", () => {
+  const id = { birth: 7, random: 0, home: 0 };
+
+  test("SH-2: answers a commit that comes again with its outcome", () => {
+    const giver = new ShardDriver(0);
+    const first = giver.commit({ id, puts: { [a]: "1" } });
+    giver.machine.apply({ kind: "give", layout, round: 1 });
+    expect(first.kind).toBe("committed");
+    expect(giver.commit({ id, puts: { [a]: "1" } })).toEqual(first);
+  });
+
+  test("SH-15: commits nothing, also in its own edition", () => {
+    const giver = new ShardDriver(0);
+    giver.machine.apply({ kind: "give", layout, round: 1 });
+    const request = { ...giver.requestOf({}), edition: 1 };
+    const { status } = giver.machine.apply({
+      kind: "commit",
+      id,
+      participants: [0],
+      request,
+      votes: undefined,
+    });
+    expect(status?.kind).toBe("aborted");
+  });
+});

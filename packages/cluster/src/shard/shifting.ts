@@ -82,6 +82,7 @@ export class Shifting {
   readonly #shard: number;
   #state: ShiftingState;
   #edition = 0;
+  #hasKeys = true;
   /** The keys that the last `give` closes. */
   #closed: { readonly keys: KeyMap; readonly spans: readonly Span[] } | undefined;
 
@@ -112,8 +113,9 @@ export class Shifting {
     return edition > this.#edition || layout === undefined ? { kind: "early" } : { kind: "moved", layout };
   }
 
-  /** SH-1, SH-3: whether a transaction may be certified here. */
+  /** SH-1, SH-3, SH-15: whether a transaction may be certified here. */
   serves(transaction: ShardTransaction): boolean {
+    if (!this.#hasKeys) return false;
     return (transaction.edition ?? 0) === this.#edition && !this.isClosedTo(transaction);
   }
 
@@ -241,7 +243,9 @@ export class Shifting {
 
   #update(state: ShiftingState): void {
     this.#state = state;
-    this.#edition = editionIn(state.layout?.shifts ?? [], this.#shard);
+    const edition = editionIn(state.layout?.shifts ?? [], this.#shard);
+    if (edition !== this.#edition) this.#hasKeys = new KeyMap(state.layout!).shards.includes(this.#shard);
+    this.#edition = edition;
     const { closing } = state;
     this.#closed =
       closing === undefined ? undefined : { keys: new KeyMap(closing.layout), spans: shiftOf(closing).spans };

@@ -186,6 +186,15 @@ export class ShardStateMachine {
     return this.#table.unfinished();
   }
 
+  /** No transaction that was born later has committed here. It passes over all recorded outcomes. */
+  lastCommittedBirth(): number {
+    let birth = Math.max(0, this.#table.floor);
+    for (const { id, state } of this.#table.snapshot().entries) {
+      if (state === "committed") birth = Math.max(birth, id.birth);
+    }
+    return birth;
+  }
+
   /** The prepared transaction that holds something which `transaction` needs. */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     return this.locks.isEmpty ? undefined : this.locks.obstacleTo(footprintOf(transaction, this.versions));

@@ -14,7 +14,7 @@ import { type Footprint, TURN_KEYS_MAX, type TurnRequest } from "./turns.ts";
 const KEY_LENGTH_MAX = 4096;
 
 /** The leader of this shard gives the turns for the keys of all shards. */
-const TURNS_SHARD = 0;
+export const TURNS_SHARD = 0;
 
 export class TurnTaking {
   readonly #host: SessionHost;

@@ -2,7 +2,7 @@
 import { CommandError, reasonOf } from "../../failure.ts";
 import type { AdminCommand, AdminRefusal } from "../../node/admin-route.ts";
 import { reach } from "../reach.ts";
-import { type Answer, fetchCluster, type StatusConnection } from "./fetch-status.ts";
+import { type Answer, fetchKnownCluster, type StatusConnection } from "./fetch-status.ts";
 import { send } from "./send.ts";
 
 /** The time limit for a change, in milliseconds. It is longer than a node's own attempts take. */
@@ -12,18 +12,21 @@ const POLL_MS = 250;
 /** @throws CommandError with the code of the refusal; `KHONSU_UNAVAILABLE` if no address answers */
 export async function changeMembers(connection: StatusConnection, command: AdminCommand): Promise<void> {
   const problems: string[] = [];
+  let unable: CommandError | undefined;
   for (const address of await reach(connection.addresses, connection.timeoutMs)) {
     try {
       const request = { method: "POST", path: "/admin/directory", body: JSON.stringify(command) } as const;
       const { status, text } = await send(address, request, { ...connection, patienceMs: CHANGE_MS });
       if (status === 200) return;
-      throw refused(text, `${address} answered ${status}`);
+      unable = refused(text, `${address} answered ${status}`);
+      // A node that starts or lags cannot make the change, while another one can.
+      if (status !== 503 && unable.code !== "KHONSU_NOT_FOUNDED") throw unable;
     } catch (error) {
       if (error instanceof CommandError) throw error;
       problems.push(`${address}: ${reasonOf(error) || "no connection"}`);
     }
   }
-  throw new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
+  throw unable ?? new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
 }
 
 function refused(text: string, otherwise: string): CommandError {
@@ -57,7 +60,7 @@ export async function waitFor(
   let last: unknown;
   do {
     try {
-      const answers = await fetchCluster(connection);
+      const answers = await fetchKnownCluster(connection);
       if (holds(answers)) return answers;
     } catch (error) {
       last = error;

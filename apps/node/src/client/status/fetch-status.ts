@@ -17,21 +17,44 @@ export type Answer = { readonly address: string } & (
 );
 
 /**
- * Asks the nodes in turn until one answers, then asks all members that this node knows.
+ * Asks the nodes in turn until one answers, then asks all members that this node knows. A node that starts
+ * may know no cluster yet. Its answer counts only if there is no better one.
  *
  * @returns an answer for each member, by address; at least one has a status
  * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses answers
  */
 export async function fetchCluster(connection: StatusConnection): Promise<readonly Answer[]> {
   const problems: string[] = [];
+  let starting: readonly Answer[] | undefined;
   for (const address of await reach(connection.addresses, connection.timeoutMs)) {
     try {
-      return await fetchFrom(address, connection);
+      const answers = await fetchFrom(address, connection);
+      if (knowsCluster(answers)) return answers;
+      starting ??= answers;
     } catch (error) {
       problems.push(`${address}: ${reasonOf(error)}`);
     }
   }
+  if (starting !== undefined) return starting;
   throw new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
+}
+
+/** As `fetchCluster`, for callers that act on the answers. It also throws if no node knows its cluster. */
+export async function fetchKnownCluster(connection: StatusConnection): Promise<readonly Answer[]> {
+  const answers = await fetchCluster(connection);
+  if (knowsCluster(answers)) return answers;
+  throw new CommandError("The node does not know its cluster yet: try again", { code: "KHONSU_UNAVAILABLE" });
+}
+
+function knowsCluster(answers: readonly Answer[]): boolean {
+  return newestOf(answers).placement.version > 0;
+}
+
+/** The status with the newest directory. A node that has just started may know an old one. */
+export function newestOf(answers: readonly Answer[]): NodeStatus {
+  return answers
+    .flatMap(({ status }) => status ?? [])
+    .reduce((newest, status) => (status.placement.version > newest.placement.version ? status : newest));
 }
 
 /** Asks one node, then all members that it knows. @throws Error that says why the node has no status */

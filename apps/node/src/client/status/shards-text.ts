@@ -1,19 +1,66 @@
-/** Prints the shards of a cluster as a table, and the shift of keys that is under way. */
+/** Prints the shards of a cluster as a table, the shift that is under way, and what is due. */
+import type { Outlook } from "@khonsu/cluster";
 import Table from "cli-table3";
 import colors from "picocolors";
 import type { NodeStatus } from "../../node/node-status.ts";
+import { type Answer, newestOf } from "./fetch-status.ts";
+import { bytes as bytesText } from "./status-text.ts";
 
-export function shardsText({ placement, shards }: Pick<NodeStatus, "placement" | "shards">): string {
+const OUTLOOKS: Readonly<Record<Outlook, string>> = {
+  large: "is large, and is divided after the rest between shifts",
+  busy: "is busy, and is divided if that lasts",
+  small: "is small and quiet, and is merged if that lasts",
+  "indivisible-data": "is large, but one key or placement prefix has most of its data",
+  "indivisible-load":
+    "is busy, but most requests are for one key or placement prefix, or many need both halves",
+  "no-idle-node": "is busy, but the node that would lead a half is not idle",
+  "too-many-shards": "is large or busy, but there are four shards for each node already",
+};
+
+/** What `khonsu shards list --json` prints. Size, load and outlook of a shard are those at its leader. */
+export function shardsList(answers: readonly Answer[]) {
+  const { placement, shards } = newestOf(answers);
+  const led = answers.flatMap(({ status }) =>
+    (status?.shards ?? [])
+      .filter(({ here }) => here?.role === "leader")
+      .map(({ leader, shard, usage }) => [shard, { leader, ...usage }] as const),
+  );
+  const atLeaders = new Map(led);
+  return {
+    shift: placement.shift,
+    growth: placement.growth ?? null,
+    shards: shards.map(({ keyShare, leader, replicas, shard, spans = null }) => {
+      const unknown = { bytes: null, load: null, outlook: null };
+      return { shard, keyShare, spans, leader, replicas, ...unknown, ...atLeaders.get(shard) };
+    }),
+  };
+}
+
+export function shardsText({ growth, shards, shift }: ReturnType<typeof shardsList>): string {
   const table = new Table({
-    head: ["Shard", "Keys", "Leader", "Replicas"].map((name) => colors.bold(name)),
-    colAligns: ["right", "right", "right", "left"],
+    head: ["Shard", "Keys", "Size", "Load", "Leader", "Replicas"].map((name) => colors.bold(name)),
+    colAligns: ["right", "right", "right", "right", "right", "left"],
     style: { head: [], border: [], compact: true },
   });
-  for (const { keyShare, leader, replicas, shard } of shards) {
-    const share = keyShare.toLocaleString("en-US", { style: "percent", maximumFractionDigits: 1 });
-    table.push([shard, share, leader ?? colors.red("none"), replicas.join(" ")]);
+  const notes = [shiftText(shift), ...(growth === null ? [] : [growthText(growth)])];
+  for (const { bytes, keyShare, leader, load, outlook, replicas, shard } of shards) {
+    const figures = [percent(keyShare, 1), bytesText(bytes), percent(load, 0)];
+    table.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
+    if (shard === shift?.from || shard === shift?.to) continue;
+    if (keyShare > 0 && outlook !== null) notes.push(`Shard ${shard} ${OUTLOOKS[outlook]}.`);
+    if (keyShare === 0 && shard > 0) notes.push(`Shard ${shard} is removed once its outcomes have expired.`);
   }
-  return `${table.toString()}\n${shiftText(placement.shift)}\n`;
+  return `${[table.toString(), ...notes].join("\n")}\n`;
+}
+
+function percent(share: number | null, maximumFractionDigits: number): string {
+  return share?.toLocaleString("en-US", { style: "percent", maximumFractionDigits }) ?? "–";
+}
+
+function growthText({ bytesMax, isAutomatic }: NonNullable<NodeStatus["placement"]["growth"]>): string {
+  return isAutomatic
+    ? `Shards are divided and merged by themselves. Their limit is ${bytesText(bytesMax)}.`
+    : "Shards are divided and merged by hand only.";
 }
 
 function shiftText(shift: NodeStatus["placement"]["shift"]): string {

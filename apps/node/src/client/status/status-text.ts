@@ -112,7 +112,7 @@ function ms(value: number | undefined): string {
     : `${value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 })} ms`;
 }
 
-function bytes(value: number | null | undefined): string {
+export function bytes(value: number | null | undefined): string {
   if (value == null) return "–";
   const unit = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
   const number = value / 1024 ** unit;

@@ -2,7 +2,14 @@
  * The schema of a node's configuration file: every field with its unit, default and limits.
  * `khonsu.config.schema.json` is generated from it, and docs/operations.md explains the settings.
  */
-import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "@khonsu/cluster";
+import {
+  REPLICAS_DEFAULT,
+  REPLICAS_MAX,
+  REST_MS_DEFAULT,
+  SHARD_BYTES_DEFAULT,
+  SHARDS_DEFAULT,
+  SHARDS_MAX,
+} from "@khonsu/cluster";
 import { z } from "zod";
 import { isSecret, SECRET_FORM } from "./cluster-secret.ts";
 
@@ -99,7 +106,6 @@ const tls = z
 
 // Programs may make a whole `NodeConfig`, so a setting that came after the first release is optional there,
 // and has its default here.
-export const SHARD_BYTES_DEFAULT = 2 ** 30;
 export const MEMORY_PERCENT_DEFAULT = 85;
 
 export const configSchema = z
@@ -166,7 +172,16 @@ export const configSchema = z
           .max(2 ** 50)
           .optional()
           .meta({ default: SHARD_BYTES_DEFAULT })
-          .describe("A shard with more bytes than this is divided. 0: none is."),
+          .describe(
+            "A shard with more bytes than this is divided. 0: none is divided or merged by itself. `khonsu shards limit` and `auto` come before it.",
+          ),
+        restMs: z
+          .int()
+          .min(1000)
+          .max(86_400_000)
+          .optional()
+          .meta({ default: REST_MS_DEFAULT })
+          .describe("The time without a shift before one begins by itself, in milliseconds."),
         replicas: z
           .int()
           .min(1)

@@ -58,9 +58,10 @@ export class EtcdGroups implements HostedGroups {
   readonly open: OpenConsensus = (group, application, how) =>
     this.#opened!.logs.open(group, application, how);
 
-  async drop(group: number): Promise<void> {
+  async drop(group: number, isEnded: boolean): Promise<void> {
     this.#fenced.delete(group);
-    await this.#opened?.logs.drop(group);
+    const logs = this.#opened?.logs;
+    await (isEnded ? logs?.dissolve(group) : logs?.drop(group));
   }
 
   /** Nodes have nothing to tell each other about logs. */

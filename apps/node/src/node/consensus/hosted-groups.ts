@@ -39,8 +39,10 @@ export interface HostedGroups {
   /**
    * Closes the replica of `group` if it is open, and deletes its data on this node. The group has removed
    * this replica for good.
+   *
+   * @param isEnded whether the whole group has ended, so that what its replicas share is deleted too
    */
-  drop(group: number): Promise<void>;
+  drop(group: number, isEnded: boolean): Promise<void>;
   /** Passes on a message from another node. */
   receive(group: number, message: Uint8Array): void;
   /** Undefined if this node has no open replica of `group`. */

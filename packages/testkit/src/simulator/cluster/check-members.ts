@@ -6,7 +6,7 @@ import { DIRECTORY_GROUP, type ShardStateMachine, shiftsOf, stateHash } from "@k
 import { ensure } from "../failure.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
-/** Whether every node knows that no replica and no key is moving, and that no replica is lost or missing. */
+/** Whether every node knows that nothing is moving, and no replica is lost, missing or left over. */
 export function isAtRest(cluster: TestCluster): boolean {
   const [first, ...others] = cluster.members.map(({ directory }) => directory.state);
   if (first === undefined || others.some((state) => state?.version !== first.version)) return false;
@@ -23,6 +23,8 @@ export function isAtRest(cluster: TestCluster): boolean {
     }
   }
   if (shiftsOf(first).underWay !== undefined) return false;
+  const kept = cluster.members.flatMap(({ record }) => record.current.replicas);
+  if (kept.some(({ group }) => !first.groups.has(group))) return false;
   return [...first.members.values()].every(({ state }) => state !== "leaving");
 }
 

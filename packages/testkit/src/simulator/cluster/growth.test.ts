@@ -1,4 +1,4 @@
-/** Tests that shards which grow beyond their limit are divided by themselves, one after the other. */
+/** Tests that shards which grow beyond their limit are divided by themselves, and merged when they shrink. */
 import { shardsOf, shiftsOf } from "@khonsu/cluster";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -12,6 +12,7 @@ test("large shards are divided until each is small enough, unless one prefix has
     seed: "growth",
     nodes: 3,
     shards: 1,
+    retention: { outcomeMs: 2000 },
     delimiter: "/",
     shardBytesMax: 20_000,
   });
@@ -30,12 +31,22 @@ test("large shards are divided until each is small enough, unless one prefix has
 
   await write(Array.from({ length: 60 }, (_, index) => `${index}/key`));
   await cluster.until(() => shiftsOf(cluster.directory.state!).done.length > 0 && isAtRest(cluster), 120_000);
-  await runtime.elapse(60_000);
+  await runtime.elapse(20_000);
   checkMembers(cluster);
   checkShards(cluster);
   const shifts = shiftsOf(cluster.directory.state!).last;
   expect(shifts).toBeLessThan(6);
-  await runtime.elapse(60_000);
+  await runtime.elapse(20_000);
   expect(shiftsOf(cluster.directory.state!).last).toBe(shifts);
+
+  await runtime.settle(
+    session.transact((tx) => {
+      for (let index = 0; index < 60; index++)
+        for (const key of [`one/${index}`, `${index}/key`]) tx.delete(key);
+    }),
+  );
+  await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isAtRest(cluster), 120_000);
+  checkMembers(cluster);
+  checkShards(cluster);
   cluster.close();
 });

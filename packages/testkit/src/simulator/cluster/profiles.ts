@@ -220,6 +220,17 @@ const TABLE = {
     targetFaults: { transfer: 1, join: 1, leave: 1, shift: 6 },
     mayLose: false,
   },
+  removals: {
+    ...BROAD,
+    about: "serializable, while shards are merged and soon removed, and commits come late (SH-15, SH-16)",
+    faults: { ...DELAYS, crash: 4, target: 12 },
+    targetFaults: { transfer: 1, join: 1, shift: 8 },
+    mayLose: false,
+    shardsMin: 3,
+    faultsMs: [3000, 5000],
+    manner: { ...PLAIN, twice: 0.3, twiceMs: 300 },
+    retention: { snapshotMs: [60_000, 60_000], outcomeMs: [20, 200], everyMs: 50 },
+  },
   skew: {
     ...RACES,
     about: "serializable, each reads what another writes, in several shards (TX-5, TX-7)",

@@ -22,4 +22,5 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     found:
       "a validation met something prepared that its home had forgotten, and asked again without end and without a pause",
   },
+  { seed: "removals:cc41983694eb-117", found: "the simulated operator killed the node of the last check" },
 ];

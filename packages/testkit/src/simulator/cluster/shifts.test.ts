@@ -1,8 +1,8 @@
 /**
- * Tests that shards are divided and merged while members come and go, disks are lost, nodes crash and
- * messages are lost (docs/spec/shifts.md).
+ * Tests that shards are divided, merged and removed while members come and go, disks are lost, nodes crash
+ * and messages are lost (docs/spec/shifts.md).
  */
-import { shardsOf, shiftsOf } from "@khonsu/cluster";
+import { shiftsOf, spareShards } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
@@ -14,6 +14,7 @@ test.each(seeds)("seed %i: nothing is lost, and each key has one owner", async (
   const churn = await Churn.open(`shifts-${seed}`, {
     nodes: 3 + (seed % 3),
     shards: 1 + (seed % 2),
+    retention: { outcomeMs: 1500 },
     loss: seed % 2 === 0 ? 0.02 : 0,
   });
   const { cluster } = churn;
@@ -21,12 +22,16 @@ test.each(seeds)("seed %i: nothing is lost, and each key has one owner", async (
   // Chance may pick no shift in a round, or cancel them all.
   for (let round = 0; round < 3 && (round === 0 || done().length === 0); round++) {
     await churn.run(14, [...SHIFTS, ...SHIFTS]);
-    await cluster.until(() => isAtRest(cluster), 240_000);
+    await cluster.until(
+      () => isAtRest(cluster) && spareShards(cluster.directory.state!).length === 0,
+      240_000,
+    );
     checkMembers(cluster);
     checkShards(cluster);
     await churn.check();
   }
   expect(done().length).toBeGreaterThan(0);
-  expect(shardsOf(cluster.directory.state!).length).toBeGreaterThan(1);
+  expect(cluster.placement.shardCount).toBeGreaterThan(1);
+  expect(cluster.failure).toBeUndefined();
   cluster.close();
 });

@@ -4,6 +4,7 @@
 // must be present, and the replicas must agree.
 
 import process from "node:process";
+import { shiftsOf } from "@khonsu/cluster";
 import { asFailure, SimulationFailure } from "../failure.ts";
 import { describeFault } from "../fault.ts";
 import { FaultAtlas } from "../fault-atlas.ts";
@@ -99,6 +100,7 @@ class ClusterSimulation {
   readonly #starting = new Set<number>();
   /** The node that stays down at the end. */
   #leftDown: number | undefined;
+  #isHealed = false;
 
   constructor(plan: ClusterPlan, cluster: TestCluster) {
     const { nodes, wipes } = plan.setup;
@@ -110,7 +112,7 @@ class ClusterSimulation {
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));
     this.#injector = new FaultInjector(surface, this.#prng.split("faults"));
-    cluster.onFenced = (node) => this.#replaceProcess(node);
+    cluster.onFenced = (node, code) => this.#replaceProcess(node, code);
   }
 
   async run(): Promise<void> {
@@ -164,7 +166,9 @@ class ClusterSimulation {
   get counts(): Record<string, number> {
     const { counts, history } = this.#clients;
     const outcomes = (name: string) => history.filter(({ outcome }) => outcome === name).length;
-    return { ...counts, ok: outcomes("ok"), fail: outcomes("fail"), unknown: outcomes("unknown") };
+    const { done, removed } = shiftsOf(this.#cluster.members[0]?.directory.state ?? {});
+    const shifts = done.length === 0 ? {} : { shifts: done.length, removals: removed.length };
+    return { ...counts, ...shifts, ok: outcomes("ok"), fail: outcomes("fail"), unknown: outcomes("unknown") };
   }
 
   /** Waits for `work`, then ends the run if a check has failed meanwhile inside the product. */
@@ -193,6 +197,7 @@ class ClusterSimulation {
   #heal(): void {
     const { ids, machine, network, runtime, trace } = this.#bound();
     this.#leftDown = this.#plan.setup.leavesOneDown ? this.#pickLeftDown(ids) : undefined;
+    this.#isHealed = true;
     this.#injector.healAll();
     this.#cluster.settleDown();
     network.setQuality(CALM_NETWORK);
@@ -228,10 +233,12 @@ class ClusterSimulation {
   }
 
   /** Acts as the operator that restarts the node of a fenced replica. */
-  #replaceProcess(node: number): void {
+  #replaceProcess(node: number, code: string): void {
     const { process } = this.#cluster.machine(node);
     void this.#cluster.runtime.sleep(OPERATOR_MS).then(() => {
       if (process?.isOver !== false) return;
+      // A replica that has moved away needs no restart. One during the last checks would end their client.
+      if (this.#isHealed && code === "KHONSU_REPLICA_RETIRED") return;
       this.#cluster.crash(node);
       this.#restart(node);
     });

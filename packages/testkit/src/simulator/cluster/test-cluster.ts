@@ -15,6 +15,7 @@ import {
   type Placement,
   type ReplicaStart,
   type Retention,
+  type ShardLog,
 } from "@khonsu/cluster";
 import { type Envelope, foundingConfiguration, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import type { DiskBatch } from "../disk.ts";
@@ -29,6 +30,7 @@ import { GroupChecks } from "./group-checks.ts";
 import { NodeDisk } from "./node-disk.ts";
 import { NodeMachine, type NodeProcess } from "./node-machine.ts";
 import { type QuestionPacket, Questions } from "./questions.ts";
+import { ShiftChecks } from "./shift-checks.ts";
 import { VirtualRuntime } from "./virtual-runtime.ts";
 
 export interface TestClusterOptions {
@@ -91,6 +93,7 @@ export class TestCluster {
   readonly #machines = new Map<number, NodeMachine>();
   readonly #disks = new Map<number, NodeDisk>();
   readonly #checks = new Map<number, GroupChecks>();
+  readonly #shiftChecks = new ShiftChecks();
   /** The current or last replica of each group on each node. */
   readonly #replicas = new Map<string, number>();
   readonly #running = new Map<number, Running>();
@@ -111,7 +114,7 @@ export class TestCluster {
    */
   failure: SimulationFailure | undefined;
   /** Called when a replica is fenced, after the problem is recorded. */
-  onFenced: (node: number) => void = () => {};
+  onFenced: (node: number, code: string) => void = () => {};
 
   private constructor(options: TestClusterOptions) {
     this.#options = options;
@@ -343,7 +346,12 @@ export class TestCluster {
         after: (milliseconds, callback) => process.schedule(milliseconds, callback),
       },
       stateMachine: {
-        apply: (slot, command) => this.observe(() => watch.apply(slot, command)),
+        apply: (slot, command) =>
+          this.observe(() => {
+            const applied = watch.apply(slot, command);
+            if (group !== DIRECTORY_GROUP) this.#shiftChecks.applied((application as ShardLog).machine);
+            return applied;
+          }),
         save: () => watch.save(),
         restore: (image) => this.observe(() => watch.restore(image)),
         restoreFrom: async (pieces) => {
@@ -365,7 +373,7 @@ export class TestCluster {
       onFenced: (error) => {
         if (process.isOver) return;
         this.problems.push({ node: id, group, error });
-        this.onFenced(id);
+        this.onFenced(id, error.code);
       },
     });
     return log;

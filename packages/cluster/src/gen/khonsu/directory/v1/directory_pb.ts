@@ -12,7 +12,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/directory/v1/directory.proto.
  */
 export const file_khonsu_directory_v1_directory: GenFile = /*@__PURE__*/
-  fileDesc("CiNraG9uc3UvZGlyZWN0b3J5L3YxL2RpcmVjdG9yeS5wcm90bxITa2hvbnN1LmRpcmVjdG9yeS52MSIsCgdSZXBsaWNhEgwKBG5vZGUYASABKA0SEwoLaW5jYXJuYXRpb24YAiABKA0iqAEKBk1lbWJlchIMCgRub2RlGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEQoEem9uZRgDIAEoCUgAiAEBEg4KBndlaWdodBgEIAEoARITCgtpbmNhcm5hdGlvbhgFIAEoDRINCgVub25jZRgGIAEoCRIvCgVzdGF0ZRgHIAEoDjIgLmtob25zdS5kaXJlY3RvcnkudjEuTWVtYmVyU3RhdGVCBwoFX3pvbmUifAoETW92ZRIuCgNhZGQYASABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAIgBARIxCgZyZW1vdmUYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUirQEKBUdyb3VwEg0KBWdyb3VwGAEgASgNEi4KCHJlcGxpY2FzGAIgAygLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhEiwKBG1vdmUYAyABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmVIAIgBARIuCghmb3VuZGVycxgEIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUIHCgVfbW92ZSIgCgRTcGFuEgwKBGZyb20YASABKAQSCgoCdG8YAiABKAQiXwoFU2hpZnQSDgoGbnVtYmVyGAEgASgNEg0KBWdpdmVyGAIgASgNEg0KBXRha2VyGAMgASgNEigKBXNwYW5zGAQgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuIpUBCgZTaGlmdHMSDAoEbGFzdBgBIAEoDRIoCgRkb25lGAIgAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TaGlmdBIyCgl1bmRlcl93YXkYAyABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0SACIAQESEQoJY2FuY2VsbGVkGAQgASgIQgwKCl91bmRlcl93YXkiqgIKBVN0YXRlEg8KB3ZlcnNpb24YASABKAQSEgoKY2x1c3Rlcl9pZBgCIAEoCRITCgtzaGFyZF9jb3VudBgDIAEoDRIWCglkZWxpbWl0ZXIYBCABKAlIAIgBARIQCghyZXBsaWNhcxgFIAEoDRIYChBsYXN0X2luY2FybmF0aW9uGAYgASgNEiwKB21lbWJlcnMYByADKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLk1lbWJlchIqCgZncm91cHMYCCADKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLkdyb3VwEjAKBnNoaWZ0cxgJIAEoCzIbLmtob25zdS5kaXJlY3RvcnkudjEuU2hpZnRzSAGIAQFCDAoKX2RlbGltaXRlckIJCgdfc2hpZnRzIvsECgdDb21tYW5kEisKBWZvdW5kGAEgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TdGF0ZUgAEisKBWFkbWl0GAIgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5BZG1pdEgAEi0KBnVwZGF0ZRgDIAEoCzIbLmtob25zdS5kaXJlY3RvcnkudjEuVXBkYXRlSAASLQoGcmVtb3ZlGAQgASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5SZW1vdmVIABI0CgpiZWdpbl9tb3ZlGAUgASgLMh4ua2hvbnN1LmRpcmVjdG9yeS52MS5CZWdpbk1vdmVIABIwCghlbmRfbW92ZRgGIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuRW5kTW92ZUgAEjYKC2NhbmNlbF9tb3ZlGAcgASgLMh8ua2hvbnN1LmRpcmVjdG9yeS52MS5DYW5jZWxNb3ZlSAASLQoGcmV0aXJlGAggASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5SZXRpcmVIABI4CgxzZXRfcmVwbGljYXMYCSABKAsyIC5raG9uc3UuZGlyZWN0b3J5LnYxLlNldFJlcGxpY2FzSAASNgoLYmVnaW5fc2hpZnQYCiABKAsyHy5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luU2hpZnRIABI4CgxjYW5jZWxfc2hpZnQYCyABKAsyIC5raG9uc3UuZGlyZWN0b3J5LnYxLkNhbmNlbFNoaWZ0SAASMgoJZW5kX3NoaWZ0GAwgASgLMh0ua2hvbnN1LmRpcmVjdG9yeS52MS5FbmRTaGlmdEgAQgkKB2NvbW1hbmQidQoKQmVnaW5TaGlmdBINCgVnaXZlchgBIAEoDRISCgV0YWtlchgCIAEoDUgAiAEBEigKBXNwYW5zGAMgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuEhAKCGZvdW5kZXJzGAQgAygNQggKBl90YWtlciIcCgtDYW5jZWxTaGlmdBINCgVzaGlmdBgBIAEoDSInCghFbmRTaGlmdBINCgVzaGlmdBgBIAEoDRIMCgRkb25lGAIgASgIImEKBUFkbWl0EgwKBG5vZGUYASABKA0SDQoFbm9uY2UYAiABKAkSDwoHYWRkcmVzcxgDIAEoCRIRCgR6b25lGAQgASgJSACIAQESDgoGd2VpZ2h0GAUgASgBQgcKBV96b25lIlgKBlVwZGF0ZRIMCgRub2RlGAEgASgNEhQKB2FkZHJlc3MYAiABKAlIAIgBARITCgZ3ZWlnaHQYAyABKAFIAYgBAUIKCghfYWRkcmVzc0IJCgdfd2VpZ2h0IhYKBlJlbW92ZRIMCgRub2RlGAEgASgNInIKCUJlZ2luTW92ZRINCgVncm91cBgBIAEoDRIQCgNhZGQYAiABKA1IAIgBARIxCgZyZW1vdmUYAyABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUiQQoHRW5kTW92ZRINCgVncm91cBgBIAEoDRInCgRtb3ZlGAIgASgLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5Nb3ZlIkYKCkNhbmNlbE1vdmUSDQoFZ3JvdXAYASABKA0SKQoDYWRkGAIgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhIhYKBlJldGlyZRIMCgRub2RlGAEgASgNIh8KC1NldFJlcGxpY2FzEhAKCHJlcGxpY2FzGAEgASgNIlUKB091dGNvbWUSDgoEZG9uZRgBIAEoBEgAEi8KB3JlZnVzZWQYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlZnVzZWRIAEIJCgdvdXRjb21lIjsKB1JlZnVzZWQSDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEhEKCXJldHJ5YWJsZRgDIAEoCCp1CgtNZW1iZXJTdGF0ZRIcChhNRU1CRVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNNRU1CRVJfU1RBVEVfQUNUSVZFEAESGAoUTUVNQkVSX1NUQVRFX0xFQVZJTkcQAhIVChFNRU1CRVJfU1RBVEVfR09ORRADYgZwcm90bzM");
+  fileDesc("CiNraG9uc3UvZGlyZWN0b3J5L3YxL2RpcmVjdG9yeS5wcm90bxITa2hvbnN1LmRpcmVjdG9yeS52MSIsCgdSZXBsaWNhEgwKBG5vZGUYASABKA0SEwoLaW5jYXJuYXRpb24YAiABKA0iqAEKBk1lbWJlchIMCgRub2RlGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEQoEem9uZRgDIAEoCUgAiAEBEg4KBndlaWdodBgEIAEoARITCgtpbmNhcm5hdGlvbhgFIAEoDRINCgVub25jZRgGIAEoCRIvCgVzdGF0ZRgHIAEoDjIgLmtob25zdS5kaXJlY3RvcnkudjEuTWVtYmVyU3RhdGVCBwoFX3pvbmUifAoETW92ZRIuCgNhZGQYASABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAIgBARIxCgZyZW1vdmUYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUirQEKBUdyb3VwEg0KBWdyb3VwGAEgASgNEi4KCHJlcGxpY2FzGAIgAygLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhEiwKBG1vdmUYAyABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmVIAIgBARIuCghmb3VuZGVycxgEIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUIHCgVfbW92ZSIgCgRTcGFuEgwKBGZyb20YASABKAQSCgoCdG8YAiABKAQiXwoFU2hpZnQSDgoGbnVtYmVyGAEgASgNEg0KBWdpdmVyGAIgASgNEg0KBXRha2VyGAMgASgNEigKBXNwYW5zGAQgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuIskBCgZTaGlmdHMSDAoEbGFzdBgBIAEoDRIoCgRkb25lGAIgAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TaGlmdBIyCgl1bmRlcl93YXkYAyABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0SACIAQESEQoJY2FuY2VsbGVkGAQgASgIEjIKB3JlbW92ZWQYBSADKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZWRTaGFyZEIMCgpfdW5kZXJfd2F5Ii8KDFJlbW92ZWRTaGFyZBINCgVzaGFyZBgBIAEoDRIQCghpZF9mbG9vchgCIAEoBCJaCgxHcm93dGhQb2xpY3kSFgoJYXV0b21hdGljGAEgASgISACIAQESFgoJYnl0ZXNfbWF4GAIgASgESAGIAQFCDAoKX2F1dG9tYXRpY0IMCgpfYnl0ZXNfbWF4Iu0CCgVTdGF0ZRIPCgd2ZXJzaW9uGAEgASgEEhIKCmNsdXN0ZXJfaWQYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SFgoJZGVsaW1pdGVyGAQgASgJSACIAQESEAoIcmVwbGljYXMYBSABKA0SGAoQbGFzdF9pbmNhcm5hdGlvbhgGIAEoDRIsCgdtZW1iZXJzGAcgAygLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5NZW1iZXISKgoGZ3JvdXBzGAggAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm91cBIwCgZzaGlmdHMYCSABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0c0gBiAEBEjYKBmdyb3d0aBgKIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuR3Jvd3RoUG9saWN5SAKIAQFCDAoKX2RlbGltaXRlckIJCgdfc2hpZnRzQgkKB19ncm93dGgi7gUKB0NvbW1hbmQSKwoFZm91bmQYASABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlN0YXRlSAASKwoFYWRtaXQYAiABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLkFkbWl0SAASLQoGdXBkYXRlGAMgASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5VcGRhdGVIABItCgZyZW1vdmUYBCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZUgAEjQKCmJlZ2luX21vdmUYBSABKAsyHi5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luTW92ZUgAEjAKCGVuZF9tb3ZlGAYgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5FbmRNb3ZlSAASNgoLY2FuY2VsX21vdmUYByABKAsyHy5raG9uc3UuZGlyZWN0b3J5LnYxLkNhbmNlbE1vdmVIABItCgZyZXRpcmUYCCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJldGlyZUgAEjgKDHNldF9yZXBsaWNhcxgJIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuU2V0UmVwbGljYXNIABI2CgtiZWdpbl9zaGlmdBgKIAEoCzIfLmtob25zdS5kaXJlY3RvcnkudjEuQmVnaW5TaGlmdEgAEjgKDGNhbmNlbF9zaGlmdBgLIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuQ2FuY2VsU2hpZnRIABIyCgllbmRfc2hpZnQYDCABKAsyHS5raG9uc3UuZGlyZWN0b3J5LnYxLkVuZFNoaWZ0SAASOAoMcmVtb3ZlX3NoYXJkGA0gASgLMiAua2hvbnN1LmRpcmVjdG9yeS52MS5SZW1vdmVTaGFyZEgAEjcKCnNldF9ncm93dGgYDiABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkdyb3d0aFBvbGljeUgAQgkKB2NvbW1hbmQiPwoLUmVtb3ZlU2hhcmQSDQoFc2hhcmQYASABKA0SDwoHZWRpdGlvbhgCIAEoDRIQCghpZF9mbG9vchgDIAEoBCJ1CgpCZWdpblNoaWZ0Eg0KBWdpdmVyGAEgASgNEhIKBXRha2VyGAIgASgNSACIAQESKAoFc3BhbnMYAyADKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLlNwYW4SEAoIZm91bmRlcnMYBCADKA1CCAoGX3Rha2VyIhwKC0NhbmNlbFNoaWZ0Eg0KBXNoaWZ0GAEgASgNIicKCEVuZFNoaWZ0Eg0KBXNoaWZ0GAEgASgNEgwKBGRvbmUYAiABKAgiYQoFQWRtaXQSDAoEbm9kZRgBIAEoDRINCgVub25jZRgCIAEoCRIPCgdhZGRyZXNzGAMgASgJEhEKBHpvbmUYBCABKAlIAIgBARIOCgZ3ZWlnaHQYBSABKAFCBwoFX3pvbmUiWAoGVXBkYXRlEgwKBG5vZGUYASABKA0SFAoHYWRkcmVzcxgCIAEoCUgAiAEBEhMKBndlaWdodBgDIAEoAUgBiAEBQgoKCF9hZGRyZXNzQgkKB193ZWlnaHQiFgoGUmVtb3ZlEgwKBG5vZGUYASABKA0icgoJQmVnaW5Nb3ZlEg0KBWdyb3VwGAEgASgNEhAKA2FkZBgCIAEoDUgAiAEBEjEKBnJlbW92ZRgDIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUgBiAEBQgYKBF9hZGRCCQoHX3JlbW92ZSJBCgdFbmRNb3ZlEg0KBWdyb3VwGAEgASgNEicKBG1vdmUYAiABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmUiRgoKQ2FuY2VsTW92ZRINCgVncm91cBgBIAEoDRIpCgNhZGQYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2EiFgoGUmV0aXJlEgwKBG5vZGUYASABKA0iHwoLU2V0UmVwbGljYXMSEAoIcmVwbGljYXMYASABKA0iVQoHT3V0Y29tZRIOCgRkb25lGAEgASgESAASLwoHcmVmdXNlZBgCIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVmdXNlZEgAQgkKB291dGNvbWUiOwoHUmVmdXNlZBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSEQoJcmV0cnlhYmxlGAMgASgIKnUKC01lbWJlclN0YXRlEhwKGE1FTUJFUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE01FTUJFUl9TVEFURV9BQ1RJVkUQARIYChRNRU1CRVJfU1RBVEVfTEVBVklORxACEhUKEU1FTUJFUl9TVEFURV9HT05FEANiBnByb3RvMw");
 
 /**
  * One life of a replica: no two replicas of a cluster have the same incarnation on one node.
@@ -240,6 +240,13 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
    * @generated from field: bool cancelled = 4;
    */
   cancelled: boolean;
+
+  /**
+   * Rising by shard.
+   *
+   * @generated from field: repeated khonsu.directory.v1.RemovedShard removed = 5;
+   */
+  removed: RemovedShard[];
 };
 
 /**
@@ -248,6 +255,56 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
  */
 export const ShiftsSchema: GenMessage<Shifts> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 6);
+
+/**
+ * A shard whose group has ended.
+ *
+ * @generated from message khonsu.directory.v1.RemovedShard
+ */
+export type RemovedShard = Message<"khonsu.directory.v1.RemovedShard"> & {
+  /**
+   * @generated from field: uint32 shard = 1;
+   */
+  shard: number;
+
+  /**
+   * No transaction that was born later has committed in it.
+   *
+   * @generated from field: uint64 id_floor = 2;
+   */
+  idFloor: bigint;
+};
+
+/**
+ * Describes the message khonsu.directory.v1.RemovedShard.
+ * Use `create(RemovedShardSchema)` to create a new message.
+ */
+export const RemovedShardSchema: GenMessage<RemovedShard> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_directory, 7);
+
+/**
+ * When shards are divided and merged by themselves. Absent fields: as the nodes are configured.
+ *
+ * @generated from message khonsu.directory.v1.GrowthPolicy
+ */
+export type GrowthPolicy = Message<"khonsu.directory.v1.GrowthPolicy"> & {
+  /**
+   * @generated from field: optional bool automatic = 1;
+   */
+  automatic?: boolean | undefined;
+
+  /**
+   * @generated from field: optional uint64 bytes_max = 2;
+   */
+  bytesMax?: bigint | undefined;
+};
+
+/**
+ * Describes the message khonsu.directory.v1.GrowthPolicy.
+ * Use `create(GrowthPolicySchema)` to create a new message.
+ */
+export const GrowthPolicySchema: GenMessage<GrowthPolicy> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_directory, 8);
 
 /**
  * @generated from message khonsu.directory.v1.State
@@ -307,6 +364,11 @@ export type State = Message<"khonsu.directory.v1.State"> & {
    * @generated from field: optional khonsu.directory.v1.Shifts shifts = 9;
    */
   shifts?: Shifts | undefined;
+
+  /**
+   * @generated from field: optional khonsu.directory.v1.GrowthPolicy growth = 10;
+   */
+  growth?: GrowthPolicy | undefined;
 };
 
 /**
@@ -314,7 +376,7 @@ export type State = Message<"khonsu.directory.v1.State"> & {
  * Use `create(StateSchema)` to create a new message.
  */
 export const StateSchema: GenMessage<State> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 7);
+  messageDesc(file_khonsu_directory_v1_directory, 9);
 
 /**
  * An entry of the directory's log.
@@ -397,6 +459,20 @@ export type Command = Message<"khonsu.directory.v1.Command"> & {
      */
     value: EndShift;
     case: "endShift";
+  } | {
+    /**
+     * @generated from field: khonsu.directory.v1.RemoveShard remove_shard = 13;
+     */
+    value: RemoveShard;
+    case: "removeShard";
+  } | {
+    /**
+     * Absent fields stay as they are.
+     *
+     * @generated from field: khonsu.directory.v1.GrowthPolicy set_growth = 14;
+     */
+    value: GrowthPolicy;
+    case: "setGrowth";
   } | { case: undefined; value?: undefined };
 };
 
@@ -405,7 +481,36 @@ export type Command = Message<"khonsu.directory.v1.Command"> & {
  * Use `create(CommandSchema)` to create a new message.
  */
 export const CommandSchema: GenMessage<Command> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 8);
+  messageDesc(file_khonsu_directory_v1_directory, 10);
+
+/**
+ * @generated from message khonsu.directory.v1.RemoveShard
+ */
+export type RemoveShard = Message<"khonsu.directory.v1.RemoveShard"> & {
+  /**
+   * @generated from field: uint32 shard = 1;
+   */
+  shard: number;
+
+  /**
+   * The edition in which the shard was found without keys and unfinished transactions.
+   *
+   * @generated from field: uint32 edition = 2;
+   */
+  edition: number;
+
+  /**
+   * @generated from field: uint64 id_floor = 3;
+   */
+  idFloor: bigint;
+};
+
+/**
+ * Describes the message khonsu.directory.v1.RemoveShard.
+ * Use `create(RemoveShardSchema)` to create a new message.
+ */
+export const RemoveShardSchema: GenMessage<RemoveShard> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_directory, 11);
 
 /**
  * @generated from message khonsu.directory.v1.BeginShift
@@ -441,7 +546,7 @@ export type BeginShift = Message<"khonsu.directory.v1.BeginShift"> & {
  * Use `create(BeginShiftSchema)` to create a new message.
  */
 export const BeginShiftSchema: GenMessage<BeginShift> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 9);
+  messageDesc(file_khonsu_directory_v1_directory, 12);
 
 /**
  * @generated from message khonsu.directory.v1.CancelShift
@@ -458,7 +563,7 @@ export type CancelShift = Message<"khonsu.directory.v1.CancelShift"> & {
  * Use `create(CancelShiftSchema)` to create a new message.
  */
 export const CancelShiftSchema: GenMessage<CancelShift> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 10);
+  messageDesc(file_khonsu_directory_v1_directory, 13);
 
 /**
  * @generated from message khonsu.directory.v1.EndShift
@@ -482,7 +587,7 @@ export type EndShift = Message<"khonsu.directory.v1.EndShift"> & {
  * Use `create(EndShiftSchema)` to create a new message.
  */
 export const EndShiftSchema: GenMessage<EndShift> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 11);
+  messageDesc(file_khonsu_directory_v1_directory, 14);
 
 /**
  * @generated from message khonsu.directory.v1.Admit
@@ -519,7 +624,7 @@ export type Admit = Message<"khonsu.directory.v1.Admit"> & {
  * Use `create(AdmitSchema)` to create a new message.
  */
 export const AdmitSchema: GenMessage<Admit> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 12);
+  messageDesc(file_khonsu_directory_v1_directory, 15);
 
 /**
  * @generated from message khonsu.directory.v1.Update
@@ -546,7 +651,7 @@ export type Update = Message<"khonsu.directory.v1.Update"> & {
  * Use `create(UpdateSchema)` to create a new message.
  */
 export const UpdateSchema: GenMessage<Update> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 13);
+  messageDesc(file_khonsu_directory_v1_directory, 16);
 
 /**
  * @generated from message khonsu.directory.v1.Remove
@@ -563,7 +668,7 @@ export type Remove = Message<"khonsu.directory.v1.Remove"> & {
  * Use `create(RemoveSchema)` to create a new message.
  */
 export const RemoveSchema: GenMessage<Remove> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 14);
+  messageDesc(file_khonsu_directory_v1_directory, 17);
 
 /**
  * @generated from message khonsu.directory.v1.BeginMove
@@ -592,7 +697,7 @@ export type BeginMove = Message<"khonsu.directory.v1.BeginMove"> & {
  * Use `create(BeginMoveSchema)` to create a new message.
  */
 export const BeginMoveSchema: GenMessage<BeginMove> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 15);
+  messageDesc(file_khonsu_directory_v1_directory, 18);
 
 /**
  * @generated from message khonsu.directory.v1.EndMove
@@ -614,7 +719,7 @@ export type EndMove = Message<"khonsu.directory.v1.EndMove"> & {
  * Use `create(EndMoveSchema)` to create a new message.
  */
 export const EndMoveSchema: GenMessage<EndMove> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 16);
+  messageDesc(file_khonsu_directory_v1_directory, 19);
 
 /**
  * @generated from message khonsu.directory.v1.CancelMove
@@ -636,7 +741,7 @@ export type CancelMove = Message<"khonsu.directory.v1.CancelMove"> & {
  * Use `create(CancelMoveSchema)` to create a new message.
  */
 export const CancelMoveSchema: GenMessage<CancelMove> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 17);
+  messageDesc(file_khonsu_directory_v1_directory, 20);
 
 /**
  * @generated from message khonsu.directory.v1.Retire
@@ -653,7 +758,7 @@ export type Retire = Message<"khonsu.directory.v1.Retire"> & {
  * Use `create(RetireSchema)` to create a new message.
  */
 export const RetireSchema: GenMessage<Retire> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 18);
+  messageDesc(file_khonsu_directory_v1_directory, 21);
 
 /**
  * @generated from message khonsu.directory.v1.SetReplicas
@@ -670,7 +775,7 @@ export type SetReplicas = Message<"khonsu.directory.v1.SetReplicas"> & {
  * Use `create(SetReplicasSchema)` to create a new message.
  */
 export const SetReplicasSchema: GenMessage<SetReplicas> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 19);
+  messageDesc(file_khonsu_directory_v1_directory, 22);
 
 /**
  * @generated from message khonsu.directory.v1.Outcome
@@ -701,7 +806,7 @@ export type Outcome = Message<"khonsu.directory.v1.Outcome"> & {
  * Use `create(OutcomeSchema)` to create a new message.
  */
 export const OutcomeSchema: GenMessage<Outcome> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 20);
+  messageDesc(file_khonsu_directory_v1_directory, 23);
 
 /**
  * @generated from message khonsu.directory.v1.Refused
@@ -730,7 +835,7 @@ export type Refused = Message<"khonsu.directory.v1.Refused"> & {
  * Use `create(RefusedSchema)` to create a new message.
  */
 export const RefusedSchema: GenMessage<Refused> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_directory, 21);
+  messageDesc(file_khonsu_directory_v1_directory, 24);
 
 /**
  * @generated from enum khonsu.directory.v1.MemberState

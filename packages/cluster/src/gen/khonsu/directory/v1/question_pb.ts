@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/directory/v1/question.proto.
  */
 export const file_khonsu_directory_v1_question: GenFile = /*@__PURE__*/
-  fileDesc("CiJraG9uc3UvZGlyZWN0b3J5L3YxL3F1ZXN0aW9uLnByb3RvEhNraG9uc3UuZGlyZWN0b3J5LnYxIvYCCghRdWVzdGlvbhIrCgVoZWxsbxgBIAEoCzIaLmtob25zdS5kaXJlY3RvcnkudjEuSGVsbG9IABIqCgRqb2luGAIgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5BZG1pdEgAEisKBWZldGNoGAMgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5GZXRjaEgAEi4KBmNoYW5nZRgEIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuQ29tbWFuZEgAEjQKB2luc3BlY3QYBSABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkluc3BlY3RHcm91cEgAEjgKDGNoYW5nZV9ncm91cBgGIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuQ2hhbmdlR3JvdXBIABI4Cgxrbm93c19zaGlmdHMYByABKAsyIC5raG9uc3UuZGlyZWN0b3J5LnYxLktub3dzU2hpZnRzSABCCgoIcXVlc3Rpb24iDQoLS25vd3NTaGlmdHMi+QIKBkFuc3dlchIxCghncmVldGluZxgBIAEoCzIdLmtob25zdS5kaXJlY3RvcnkudjEuR3JlZXRpbmdIABIrCgVzdGF0ZRgCIAEoCzIaLmtob25zdS5kaXJlY3RvcnkudjEuU3RhdGVIABI2Cgtub3RoaW5nX25ldxgDIAEoCzIfLmtob25zdS5kaXJlY3RvcnkudjEuTm90aGluZ05ld0gAEi8KB291dGNvbWUYBCABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLk91dGNvbWVIABIvCgVncm91cBgFIAEoCzIeLmtob25zdS5kaXJlY3RvcnkudjEuR3JvdXBWaWV3SAASOgoNZ3JvdXBfY2hhbmdlZBgGIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuR3JvdXBDaGFuZ2VkSAASLwoHcmVmdXNlZBgHIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVmdXNlZEgAQggKBmFuc3dlciIkCgVIZWxsbxIMCgRub2RlGAEgASgNEg0KBW5vbmNlGAIgASgJIpwBCghHcmVldGluZxIoCgRzZWxmGAEgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5BZG1pdBIXCgpjbHVzdGVyX2lkGAIgASgJSACIAQESMQoIZm91bmRpbmcYAyABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlN0YXRlSAGIAQFCDQoLX2NsdXN0ZXJfaWRCCwoJX2ZvdW5kaW5nIhYKBUZldGNoEg0KBWFmdGVyGAEgASgEIgwKCk5vdGhpbmdOZXciHQoMSW5zcGVjdEdyb3VwEg0KBWdyb3VwGAEgASgNIpEBCglHcm91cFZpZXcSEQoJaXNfbGVhZGVyGAEgASgIEiwKBnZvdGVycxgCIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYRIuCghsZWFybmVycxgDIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYRITCgtpc19zdG9wcGluZxgEIAEoCCJ/CgtDaGFuZ2VHcm91cBINCgVncm91cBgBIAEoDRIyCgRraW5kGAIgASgOMiQua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm91cENoYW5nZUtpbmQSLQoHcmVwbGljYRgDIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYSIOCgxHcm91cENoYW5nZWQqrAEKD0dyb3VwQ2hhbmdlS2luZBIhCh1HUk9VUF9DSEFOR0VfS0lORF9VTlNQRUNJRklFRBAAEhkKFUdST1VQX0NIQU5HRV9LSU5EX0FERBABEh0KGUdST1VQX0NIQU5HRV9LSU5EX1BST01PVEUQAhIcChhHUk9VUF9DSEFOR0VfS0lORF9SRU1PVkUQAxIeChpHUk9VUF9DSEFOR0VfS0lORF9UUkFOU0ZFUhAEYgZwcm90bzM", [file_khonsu_directory_v1_directory]);
+  fileDesc("CiJraG9uc3UvZGlyZWN0b3J5L3YxL3F1ZXN0aW9uLnByb3RvEhNraG9uc3UuZGlyZWN0b3J5LnYxIqYDCghRdWVzdGlvbhIrCgVoZWxsbxgBIAEoCzIaLmtob25zdS5kaXJlY3RvcnkudjEuSGVsbG9IABIqCgRqb2luGAIgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5BZG1pdEgAEisKBWZldGNoGAMgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5GZXRjaEgAEi4KBmNoYW5nZRgEIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuQ29tbWFuZEgAEjQKB2luc3BlY3QYBSABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkluc3BlY3RHcm91cEgAEjgKDGNoYW5nZV9ncm91cBgGIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuQ2hhbmdlR3JvdXBIABI4Cgxrbm93c19zaGlmdHMYByABKAsyIC5raG9uc3UuZGlyZWN0b3J5LnYxLktub3dzU2hpZnRzSAASLgoFdXNhZ2UYCCABKAsyHS5raG9uc3UuZGlyZWN0b3J5LnYxLkFza1VzYWdlSABCCgoIcXVlc3Rpb24iDQoLS25vd3NTaGlmdHMiCgoIQXNrVXNhZ2UiTgoJTm9kZVVzYWdlEgwKBGxvYWQYASABKAESMwoIcmVwbGljYXMYAiADKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FVc2FnZSJNCgxSZXBsaWNhVXNhZ2USDQoFc2hhcmQYASABKA0SEQoJaXNfbGVhZGVyGAIgASgIEg0KBWJ5dGVzGAMgASgEEgwKBGxvYWQYBCABKAEiqgMKBkFuc3dlchIxCghncmVldGluZxgBIAEoCzIdLmtob25zdS5kaXJlY3RvcnkudjEuR3JlZXRpbmdIABIrCgVzdGF0ZRgCIAEoCzIaLmtob25zdS5kaXJlY3RvcnkudjEuU3RhdGVIABI2Cgtub3RoaW5nX25ldxgDIAEoCzIfLmtob25zdS5kaXJlY3RvcnkudjEuTm90aGluZ05ld0gAEi8KB291dGNvbWUYBCABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLk91dGNvbWVIABIvCgVncm91cBgFIAEoCzIeLmtob25zdS5kaXJlY3RvcnkudjEuR3JvdXBWaWV3SAASOgoNZ3JvdXBfY2hhbmdlZBgGIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuR3JvdXBDaGFuZ2VkSAASLwoHcmVmdXNlZBgHIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVmdXNlZEgAEi8KBXVzYWdlGAggASgLMh4ua2hvbnN1LmRpcmVjdG9yeS52MS5Ob2RlVXNhZ2VIAEIICgZhbnN3ZXIiJAoFSGVsbG8SDAoEbm9kZRgBIAEoDRINCgVub25jZRgCIAEoCSKcAQoIR3JlZXRpbmcSKAoEc2VsZhgBIAEoCzIaLmtob25zdS5kaXJlY3RvcnkudjEuQWRtaXQSFwoKY2x1c3Rlcl9pZBgCIAEoCUgAiAEBEjEKCGZvdW5kaW5nGAMgASgLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TdGF0ZUgBiAEBQg0KC19jbHVzdGVyX2lkQgsKCV9mb3VuZGluZyIWCgVGZXRjaBINCgVhZnRlchgBIAEoBCIMCgpOb3RoaW5nTmV3Ih0KDEluc3BlY3RHcm91cBINCgVncm91cBgBIAEoDSKRAQoJR3JvdXBWaWV3EhEKCWlzX2xlYWRlchgBIAEoCBIsCgZ2b3RlcnMYAiADKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2ESLgoIbGVhcm5lcnMYAyADKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2ESEwoLaXNfc3RvcHBpbmcYBCABKAgifwoLQ2hhbmdlR3JvdXASDQoFZ3JvdXAYASABKA0SMgoEa2luZBgCIAEoDjIkLmtob25zdS5kaXJlY3RvcnkudjEuR3JvdXBDaGFuZ2VLaW5kEi0KB3JlcGxpY2EYAyABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2EiDgoMR3JvdXBDaGFuZ2VkKqwBCg9Hcm91cENoYW5nZUtpbmQSIQodR1JPVVBfQ0hBTkdFX0tJTkRfVU5TUEVDSUZJRUQQABIZChVHUk9VUF9DSEFOR0VfS0lORF9BREQQARIdChlHUk9VUF9DSEFOR0VfS0lORF9QUk9NT1RFEAISHAoYR1JPVVBfQ0hBTkdFX0tJTkRfUkVNT1ZFEAMSHgoaR1JPVVBfQ0hBTkdFX0tJTkRfVFJBTlNGRVIQBGIGcHJvdG8z", [file_khonsu_directory_v1_directory]);
 
 /**
  * @generated from message khonsu.directory.v1.Question
@@ -67,6 +67,14 @@ export type Question = Message<"khonsu.directory.v1.Question"> & {
      */
     value: KnowsShifts;
     case: "knowsShifts";
+  } | {
+    /**
+     * A node that answers this also knows `RemoveShard` and `GrowthPolicy`.
+     *
+     * @generated from field: khonsu.directory.v1.AskUsage usage = 8;
+     */
+    value: AskUsage;
+    case: "usage";
   } | { case: undefined; value?: undefined };
 };
 
@@ -89,6 +97,77 @@ export type KnowsShifts = Message<"khonsu.directory.v1.KnowsShifts"> & {
  */
 export const KnowsShiftsSchema: GenMessage<KnowsShifts> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_question, 1);
+
+/**
+ * @generated from message khonsu.directory.v1.AskUsage
+ */
+export type AskUsage = Message<"khonsu.directory.v1.AskUsage"> & {
+};
+
+/**
+ * Describes the message khonsu.directory.v1.AskUsage.
+ * Use `create(AskUsageSchema)` to create a new message.
+ */
+export const AskUsageSchema: GenMessage<AskUsage> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_question, 2);
+
+/**
+ * @generated from message khonsu.directory.v1.NodeUsage
+ */
+export type NodeUsage = Message<"khonsu.directory.v1.NodeUsage"> & {
+  /**
+   * The share of one processor that the node has used lately.
+   *
+   * @generated from field: double load = 1;
+   */
+  load: number;
+
+  /**
+   * @generated from field: repeated khonsu.directory.v1.ReplicaUsage replicas = 2;
+   */
+  replicas: ReplicaUsage[];
+};
+
+/**
+ * Describes the message khonsu.directory.v1.NodeUsage.
+ * Use `create(NodeUsageSchema)` to create a new message.
+ */
+export const NodeUsageSchema: GenMessage<NodeUsage> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_question, 3);
+
+/**
+ * @generated from message khonsu.directory.v1.ReplicaUsage
+ */
+export type ReplicaUsage = Message<"khonsu.directory.v1.ReplicaUsage"> & {
+  /**
+   * @generated from field: uint32 shard = 1;
+   */
+  shard: number;
+
+  /**
+   * @generated from field: bool is_leader = 2;
+   */
+  isLeader: boolean;
+
+  /**
+   * @generated from field: uint64 bytes = 3;
+   */
+  bytes: bigint;
+
+  /**
+   * The part of the node's load that is due to this replica.
+   *
+   * @generated from field: double load = 4;
+   */
+  load: number;
+};
+
+/**
+ * Describes the message khonsu.directory.v1.ReplicaUsage.
+ * Use `create(ReplicaUsageSchema)` to create a new message.
+ */
+export const ReplicaUsageSchema: GenMessage<ReplicaUsage> = /*@__PURE__*/
+  messageDesc(file_khonsu_directory_v1_question, 4);
 
 /**
  * @generated from message khonsu.directory.v1.Answer
@@ -145,6 +224,12 @@ export type Answer = Message<"khonsu.directory.v1.Answer"> & {
      */
     value: Refused;
     case: "refused";
+  } | {
+    /**
+     * @generated from field: khonsu.directory.v1.NodeUsage usage = 8;
+     */
+    value: NodeUsage;
+    case: "usage";
   } | { case: undefined; value?: undefined };
 };
 
@@ -153,7 +238,7 @@ export type Answer = Message<"khonsu.directory.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 2);
+  messageDesc(file_khonsu_directory_v1_question, 5);
 
 /**
  * Who are you?
@@ -177,7 +262,7 @@ export type Hello = Message<"khonsu.directory.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 3);
+  messageDesc(file_khonsu_directory_v1_question, 6);
 
 /**
  * @generated from message khonsu.directory.v1.Greeting
@@ -208,7 +293,7 @@ export type Greeting = Message<"khonsu.directory.v1.Greeting"> & {
  * Use `create(GreetingSchema)` to create a new message.
  */
 export const GreetingSchema: GenMessage<Greeting> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 4);
+  messageDesc(file_khonsu_directory_v1_question, 7);
 
 /**
  * The state of the directory, if it is newer than this version.
@@ -229,7 +314,7 @@ export type Fetch = Message<"khonsu.directory.v1.Fetch"> & {
  * Use `create(FetchSchema)` to create a new message.
  */
 export const FetchSchema: GenMessage<Fetch> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 5);
+  messageDesc(file_khonsu_directory_v1_question, 8);
 
 /**
  * @generated from message khonsu.directory.v1.NothingNew
@@ -242,7 +327,7 @@ export type NothingNew = Message<"khonsu.directory.v1.NothingNew"> & {
  * Use `create(NothingNewSchema)` to create a new message.
  */
 export const NothingNewSchema: GenMessage<NothingNew> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 6);
+  messageDesc(file_khonsu_directory_v1_question, 9);
 
 /**
  * @generated from message khonsu.directory.v1.InspectGroup
@@ -259,7 +344,7 @@ export type InspectGroup = Message<"khonsu.directory.v1.InspectGroup"> & {
  * Use `create(InspectGroupSchema)` to create a new message.
  */
 export const InspectGroupSchema: GenMessage<InspectGroup> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 7);
+  messageDesc(file_khonsu_directory_v1_question, 10);
 
 /**
  * @generated from message khonsu.directory.v1.GroupView
@@ -293,7 +378,7 @@ export type GroupView = Message<"khonsu.directory.v1.GroupView"> & {
  * Use `create(GroupViewSchema)` to create a new message.
  */
 export const GroupViewSchema: GenMessage<GroupView> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 8);
+  messageDesc(file_khonsu_directory_v1_question, 11);
 
 /**
  * To the leader of a group: change its members, or hand leadership over.
@@ -322,7 +407,7 @@ export type ChangeGroup = Message<"khonsu.directory.v1.ChangeGroup"> & {
  * Use `create(ChangeGroupSchema)` to create a new message.
  */
 export const ChangeGroupSchema: GenMessage<ChangeGroup> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 9);
+  messageDesc(file_khonsu_directory_v1_question, 12);
 
 /**
  * @generated from message khonsu.directory.v1.GroupChanged
@@ -335,7 +420,7 @@ export type GroupChanged = Message<"khonsu.directory.v1.GroupChanged"> & {
  * Use `create(GroupChangedSchema)` to create a new message.
  */
 export const GroupChangedSchema: GenMessage<GroupChanged> = /*@__PURE__*/
-  messageDesc(file_khonsu_directory_v1_question, 10);
+  messageDesc(file_khonsu_directory_v1_question, 13);
 
 /**
  * @generated from enum khonsu.directory.v1.GroupChangeKind

@@ -1,8 +1,8 @@
 /** Tests where a shard is divided, whatever its keys and the sizes of its values are. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { KeyMap } from "../placement/key-map.ts";
-import { isWithin } from "../placement/span-table.ts";
+import { KeyMap } from "../../placement/key-map.ts";
+import { isWithin } from "../../placement/span-table.ts";
 import { fairCut } from "./fair-cut.ts";
 
 const ALL = [{ from: 0, to: 2 ** 32 }];

@@ -1,0 +1,78 @@
+/** Finds the hashes that have about half of a shard's data or requests, so that it can give them away. */
+
+import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import type { KeyMap } from "../../placement/key-map.ts";
+import { isWithin } from "../../placement/span-table.ts";
+import type { Span } from "../../ports/key-layout.ts";
+import type { Asked } from "../../replica/demand.ts";
+import type { Versions } from "../../shard/versions.ts";
+
+/** Hashes are counted in so many steps. */
+const STEPS = 2 ** 16;
+const STEP = TOKEN_COUNT / STEPS;
+/** The part that each side gets at least. */
+const SHARE_MIN = 0.2;
+const KEYS_PER_TURN = 2000;
+/** What a key costs beside its value. */
+const KEY_BYTES = 100;
+/** The part of the requests that may need both sides. Two-phase commit costs each several times as much. */
+const ACROSS_MAX = 0.1;
+
+/**
+ * @param pause ends a turn of the event loop
+ * @returns the upper part of `spans`; undefined if one step has most of the data, as when nearly all keys
+ *   have one placement prefix
+ */
+export async function fairCut(
+  versions: Pick<Versions, "allKeys" | "newest">,
+  keys: KeyMap,
+  spans: readonly Span[],
+  pause: () => Promise<void>,
+): Promise<readonly Span[] | undefined> {
+  const bytes = new Float64Array(STEPS);
+  let left = KEYS_PER_TURN;
+  for (const key of versions.allKeys()) {
+    const size = KEY_BYTES + (versions.newest(key)?.value?.byteLength ?? 0);
+    const hash = keys.hashOf(key);
+    // Keys that were given away stay until the replica has time to remove them.
+    if (isWithin(spans, hash)) bytes[Math.floor(hash / STEP)]! += size;
+    if (--left > 0) continue;
+    left = KEYS_PER_TURN;
+    await pause();
+  }
+  return upperHalf(bytes, spans);
+}
+
+/**
+ * @returns the upper part of `spans`; undefined if one step has most of the requests, or if many of them
+ *   would need both sides
+ */
+export function busyCut(
+  sample: Asked["sample"],
+  keys: KeyMap,
+  spans: readonly Span[],
+): readonly Span[] | undefined {
+  const requests = sample
+    .filter((ranges) => ranges.every((range) => keys.hasOneHash(range)))
+    .map((ranges) => ranges.map(({ low }) => keys.hashOf(low)));
+  const counts = new Float64Array(STEPS);
+  for (const [hash] of requests) counts[Math.floor(hash! / STEP)]! += 1;
+  const upper = upperHalf(counts, spans);
+  if (upper === undefined) return undefined;
+  const whole = requests.filter((hashes) => new Set(hashes.map((hash) => isWithin(upper, hash))).size === 1);
+  return whole.length >= (1 - ACROSS_MAX) * sample.length ? upper : undefined;
+}
+
+/** @param weights by step */
+function upperHalf(weights: Float64Array, spans: readonly Span[]): readonly Span[] | undefined {
+  const total = weights.reduce((sum, weight) => sum + weight, 0);
+  if (total === 0) return undefined;
+  let below = 0;
+  let step = 0;
+  while (step < STEPS && below + weights[step]! <= total / 2) below += weights[step++]!;
+  // The step in the middle goes to the side that is smaller without it.
+  if (step < STEPS && below < total - below - weights[step]!) below += weights[step++]!;
+  if (below < SHARE_MIN * total || total - below < SHARE_MIN * total) return undefined;
+  const cut = step * STEP;
+  return spans.filter(({ to }) => to > cut).map(({ from, to }) => ({ from: Math.max(from, cut), to }));
+}

@@ -1,0 +1,74 @@
+/** Measures how large the replicas of a node are, and how much of a processor each of them takes. */
+import type { Runtime } from "@khonsu/core";
+import type { ClusterNode } from "../../node/cluster-node.ts";
+import type { Asked } from "../../replica/demand.ts";
+
+export interface NodeUsage {
+  /** The share of one processor that the node has used lately. */
+  readonly load: number;
+  readonly replicas: readonly ReplicaUsage[];
+}
+
+export interface ReplicaUsage {
+  readonly shard: number;
+  readonly isLeader: boolean;
+  /** The bytes of the newest values. */
+  readonly bytes: number;
+  /** The part of the node's load that is due to this replica, by its share of the requests. */
+  readonly load: number;
+}
+
+export interface UsageMeterOptions {
+  readonly node: Pick<ClusterNode, "replicas">;
+  readonly runtime: Pick<Runtime, "now">;
+  /** The milliseconds of processor time that the process has used. Default: always 0. */
+  readonly processorMs?: (() => number) | undefined;
+}
+
+/**
+ * The most processor time that one request explains, in milliseconds. The process may do other work, such as
+ * that of a program with a node in it, and no division would lessen that.
+ */
+const REQUEST_MAX_MS = 5;
+
+export class UsageMeter {
+  readonly #options: UsageMeterOptions;
+  #measuredAt: number;
+  #usedMs: number;
+  #load = 0;
+  #loadOfRequest = 0;
+  #asked = new Map<number, Asked>();
+
+  constructor(options: UsageMeterOptions) {
+    this.#options = options;
+    this.#measuredAt = options.runtime.now();
+    this.#usedMs = options.processorMs?.() ?? 0;
+  }
+
+  /** Ends a period. Loads and samples are those of this period until the next one ends. */
+  measure(): void {
+    const { node, processorMs, runtime } = this.#options;
+    const [now, usedMs] = [runtime.now(), processorMs?.() ?? 0];
+    const periodMs = Math.max(1, now - this.#measuredAt);
+    this.#asked = new Map(node.replicas.map(({ log }) => [log.shard, log.demand.take()]));
+    const requests = [...this.#asked.values()].reduce((sum, { count }) => sum + count, 0);
+    this.#load = (usedMs - this.#usedMs) / periodMs;
+    this.#loadOfRequest = Math.min(this.#load / Math.max(1, requests), REQUEST_MAX_MS / periodMs);
+    this.#measuredAt = now;
+    this.#usedMs = usedMs;
+  }
+
+  usage(): NodeUsage {
+    const replicas = this.#options.node.replicas.map(({ consensus, log }) => ({
+      shard: log.shard,
+      isLeader: consensus.status().isLeader,
+      bytes: log.machine.versions.byteLength,
+      load: (this.#asked.get(log.shard)?.count ?? 0) * this.#loadOfRequest,
+    }));
+    return { load: this.#load, replicas };
+  }
+
+  sampleOf(shard: number): Asked["sample"] {
+    return this.#asked.get(shard)?.sample ?? [];
+  }
+}

@@ -1,0 +1,32 @@
+/** Tests that no command reaches the directory's log while a member would stop at it. */
+import { expect, test } from "vitest";
+import { done, founded, shifted } from "../../test/directory-arbitraries.ts";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import type { AskNode } from "./directory.ts";
+import { ensureKnown } from "./known-commands.ts";
+import { planShift } from "./plan-shift.ts";
+
+const fresh = founded(3, 2);
+const merged = shifted(fresh, { kind: "merge", shard: 1, into: 0 });
+const split = planShift(fresh, { kind: "split", shard: 0 })!;
+const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 0 } as const;
+const off = { kind: "setGrowth", isAutomatic: false } as const;
+
+test.each([
+  ["the first shift", split, fresh, [], false],
+  ["the first shift", split, fresh, ["knowsShifts"], true],
+  ["a later shift", split, merged, [], true],
+  ["the first removal", removal, merged, ["knowsShifts"], false],
+  ["the first removal", removal, merged, ["usage"], true],
+  ["the first setting", off, fresh, ["knowsShifts"], false],
+  ["a setting after a removal", off, done(merged, removal), [], true],
+])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
+  const runtime = new ManualRuntime();
+  const ask: AskNode = async (node, { kind }) => {
+    if (node === 3 && !answered.includes(kind)) throw new Error("a question has unknown fields");
+    return { kind: "nothingNew" };
+  };
+  const refusal = ensureKnown(command, state, { runtime, ask, isClosed: () => false }).catch(String);
+  await runtime.pass(10_000);
+  expect(await refusal).toEqual(isLetThrough ? undefined : expect.stringContaining("Node 3"));
+});

@@ -1,0 +1,60 @@
+/**
+ * A node stops at the first entry of the directory's log that it does not know. So all members are asked
+ * before the first command of a newer kind. Afterwards no older version can take part any more.
+ */
+import type { Runtime } from "@khonsu/core";
+import { ClusterError } from "../errors.ts";
+import { jittered, pause } from "../time/pause.ts";
+import type { DirectoryCommand } from "./command.ts";
+import type { AskNode } from "./directory.ts";
+import type { Question } from "./question.ts";
+import { shiftsOf } from "./shift-changes.ts";
+import { activeMembers, type DirectoryState } from "./state.ts";
+
+interface Asker {
+  readonly runtime: Runtime;
+  readonly ask: AskNode;
+  readonly isClosed: () => boolean;
+}
+
+/** How long to wait for a node that does not answer, in milliseconds. It may be starting again. */
+const STARTING_MS = 8000;
+
+/** @throws ClusterError `KHONSU_UNAVAILABLE` if a member does not answer, or does not know the command */
+export async function ensureKnown(
+  command: DirectoryCommand,
+  state: DirectoryState,
+  asker: Asker,
+): Promise<void> {
+  const question = questionFor(command, state);
+  if (question === undefined) return;
+  await Promise.all(activeMembers(state).map(({ node }) => askPatiently(node, question, asker)));
+}
+
+/** A question that versions without the command refuse; undefined if the log has such commands already. */
+function questionFor({ kind }: DirectoryCommand, state: DirectoryState): Question | undefined {
+  const { last, removed } = shiftsOf(state);
+  if (removed.length > 0 || state.growth !== undefined) return undefined;
+  if (kind === "removeShard" || kind === "setGrowth") return { kind: "usage" };
+  return kind === "beginShift" && last === 0 ? { kind: "knowsShifts" } : undefined;
+}
+
+async function askPatiently(
+  node: number,
+  question: Question,
+  { ask, isClosed, runtime }: Asker,
+): Promise<void> {
+  const deadline = runtime.now() + STARTING_MS;
+  for (;;) {
+    try {
+      await ask(node, question);
+      return;
+    } catch (cause) {
+      if (runtime.now() >= deadline || isClosed()) {
+        const message = `Node ${node} does not answer, or runs an older version that cannot change shards so`;
+        throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
+      }
+      await pause(runtime, jittered(runtime, 500));
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/** SH-16: what any node answers in the place of a shard that was removed. */
+import type { TransactionId } from "@khonsu/2pc";
+import { BEFORE_ANY } from "@khonsu/core/isolation";
+import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
+import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardStatus } from "../shard/state-machine.ts";
+
+export function answerOfRemoved(
+  removed: RemovedShard,
+  { delimiter, shardCount, shifts }: KeyLayout,
+  request: ShardRequest,
+): ShardAnswer {
+  switch (request.kind) {
+    case "commit":
+      return { kind: "status", status: statusAt(removed, request.request.id), clock: BEFORE_ANY };
+    case "awaitChange":
+      return { kind: "outdated", clock: BEFORE_ANY };
+    case "shift":
+    case "turn":
+      return { kind: "unavailable", message: `shard ${removed.shard} was removed` };
+    default:
+      return { kind: "moved", layout: { shardCount, delimiter, shifts } };
+  }
+}
+
+/**
+ * A later id has never committed and never will. Its client has an old map of keys. It needs a refusal to
+ * commit at the new owner, because `expired` would leave the outcome unknown.
+ */
+function statusAt({ idFloor, shard }: RemovedShard, { birth }: TransactionId): ShardStatus {
+  if (birth <= idFloor) return { kind: "expired" };
+  return { kind: "aborted", reason: { kind: "vote", participant: shard, reason: { kind: "moved" } } };
+}

@@ -1,0 +1,21 @@
+/** Tells for how long conditions have held in every round of a chore. */
+export class Lasting {
+  /** Since when each condition has held, as of the round before and of this one. */
+  #before = new Map<string, number>();
+  #since = new Map<string, number>();
+  #now = 0;
+
+  /** A condition that was not noted in the last round begins anew. */
+  beginRound(now: number): void {
+    this.#before = this.#since;
+    this.#since = new Map();
+    this.#now = now;
+  }
+
+  /** Notes that `condition` holds in this round. @returns for how many milliseconds it has held */
+  note(condition: string): number {
+    const since = this.#before.get(condition) ?? this.#now;
+    this.#since.set(condition, since);
+    return this.#now - since;
+  }
+}

@@ -1,0 +1,35 @@
+// Checks every shift at the entries that change the owner of its keys. The taker may own them only after the
+// giver has given them, and then has the newest version of each and no other key (PL-1, SH-8).
+
+import { isDeepStrictEqual } from "node:util";
+import { KeyMap, type ShardStateMachine } from "@khonsu/cluster";
+import { ensure } from "../failure.ts";
+
+export class ShiftChecks {
+  /** The highest edition that any replica has reached, by shard. */
+  readonly #editions = new Map<number, number>();
+  /** What the giver had, by shift. */
+  readonly #given = new Map<number, readonly unknown[]>();
+
+  /** Is called after each entry that a replica applies. */
+  applied({ shard, shifting, versions }: ShardStateMachine): void {
+    const { edition } = shifting;
+    if (edition <= (this.#editions.get(shard) ?? 0)) return;
+    this.#editions.set(shard, edition);
+    const keys = new KeyMap(shifting.state.layout!);
+    const { giver, spans } = keys.shifts.at(-1)!;
+    const isMoved = (hash: number) => spans.some(({ from, to }) => from <= hash && hash < to);
+    const found = [...versions.allKeys()].flatMap((key) => {
+      const { timestamp, value } = versions.newest(key) ?? {};
+      return value !== undefined && isMoved(keys.hashOf(key)) ? [[key, timestamp]] : [];
+    });
+    if (shard === giver) this.#given.set(edition, found);
+    const given = this.#given.get(edition);
+    ensure(
+      given !== undefined,
+      "PL-1",
+      () => `shards ${giver} and ${shard} own the keys of shift ${edition}`,
+    );
+    ensure(isDeepStrictEqual(found, given), "SH-8", () => `shift ${edition} gave ${given} and took ${found}`);
+  }
+}
