@@ -24,6 +24,28 @@ const mutants: readonly Mutant[] = [
     replace: "return !this.isClosedTo(transaction);",
   },
   {
+    name: "sh-1-ranges",
+    description: "The edition of a scan is not compared.",
+    file: cluster("shard/read.ts"),
+    search: "keys.length + ranges.length + rows.length === 0",
+    replace: "keys.length + rows.length === 0",
+  },
+  {
+    name: "sh-1-watch",
+    description: "A watch goes on at the clock of the taker.",
+    file: cluster("session/shard-watch.ts"),
+    search: "part, this.#range, this.#after, this.#runtime",
+    replace: "part, this.#range, undefined, this.#runtime",
+  },
+  {
+    name: "sh-2-edition-first",
+    description: "The edition of a commit is compared before its id is looked up.",
+    file: MACHINE,
+    search: "    const { status, change } = this.#table.apply(record);",
+    replace:
+      '    if (record.kind === "commit" && !this.shifting.serves(record.request)) return { status: { kind: "refused", reason: { kind: "moved" } }, installed: undefined };\n    const { status, change } = this.#table.apply(record);',
+  },
+  {
     name: "sh-3-prepared",
     description: "Keys are given while a prepared transaction touches them.",
     file: MACHINE,
@@ -37,6 +59,13 @@ const mutants: readonly Mutant[] = [
     file: COPY,
     search: "isGiven ? machine.clock : machine.watermark",
     replace: "isGiven ? machine.clock : machine.clock",
+  },
+  {
+    name: "sh-5-lagging",
+    description: "A replica copies although the taker has more than it has.",
+    file: COPY,
+    search: "after !== undefined && upTo < after",
+    replace: "after !== undefined && upTo < 0",
   },
   {
     name: "sh-6-purged",
@@ -67,6 +96,14 @@ const mutants: readonly Mutant[] = [
     replace: "for (const versions of isGiven ? [] : this.#versionsAfter(after, upTo)) {",
   },
   {
+    name: "sh-8-ensure",
+    description: "Versions that an `ensure` made are not copied.",
+    file: cluster("shifts/pieces.ts"),
+    search: "if (version.timestamp > upTo) continue;",
+    replace:
+      "if (version.timestamp > upTo || (version.value !== undefined && version.value === version.older?.value)) continue;",
+  },
+  {
     name: "sh-9-clock",
     description: "The taker commits below timestamps that the giver has answered.",
     file: MACHINE,
@@ -95,6 +132,62 @@ const mutants: readonly Mutant[] = [
     search: "const isWithdrawn = withdrawn?.shift === number && closing.round <= withdrawn.round;",
     replace: "const isWithdrawn = withdrawn?.shift === number && closing.round < 0;",
   },
+  {
+    name: "sh-12-uncompared",
+    description: "The giver forgets keys that the taker does not have.",
+    file: COPY,
+    search: "digest !== undefined && digest !== mine",
+    replace: "digest !== undefined && mine === undefined",
+  },
+  {
+    name: "sh-13-during",
+    description: "A new shard purges old versions while they come.",
+    file: SHIFTING,
+    search: "this.#state.coming !== undefined && !this.#hasKeys",
+    replace: "false",
+  },
+  {
+    name: "sh-13-after",
+    description: "The taker purges old versions as soon as it has the keys.",
+    file: cluster("node/cluster-node.ts"),
+    search: "if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);",
+    replace: "",
+  },
+  {
+    name: "sh-14-own-times",
+    description: "Shards are read at their own times although a shift has brought later commits.",
+    file: cluster("session/nearby-cut.ts"),
+    search: "round >= ROUNDS_MAX || lowest < takenIn(answers)",
+    replace: "round >= ROUNDS_MAX",
+  },
+  {
+    name: "sh-15-unfinished",
+    description: "A home is removed before all participants have applied its commits.",
+    file: cluster("directory/growth/shard-removal.ts"),
+    search: "if (!machine.unfinished().next().done) return;",
+    replace: "",
+  },
+  {
+    name: "sh-15-floor",
+    description: "The floor of a removed shard is below its last commit.",
+    file: cluster("directory/growth/shard-removal.ts"),
+    search: "machine.lastCommittedBirth()",
+    replace: "Math.max(0, machine.idFloor)",
+  },
+  {
+    name: "sh-16-unknown",
+    description: "A removed home answers `unknown`.",
+    file: cluster("node/removed-shard.ts"),
+    search: 'return { kind: "expired" };',
+    replace: 'return { kind: "unknown" };',
+  },
+  {
+    name: "sh-16-all-expired",
+    description: "A removed home answers `expired` to new transactions too.",
+    file: cluster("node/removed-shard.ts"),
+    search: "birth <= idFloor",
+    replace: "idFloor >= 0",
+  },
 ];
 
 export const shiftsMutants: MutantSuite = {
@@ -104,7 +197,7 @@ export const shiftsMutants: MutantSuite = {
     command: [
       "sh",
       "-c",
-      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys",
+      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-shifts",
     ],
     minutesMax: 10,
   },

@@ -107,7 +107,10 @@ export function keepFloors(
   const { machine } = replica.log;
   if (ledMs === undefined) return;
   if (!machine.versions.hasSuperseded && machine.outcomeCount === 0) return;
-  const leased = replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY;
+  // SH-13: any version that comes from the giver may be under a lease there.
+  const leased = machine.shifting.isUnknownTaker
+    ? 0
+    : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));
   const mayMiss = ledMs < Math.min(LEASE_MS, snapshotMs / 2);
   const wanted = mayMiss ? machine.versions.floor : Math.min(clock.ago(snapshotMs, now), highest);

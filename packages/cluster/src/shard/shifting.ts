@@ -80,7 +80,7 @@ export function shiftOf({ layout }: { readonly layout: KeyLayout }): Shift {
 
 export class Shifting {
   readonly #shard: number;
-  #state: ShiftingState;
+  #state = AT_REST;
   #edition = 0;
   #hasKeys = true;
   /** The keys that the last `give` closes. */
@@ -88,7 +88,6 @@ export class Shifting {
 
   constructor(shard: number, state: ShiftingState = AT_REST) {
     this.#shard = shard;
-    this.#state = state;
     this.#update(state);
   }
 
@@ -99,6 +98,11 @@ export class Shifting {
   /** The number of the last shift that has changed the keys of this shard; 0 before the first. */
   get edition(): number {
     return this.#edition;
+  }
+
+  /** Whether keys are coming to a shard that has none. No client knows of it, or tells it of leases. */
+  get isUnknownTaker(): boolean {
+    return this.#state.coming !== undefined && !this.#hasKeys;
   }
 
   /**
@@ -242,10 +246,10 @@ export class Shifting {
   }
 
   #update(state: ShiftingState): void {
+    const { layout } = state;
+    if (layout !== this.#state.layout) this.#hasKeys = new KeyMap(layout!).shards.includes(this.#shard);
     this.#state = state;
-    const edition = editionIn(state.layout?.shifts ?? [], this.#shard);
-    if (edition !== this.#edition) this.#hasKeys = new KeyMap(state.layout!).shards.includes(this.#shard);
-    this.#edition = edition;
+    this.#edition = editionIn(state.layout?.shifts ?? [], this.#shard);
     const { closing } = state;
     this.#closed =
       closing === undefined ? undefined : { keys: new KeyMap(closing.layout), spans: shiftOf(closing).spans };

@@ -304,12 +304,77 @@ describe("keys move between shards while everything goes on", () => {
   });
 });
 
+/** All keys go to a new shard. */
+const layout = { ...FOUNDED, shifts: [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }] };
+const amount = (value: number) => tableFromArrays({ amount: [value] });
+
+/** Runs `steps` in a world where "guest" has the amount 1. */
+function withGuest(steps: (world: World, session: ClusterSession) => Promise<void>): Promise<void> {
+  const world = new World(1);
+  return world.until(async () => {
+    await world.open();
+    const session = world.node.session();
+    await session.transact((tx) => tx.write("guest", amount(1)));
+    await steps(world, session);
+  });
+}
+
+test("SH-5: a replica that lags behind what the taker has sends nothing", () =>
+  withGuest(async (world) => {
+    const taker = world.node.replicaOf(1)!;
+    const upTo = (world.node.replicaOf(0)!.log.machine.clock + 1) as never;
+    await taker.shift({ kind: "receive", shift: 1, attempt: 1, piece: 1, layout, versions: [], upTo });
+    const until = world.time.now() + 500;
+    expect(await world.copy(layout, () => world.time.now() > until)).toBe(false);
+    expect(taker.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
+  }));
+
+test("SH-12: the giver keeps keys that have not arrived", () =>
+  withGuest(async (world) => {
+    const taker = world.node.replicaOf(1)!;
+    const shift = taker.shift.bind(taker);
+    taker.shift = (command) => shift(command.kind === "receive" ? { ...command, versions: [] } : command);
+    await expect(world.copy(layout, () => false)).rejects.toThrow(/SH-12/);
+    await world.pause(5000);
+    expect(world.node.replicaOf(0)!.log.machine.versions.newest("guest")?.value).toBeDefined();
+  }));
+
+test("SH-13: an old snapshot with a lease outlasts a slow shift", () =>
+  withGuest(async (world, session) => {
+    const giver = world.node.replicaOf(0)!;
+    const reader = session.begin({ isolation: "repeatable-read" });
+    await reader.read("other");
+    giver.leases.renew(giver.log.machine.clock, world.time.now());
+    await world.pause(1500);
+    await session.transact((tx) => tx.write("guest", amount(2)));
+    await world.copy(layout, () => false, 4000);
+    await world.pause(500);
+    expect(await amountOf(reader, "guest")).toBe(1);
+  }));
+
+test("SH-8: the version of an `ensure` moves too, and conflicts at the taker", () =>
+  withGuest(async (world, session) => {
+    const writer = session.begin({ isolation: "repeatable-read" });
+    writer.write("guest", amount((await amountOf(writer, "guest")) + 1));
+    await world.node.session().transact((tx) => tx.ensure("guest"), { isolation: "repeatable-read" });
+    await world.copy(layout, () => false);
+    await expect(writer.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+  }));
+
+test("SH-1: a watch that is behind hears the commits of the giver from the taker", () =>
+  withGuest(async (world, session) => {
+    const watch = session.watch({});
+    await watch.started;
+    await session.transact((tx) => tx.write("guest", amount(2)));
+    await world.copy(layout, () => false);
+    const next = watch.next();
+    await world.pause(100);
+    await session.transact((tx) => tx.write("guest", amount(3)));
+    expect((await next).value?.changes[0]?.batch?.getChild("amount")?.get(0)).toBe(2);
+  }));
+
 test("SH-6: a key that was deleted long before the copying goes on stays deleted", async () => {
   const world = new World(1);
-  const layout = {
-    ...FOUNDED,
-    shifts: [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }],
-  };
   const isHere = await world.until(async () => {
     await world.open();
     const session = world.node.session();
@@ -340,9 +405,9 @@ test("a shift ends also where each entry takes long, while its keys are written"
     await world.open();
     const session = world.node.session();
     const writing = (async () => {
-      for (let amount = 0; !isOver; amount++)
+      for (let round = 0; !isOver; round++)
         await session.transact((tx) => {
-          for (const key of ACCOUNTS) tx.write(key, tableFromArrays({ amount: [amount] }));
+          for (const key of ACCOUNTS) tx.write(key, amount(round));
         });
     })();
     while (world.shifts.length === 0) await world.shift();
