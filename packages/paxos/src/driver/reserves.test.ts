@@ -61,8 +61,8 @@ class Leader {
     this.reserves.onReceived({ from: replicaId(node), to: self, message });
   }
 
-  hearAccepted(node: number, through: number) {
-    this.hear(node, { kind: "accepted", ballot: ballotOf(1), through: slot(through), decided: slot(0) });
+  hearAccepted(node: number, through: number, round = 1) {
+    this.hear(node, { kind: "accepted", ballot: ballotOf(round), through: slot(through), decided: slot(0) });
   }
 
   /** The slots of each accept that `node` got. */
@@ -112,6 +112,15 @@ test("a reserve takes the place of a follower that does not answer", () => {
   expect(leader.got(3)).toEqual([[1], [2], [3]]);
   leader.propose(4);
   expect([leader.got(2).at(-1), leader.got(3).at(-1)]).toEqual([[3], [4]]);
+});
+
+test("an answer of an earlier ballot does not keep a dead follower first", () => {
+  const leader = new Leader();
+  leader.hearAccepted(2, 100);
+  leader.propose(1, 2);
+  leader.hearAccepted(3, 1, 2);
+  leader.propose(2, 2);
+  expect(leader.got(3)).toEqual([[1], [2]]);
 });
 
 test.each([

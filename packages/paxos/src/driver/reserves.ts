@@ -7,7 +7,7 @@
  *
  * To the replicas this is a network that delays messages, so safety does not depend on it (PX-22).
  */
-import { sameBallot } from "../ballot.ts";
+import { type Ballot, sameBallot } from "../ballot.ts";
 import type { Configuration } from "../configuration.ts";
 import { type Entry, sizeOf } from "../entry.ts";
 import type { Envelope, MessageOf } from "../message.ts";
@@ -61,6 +61,8 @@ export class Reserves {
   private followers: Follower[] = [];
   /** How many of them a quorum needs. */
   private needed = 0;
+  /** That of the last answer. */
+  private ballot: Ballot | undefined;
 
   constructor(options: ReservesOptions) {
     this.options = options;
@@ -86,6 +88,7 @@ export class Reserves {
     const follower = followers[rank];
     if (follower === undefined) return;
     if (message.kind === "accepted") {
+      this.followBallot(message.ballot);
       follower.through = message.through;
       for (; rank > 0 && followers[rank - 1]!.through < message.through; rank--)
         followers[rank] = followers[rank - 1]!;
@@ -150,6 +153,13 @@ export class Reserves {
 
   private rankOf(replica: ReplicaId): number {
     return this.followers.findIndex((follower) => follower.replica === replica);
+  }
+
+  /** Slots that were answered for under another ballot say nothing about who is fast now. */
+  private followBallot(ballot: Ballot): void {
+    if (this.ballot !== undefined && sameBallot(this.ballot, ballot)) return;
+    this.ballot = ballot;
+    for (const follower of this.followers) follower.through = 0;
   }
 
   private followConfiguration(): void {
