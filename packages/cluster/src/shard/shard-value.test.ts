@@ -75,7 +75,8 @@ test("an append shares what was there and takes the new rows alone", () => {
   const one = ShardValue.of(rows([1], "a"));
   const added = rows([2], "a");
   const two = ShardValue.merge(one, added, BY_ID, "k");
-  expect(two.chunks()[0]!.buffer).toBe(one.chunks()[0]!.buffer);
+  for (const part of ["buffer", "byteOffset", "length"] as const)
+    expect(two.chunks()[0]![part]).toBe(one.chunks()[0]![part]);
   expect(two.chunksBehind(one)).toEqual([added]);
   expect(one.chunksBehind(two)).toBeUndefined();
   expect(contents(two).map((row) => (row as { id: number }).id)).toEqual([1, 2]);
