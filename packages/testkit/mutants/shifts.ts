@@ -129,8 +129,8 @@ const mutants: readonly Mutant[] = [
     name: "sh-11-withdrawn",
     description: "An attempt to give keys counts although it was withdrawn before it came.",
     file: SHIFTING,
-    search: "const isWithdrawn = withdrawn?.shift === number && closing.round <= withdrawn.round;",
-    replace: "const isWithdrawn = withdrawn?.shift === number && closing.round < 0;",
+    search: "const isWithdrawn = this.isWithdrawn(number, closing.round);",
+    replace: "const isWithdrawn = false;",
   },
   {
     name: "sh-12-uncompared",
@@ -142,8 +142,8 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-13-during",
     description: "A new shard purges old versions while they come.",
-    file: SHIFTING,
-    search: "this.#state.coming !== undefined && !this.#hasKeys",
+    file: cluster("replica/floor-keeper.ts"),
+    search: "machine.shifting.state.coming !== undefined",
     replace: "false",
   },
   {

@@ -93,7 +93,7 @@ export class ClusterMember {
       restMs: options.restMs,
       processorMs: options.processorMs,
       changeShards: (change) => this.changeShards(change),
-      onProblem: (shard, error) => options.onShiftProblem?.(shard, error),
+      onProblem: this.#onShiftProblem,
     });
   }
 
@@ -130,8 +130,7 @@ export class ClusterMember {
     }
     if (this.#isClosed) return;
     this.#mover = new Mover({ directory: this.directory, runtime, ask: this.#ask, movesMax, roundMs });
-    const onProblem = (shard: number, error: unknown) => this.#options.onShiftProblem?.(shard, error);
-    const shared = { directory: this.directory, node: this.node, runtime, onProblem };
+    const shared = { directory: this.directory, node: this.node, runtime, onProblem: this.#onShiftProblem };
     this.#shiftRunner = new ShiftRunner({ ...shared, roundMs: roundMs ?? 100 });
     this.#removal = new ShardRemoval({
       ...shared,
@@ -212,6 +211,12 @@ export class ClusterMember {
     this.node.close();
     await this.#keeper.close();
   }
+
+  readonly #onShiftProblem = (shard: number, error: unknown): void => {
+    // Another node or an operator has changed the shards first. The next round goes by that.
+    if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
+    this.#options.onShiftProblem?.(shard, error);
+  };
 
   readonly #ask: AskNode = (node, question) => {
     if (node === this.#self.node) return this.#serve(node, question);

@@ -174,9 +174,11 @@ export class ReplicaKeeper {
     const { self, node, onProblem, record } = this.#options;
     const { group, incarnation } = replica;
     const identity = { node: self, incarnation };
+    const start = this.#startOf(replica);
+    if (start === undefined) return;
     try {
       const cluster = record.current.cluster?.clusterId;
-      const how: ReplicaStart = { self: identity, start: this.#startOf(replica), cluster };
+      const how: ReplicaStart = { self: identity, start, cluster };
       if (group === DIRECTORY_GROUP) await this.#openDirectory(how);
       else await node.openReplica(group, how);
       this.#open.set(group, incarnation);
@@ -186,15 +188,14 @@ export class ReplicaKeeper {
     }
   }
 
-  #startOf({ group, isFounder, isOpened }: OpenedReplica): StartMode {
+  /** Undefined while a node that has started again does not know the other founders. */
+  #startOf({ group, isFounder, isOpened }: OpenedReplica): StartMode | undefined {
     if (isOpened) return { kind: "restart" };
     if (!isFounder) return { kind: "join" };
     const { directory, record } = this.#options;
     const voters =
       record.current.founding?.groups.get(group)?.replicas ?? directory.state?.groups.get(group)?.founders;
-    // Somebody who joins a group that nobody has founded would wait for ever.
-    if (voters === undefined) throw new Error(`The founders of group ${group} are not known yet`);
-    return { kind: "found", voters };
+    return voters === undefined ? undefined : { kind: "found", voters };
   }
 
   async #openDirectory(how: ReplicaStart): Promise<void> {

@@ -6,6 +6,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { KeyLayout, Shift } from "../ports/key-layout.ts";
+import { LAST_ROUND } from "../shard/shifting.ts";
 import { copyKeys } from "../shifts/copy-keys.ts";
 import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered } from "../time/pause.ts";
@@ -21,9 +22,6 @@ export interface ShiftRunnerOptions {
   /** The time between two rounds, in milliseconds. */
   readonly roundMs: number;
 }
-
-/** No attempt to give the keys is later than this one. */
-const LAST_ROUND = 2 ** 32 - 1;
 
 export class ShiftRunner {
   readonly #options: ShiftRunnerOptions;

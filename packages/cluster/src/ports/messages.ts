@@ -128,7 +128,10 @@ export type ShardAnswer =
       readonly kind: "shifting";
       readonly edition: number;
       readonly state: ShiftingState;
-      /** Undefined if it was not asked for, or if the versions of that time are purged. */
+      /**
+       * The digest that was asked for, unless the versions of that time are purged. After a `receive`, the
+       * hash of the last piece that counted, if the replica knows it.
+       */
       readonly digest?: number | undefined;
     }
   | { readonly kind: "rules"; readonly version: number }

@@ -107,10 +107,9 @@ export function keepFloors(
   const { machine } = replica.log;
   if (ledMs === undefined) return;
   if (!machine.versions.hasSuperseded && machine.outcomeCount === 0) return;
-  // SH-13: any version that comes from the giver may be under a lease there.
-  const leased = machine.shifting.isUnknownTaker
-    ? 0
-    : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
+  // SH-13: a version that comes may be under a lease that only the giver knows.
+  const isTaking = machine.shifting.state.coming !== undefined;
+  const leased = isTaking ? 0 : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));
   const mayMiss = ledMs < Math.min(LEASE_MS, snapshotMs / 2);
   const wanted = mayMiss ? machine.versions.floor : Math.min(clock.ago(snapshotMs, now), highest);

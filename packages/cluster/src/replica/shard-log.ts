@@ -5,6 +5,7 @@
 
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
+import { xxHash32 } from "@khonsu/core/values";
 import type { LogApplication } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
@@ -26,6 +27,7 @@ export class ShardLog implements LogApplication {
   readonly #onLayout: (layout: KeyLayout) => void;
   #edition = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
+  #lastPiece: number | undefined = undefined;
   readonly #listeners = new Set<() => void>();
   #machine: ShardStateMachine;
   #shared = new SharedCommits(BEFORE_ANY);
@@ -61,9 +63,17 @@ export class ShardLog implements LogApplication {
     return this.#takenUpTo;
   }
 
+  /** The hash of the last `receive` that counted (SH-7); undefined after a `restore`. */
+  get lastPiece(): number | undefined {
+    return this.#lastPiece;
+  }
+
   apply(_index: number, command: Uint8Array): Applied {
     const decoded = decodeCommand(command);
+    const { shifting } = this.#machine;
+    const before = shifting.state;
     const applied = this.#machine.apply(decoded);
+    if (decoded.kind === "receive" && shifting.state !== before) this.#lastPiece = xxHash32(command, 0);
     this.demand.note(decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined);
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};
     if (participants.length > 1) {
@@ -98,6 +108,7 @@ export class ShardLog implements LogApplication {
 
   #restored(machine: ShardStateMachine): void {
     this.#machine = machine;
+    this.#lastPiece = undefined;
     this.#shared = new SharedCommits(machine.clock);
     this.#changed();
   }

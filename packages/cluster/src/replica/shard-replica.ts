@@ -28,7 +28,7 @@ import { digestOf } from "../shifts/digest.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { type TurnRequest, Turns } from "../turns/turns.ts";
-import { assertAddressed, encodeCommand } from "../wire/command-codec.ts";
+import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { NearbyReads } from "./nearby-reads.ts";
@@ -222,7 +222,10 @@ export class ShardReplica {
 
   /** Takes a step of a shift. */
   async shift(command: ShiftCommand): Promise<void> {
-    await this.#propose(command);
+    const encoded = encodeCommand(command);
+    // An entry that replicas cannot decode would stop all of them.
+    decodeCommand(encoded);
+    await this.#options.consensus.propose(encoded);
   }
 
   async #shift({ command, digest }: Extract<ShardRequest, { kind: "shift" }>): Promise<ShardAnswer> {
@@ -230,6 +233,7 @@ export class ShardReplica {
     if (command === undefined) await consensus.readBarrier();
     else await this.shift(command);
     const { edition, state } = log.machine.shifting;
+    if (command?.kind === "receive") return { kind: "shifting", edition, state, digest: log.lastPiece };
     return { kind: "shifting", edition, state, digest: digest && (await this.#digest(digest)) };
   }
 

@@ -1,12 +1,14 @@
 /**
  * Tests the steps of a shift in the logs of giver and taker, in orders that copiers and old messages bring.
  */
+
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { describe, expect, test } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import type { ReceivedVersion, ShiftCommand } from "./command.ts";
 import { readAt, readNewest } from "./read.ts";
+import { ShardStateMachine } from "./state-machine.ts";
 
 const FOUNDED = { shardCount: 2, delimiter: undefined };
 const SPANS = new KeyMap(FOUNDED).spansOf(0);
@@ -161,5 +163,61 @@ describe("a giver without keys", () => {
       votes: undefined,
     });
     expect(status?.kind).toBe("aborted");
+  });
+});
+
+describe("a taker that starts from a checkpoint while keys come", () => {
+  function restarted(): ShardDriver {
+    const taker = new ShardDriver(1);
+    taker.machine.apply(piece(1, [version(a, 10)]));
+    taker.machine.apply({ kind: "advance", timestamp: at(100) });
+    taker.machine = new ShardStateMachine(1, taker.machine.checkpoint());
+    return taker;
+  }
+
+  test("SH-10: shows none of them after the shift is given up", () => {
+    const taker = restarted();
+    taker.machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+    expect(keysIn(taker)).toEqual([]);
+  });
+
+  test("SH-6: drops them when copying begins anew", () => {
+    const taker = restarted();
+    taker.machine.apply(piece(1, [version(b, 20)], 2));
+    taker.machine.apply(take(1, 2));
+    expect(keysIn(taker)).toEqual([b]);
+  });
+});
+
+test("a checkpoint has the keys of its moment, also if the shift is given up before it is written", () => {
+  const { machine } = new ShardDriver(1);
+  machine.apply(piece(1, [version(a, 10)]));
+  const { entries } = machine.capture();
+  machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+  expect([...entries].map(({ key }) => key)).toEqual([a]);
+});
+
+describe("SH-11: late steps of a shift that was given up", () => {
+  const withdrawal = (shift: number) => ({ kind: "withdraw", shift, round: 9 }) as const;
+
+  test.each([
+    [[1, 2], 1],
+    [[1, 2, 1], 2],
+  ])("give nothing after the withdrawals %j", (shifts, number) => {
+    const { machine } = new ShardDriver(0);
+    for (const shift of shifts) machine.apply(withdrawal(shift));
+    machine.apply({
+      kind: "give",
+      layout: { ...layout, shifts: [{ ...layout.shifts[0]!, number }] },
+      round: 1,
+    });
+    expect(machine.shifting.edition).toBe(0);
+  });
+
+  test("bring nothing", () => {
+    const { machine } = new ShardDriver(1);
+    machine.apply(withdrawal(1));
+    machine.apply(piece(1, [version(a, 10)]));
+    expect([machine.shifting.state.coming, machine.versions.keyCount]).toEqual([undefined, 0]);
   });
 });

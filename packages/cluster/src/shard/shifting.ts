@@ -65,6 +65,9 @@ export interface Standings {
   readonly standing: ((key: string) => Standing) | undefined;
 }
 
+/** No attempt to give keys is later than this one. Its withdrawal ends the shift. */
+export const LAST_ROUND = 2 ** 32 - 1;
+
 export const AT_REST: ShiftingState = {
   layout: undefined,
   closing: undefined,
@@ -98,11 +101,6 @@ export class Shifting {
   /** The number of the last shift that has changed the keys of this shard; 0 before the first. */
   get edition(): number {
     return this.#edition;
-  }
-
-  /** Whether keys are coming to a shard that has none. No client knows of it, or tells it of leases. */
-  get isUnknownTaker(): boolean {
-    return this.#state.coming !== undefined && !this.#hasKeys;
   }
 
   /**
@@ -144,11 +142,18 @@ export class Shifting {
     return ranges.length > 0 || [reads, rows, writes].some((list) => list.some(isClosed));
   }
 
+  /** SH-11: whether this attempt, or a later one of this or a later shift, was withdrawn. */
+  isWithdrawn(shift: number, round: number): boolean {
+    const { withdrawn } = this.#state;
+    if (withdrawn === undefined) return false;
+    return shift === withdrawn.shift ? round <= withdrawn.round : shift < withdrawn.shift;
+  }
+
   /** SH-11: begins to give keys, unless that was withdrawn or done before. */
   close(closing: Closing): void {
     const { number, giver } = shiftOf(closing);
-    const { closing: before, withdrawn } = this.#state;
-    const isWithdrawn = withdrawn?.shift === number && closing.round <= withdrawn.round;
+    const { closing: before } = this.#state;
+    const isWithdrawn = this.isWithdrawn(number, closing.round);
     if (giver !== this.#shard || number <= this.#edition || before !== undefined || isWithdrawn) return;
     this.#update({ ...this.#state, closing });
   }
@@ -163,10 +168,10 @@ export class Shifting {
 
   /** The giver goes on as before, or the taker drops what has come. Too late, it changes nothing. */
   withdraw(shift: number, round: number): void {
-    const { closing, coming, withdrawn } = this.#state;
+    const { closing, coming } = this.#state;
     const isComing = coming !== undefined && shiftOf(coming).number === shift;
     if (isComing) this.#update({ ...this.#state, coming: undefined });
-    if (shift <= this.#edition || (withdrawn?.shift === shift && withdrawn.round >= round)) return;
+    if (shift <= this.#edition || this.isWithdrawn(shift, round)) return;
     const isClosing = closing !== undefined && shiftOf(closing).number === shift && closing.round <= round;
     this.#update({
       ...this.#state,
@@ -189,7 +194,7 @@ export class Shifting {
     upTo: CommitTimestamp | undefined,
   ): boolean {
     const { coming } = this.#state;
-    if (shift <= this.#edition) return false;
+    if (shift <= this.#edition || this.isWithdrawn(shift, 0)) return false;
     if (piece === 1) {
       const isLater = coming === undefined || shiftOf(coming).number < shift || coming.attempt < attempt;
       if (!isLater || layout?.shifts.at(-1)?.number !== shift) return false;

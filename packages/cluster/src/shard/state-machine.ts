@@ -134,9 +134,8 @@ export class ShardStateMachine {
     this.#rules = checkpoint?.rules ?? MERGE_VERSION;
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
-    this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock);
     this.shifting = new Shifting(shard, checkpoint?.shifting);
-    this.versions.sort(this.shifting.standings());
+    this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.shifting.standings());
     this.#table = new OutcomeTable(
       shard,
       (request, _, votes) => this.#certify(request, votes),

@@ -237,9 +237,13 @@ export class Versions {
   /**
    * To be called once all versions of a checkpoint are restored.
    *
-   * @param clock at or above their timestamps
+   * @param clock at or above the timestamps of the shard's own keys
+   * @param standings those of the checkpoint. Default: all keys are the shard's own
    */
-  restored(floor: CommitTimestamp, clock: CommitTimestamp): void {
+  restored(floor: CommitTimestamp, clock: CommitTimestamp, standings?: Standings): void {
+    // Some of the keys that are expected may have come before the checkpoint.
+    this.#hasOthers = standings?.isExpecting === true;
+    if (standings !== undefined) this.sort(standings);
     this.#superseded.sort();
     this.raiseFloor(floor);
     this.#news.forget(clock);
@@ -351,7 +355,9 @@ export class Versions {
    * or close the iteration. Until then nothing is purged.
    */
   capture(): Capture {
-    const capture = new Capture(this.#remaining(), this.#floor, () => this.#captures.delete(capture));
+    const capture = new Capture(this.#remaining(this.#standing), this.#floor, () =>
+      this.#captures.delete(capture),
+    );
     this.#captures.add(capture);
     return capture;
   }
@@ -361,9 +367,8 @@ export class Versions {
     return [...this.capture()];
   }
 
-  /** The chains that are not gone, by the standings of this moment. */
-  *#remaining(): Generator<VersionChain<ShardValue>> {
-    const standing = this.#standing;
+  /** The chains that are not gone, by `standing`. The standings may change before the first is taken. */
+  *#remaining(standing: Standings["standing"]): Generator<VersionChain<ShardValue>> {
     for (const chain of this.#allIn(EVERYTHING, false)) if (standing?.(chain.key) !== "gone") yield chain;
   }
 

@@ -5,7 +5,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
 import { tableFromArrays } from "apache-arrow";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
@@ -329,11 +329,45 @@ test("SH-5: a replica that lags behind what the taker has sends nothing", () =>
     expect(taker.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
   }));
 
-test("SH-12: the giver keeps keys that have not arrived", () =>
+test("SH-7: a copier notices that the late piece of another has taken the place of its own", () =>
+  withGuest(async (world, session) => {
+    const taker = world.node.replicaOf(1)!;
+    const shift = taker.shift.bind(taker);
+    taker.shift = async (command) => {
+      taker.shift = shift;
+      // The former leader had not seen the commit yet.
+      if (command.kind === "receive") await shift({ ...command, versions: [] });
+      await shift(command);
+    };
+    await world.copy(layout, () => false);
+    expect(await session.transact((tx) => amountOf(tx, "guest"))).toBe(1);
+  }));
+
+test("SH-11: a copier that has not heard of the cancellation gives nothing", () =>
+  withGuest(async (world) => {
+    const giver = world.node.replicaOf(0)!;
+    await giver.shift({ kind: "withdraw", shift: 1, round: 2 ** 32 - 1 });
+    expect(await world.copy(layout, () => false)).toBe(false);
+    expect(giver.log.machine.shifting.edition).toBe(0);
+  }));
+
+test("a step that no replica could decode is not proposed", () =>
+  withGuest(async (world) => {
+    const giver = world.node.replicaOf(0)!;
+    const propose = vi.spyOn(giver.consensus, "propose");
+    await expect(giver.shift({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
+    expect(propose).not.toHaveBeenCalled();
+  }));
+
+test("SH-12: the giver keeps keys that the taker has lost", () =>
   withGuest(async (world) => {
     const taker = world.node.replicaOf(1)!;
     const shift = taker.shift.bind(taker);
-    taker.shift = (command) => shift(command.kind === "receive" ? { ...command, versions: [] } : command);
+    taker.shift = (command) => {
+      // The memory of the taker is damaged.
+      if (command.kind === "take") taker.log.machine.versions.newest("guest")!.value = undefined;
+      return shift(command);
+    };
     await expect(world.copy(layout, () => false)).rejects.toThrow(/SH-12/);
     await world.pause(5000);
     expect(world.node.replicaOf(0)!.log.machine.versions.newest("guest")?.value).toBeDefined();

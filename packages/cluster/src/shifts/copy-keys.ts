@@ -7,19 +7,22 @@
  * before. Once a pass is short, the giver closes the keys, gives them, and sends the rest. Then the taker
  * serves them.
  */
+
 import type { Runtime } from "@khonsu/core";
 import { type CommitTimestamp, TIMESTAMP_MAX, type Version } from "@khonsu/core/isolation";
+import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
-import type { ShardRequest } from "../ports/messages.ts";
+import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { ReceivedVersion, ShiftCommand } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
-import { type ShiftingState, shiftOf } from "../shard/shifting.ts";
+import { LAST_ROUND, type ShiftingState, shiftOf } from "../shard/shifting.ts";
 import { pause } from "../time/pause.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
 import { digestOf } from "./digest.ts";
 import { toPieces } from "./pieces.ts";
 
@@ -48,7 +51,7 @@ const CLOSING_MS = 2000;
 /** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
 const WITHDRAWN_MS = 1000;
 
-type Shifted = { readonly edition: number; readonly state: ShiftingState };
+type Shifted = Extract<ShardAnswer, { kind: "shifting" }>;
 
 /**
  * Resolves with whether the taker owns the keys, and both shards had the same. Rejects if a shard does not
@@ -59,7 +62,7 @@ type Shifted = { readonly edition: number; readonly state: ShiftingState };
  */
 export async function copyKeys(options: CopyOptions): Promise<boolean> {
   const copy = new Copy(options);
-  while (!options.isOver()) if (await copy.advance()) return true;
+  while (!options.isOver() && !copy.isGivenUp) if (await copy.advance()) return true;
   return false;
 }
 
@@ -72,6 +75,11 @@ class Copy {
     this.#options = options;
     this.#keys = new KeyMap(options.layout);
     this.#shift = shiftOf(options);
+  }
+
+  /** The giver's log may tell of a cancellation before the directory on this node does. */
+  get isGivenUp(): boolean {
+    return this.#options.giver.log.machine.shifting.isWithdrawn(this.#shift.number, LAST_ROUND);
   }
 
   /** Makes one pass. Resolves with whether the shift is done. */
@@ -123,7 +131,7 @@ class Copy {
     const send = async (versions: readonly ReceivedVersion[], isLast: boolean): Promise<boolean> => {
       giver.leases.renew(after ?? upTo, runtime.now());
       pieces++;
-      const { state } = await this.#tell({
+      const command: ShiftCommand = {
         kind: "receive",
         shift: number,
         attempt,
@@ -131,13 +139,17 @@ class Copy {
         layout: pieces === 1 ? layout : undefined,
         versions,
         upTo: isLast ? upTo : undefined,
-      });
-      return state.coming?.attempt === attempt && state.coming.pieces === pieces;
+      };
+      // SH-7: a former leader may have sent other versions under the same number.
+      const { digest } = await this.#tell(command);
+      return digest === xxHash32(encodeCommand(command), 0);
     };
     for (const versions of this.#versionsAfter(after, upTo)) {
       if (this.#options.isOver() || !(await send(versions, false))) return undefined;
       if (!isGiven) await pause(runtime, pieceMs);
     }
+    // SH-6: a floor that was proposed before the lease may have come meanwhile.
+    if (after !== undefined && after < machine.versions.floor) return undefined;
     return (await send([], true)) ? { attempt, pieces, now: pieces - before } : undefined;
   }
 
@@ -166,6 +178,7 @@ class Copy {
 
   /** SH-11: the giver's log decides whether the keys are given or the attempt is withdrawn. */
   async #give(): Promise<void> {
+    if (this.isGivenUp) return;
     const { giver, layout, runtime } = this.#options;
     const { number } = this.#shift;
     const { shifting } = giver.log.machine;

@@ -4,7 +4,6 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { ClusterError } from "../../errors.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { Span } from "../../ports/key-layout.ts";
 import { ChoreTimer } from "../../time/chore-timer.ts";
@@ -114,13 +113,7 @@ export class Growth {
     const restedMs = this.#rest.note(`after shift ${shiftsOf(state).last}`);
     const [due] = await this.#survey(state);
     if (due === undefined || restedMs < this.#restMs) return;
-    try {
-      await this.#begin(due, state);
-    } catch (error) {
-      // The leader of another shard may have begun first.
-      const isSecond = error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED";
-      if (!isSecond) onProblem(due.replica.shard, error);
-    }
+    await this.#begin(due, state).catch((error) => onProblem(due.replica.shard, error));
   }
 
   /** Looks at the shards that this node leads. Resolves with the triggers that have lasted. */
