@@ -2,7 +2,13 @@
 // results in a history. If a client waits too long or its node crashes, the outcome of the operation is
 // unknown.
 
-import { type ClusterNode, ClusterSession, type SessionPosition } from "@khonsu/cluster";
+import {
+  type ClusterNode,
+  ClusterSession,
+  LiveKeyMap,
+  type SessionPosition,
+  type ShardAccess,
+} from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 import type { Operation } from "../../history/index.ts";
 import { ensure } from "../failure.ts";
@@ -13,7 +19,6 @@ import { type ExecutedOnCluster, executeOnCluster, ignorableSteps, unread } from
 import type { ClusterOperation, ClusterSetup } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import type { TestCluster } from "./test-cluster.ts";
-import type { Manner } from "./workload.ts";
 
 type TransactionOperation = Extract<ClusterOperation, { kind: "transaction" }>;
 
@@ -43,6 +48,7 @@ export class Clients {
   #latest = 0 as CommitTimestamp;
   /** What each client has seen, in profiles whose readers take what their node has. */
   readonly #positions = new Map<number, SessionPosition>();
+  readonly #maps = new Map<number, LiveKeyMap>();
 
   constructor(cluster: TestCluster, setup: ClusterSetup) {
     this.#cluster = cluster;
@@ -102,7 +108,7 @@ export class Clients {
     const invoke = this.#tick();
     const beganUs = runtime.scheduler.nowUs;
     const attempt = this.#cluster.onNode(through, async (node) => {
-      const session = this.#session(node, through, manner);
+      const session = this.#session(node, through, operation);
       session.observe(token);
       if (position !== undefined) session.observe(position);
       const sleep = (milliseconds: number) => runtime.sleep(milliseconds);
@@ -153,11 +159,18 @@ export class Clients {
   }
 
   /** A client's session, whose commits may be sent twice. */
-  #session(node: ClusterNode, id: number, { again }: Manner): ClusterSession {
+  #session(
+    node: ClusterNode,
+    id: number,
+    { manner: { again }, process }: TransactionOperation,
+  ): ClusterSession {
     const cluster = this.#cluster;
     const runtime = cluster.machine(id).process;
-    if (again === undefined || runtime === undefined) return node.session();
-    const { clock, coordinators, router } = node;
+    if (runtime === undefined) return node.session();
+    const { clock, coordinators, turnBoard } = node;
+    const shards = this.#shardsFor(process, node);
+    if (again === undefined)
+      return new ClusterSession({ shards, coordinator: coordinators, clock, runtime, turnBoard });
     const through = async () => {
       await cluster.runtime.sleep(again.afterMs);
       return cluster.isServing(again.node) ? cluster.node(again.node).coordinators : undefined;
@@ -166,7 +179,15 @@ export class Clients {
       through,
       observe: (check) => cluster.observe(check),
     });
-    return new ClusterSession({ shards: router, coordinator, clock, runtime });
+    return new ClusterSession({ shards, coordinator, clock, runtime });
+  }
+
+  /** Amid shifts every second client is outside the nodes, and learns of shifts from answers alone. */
+  #shardsFor(process: number, { router }: ClusterNode): ShardAccess {
+    if (!this.#setup.isAmidShifts || process % 2 === 0) return router;
+    const placement = this.#maps.get(process) ?? new LiveKeyMap(router.placement.keys!);
+    this.#maps.set(process, placement);
+    return { placement, ask: router.ask.bind(router) };
   }
 
   #tokenFor({ manner, process }: TransactionOperation): CommitTimestamp {

@@ -30,6 +30,8 @@ export interface ClusterSetup {
   readonly profile: ProfileName;
   readonly nodes: number;
   readonly shards: number;
+  /** Whether shards are divided and merged all the time, and clients have maps of keys of their own. */
+  readonly isAmidShifts?: true;
   readonly processes: number;
   readonly network: NetworkQuality;
   readonly syncMeanUs: number;
@@ -57,13 +59,20 @@ const EPOCH_MS = 1_700_000_000_000;
 /** The time when timestamps reach their limit, 2^53 - 2^32. */
 const LIMIT_MS = 2 ** 42 - 2 ** 21;
 
+/** A seed of this profile takes any other profile, and adds one shift after the other to it. */
+export const AMID_SHIFTS = "amid-shifts";
+
 export function planCluster(seed: string): ClusterPlan {
   const prng = new Prng(`cluster/${seed}`);
   const name =
     (profileOf(seed, PROFILES) as ProfileName | undefined) ?? prng.split("profile").pick(PROFILE_NAMES);
-  const profile = PROFILES[name];
-  const setup = drawSetup(prng.split("setup"), name, profile);
+  const isAmidShifts = seed.startsWith(`${AMID_SHIFTS}:`);
+  // A shift takes some hundred milliseconds, and transactions are to meet each of them.
+  const longer = { faultsMs: [2000, 4000], thinkMs: undefined, mayLose: false } as const;
+  const profile = isAmidShifts ? { ...PROFILES[name], ...longer } : PROFILES[name];
+  const setup = { ...drawSetup(prng.split("setup"), name, profile), ...(isAmidShifts && { isAmidShifts }) };
   const faults = drawFaults(prng.split("faults"), setup, profile);
+  if (isAmidShifts) faults.push(...drawShifts(prng.split("shifts"), setup));
   const operations = drawOperations(prng.split("operations"), seed, setup, profile);
   return {
     seed,
@@ -115,6 +124,18 @@ function drawFaults(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup, profile:
     lastingMeanUs: prng.pick([100_000, 400_000, 1_000_000]) * scale,
     weights,
     targetFaults,
+  });
+}
+
+/** Shifts, and changes of leaders, so that copiers take over from each other. */
+function drawShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
+  return planFaults(prng, {
+    nodes: Array.from({ length: nodes }, (_, index) => index + 1),
+    durationUs: faultsUntilUs,
+    gapMeanUs: 30_000,
+    lastingMeanUs: 30_000,
+    weights: { target: 1 },
+    targetFaults: { shift: 1, transfer: 1 },
   });
 }
 

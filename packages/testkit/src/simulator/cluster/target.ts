@@ -17,7 +17,13 @@ import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
-import { type ClusterOperation, type ClusterPart, type ClusterPlan, planCluster } from "./plan.ts";
+import {
+  AMID_SHIFTS,
+  type ClusterOperation,
+  type ClusterPart,
+  type ClusterPlan,
+  planCluster,
+} from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
 import { TestCluster } from "./test-cluster.ts";
@@ -39,7 +45,11 @@ const EXPECTED_PROBLEMS: ReadonlySet<unknown> = new Set([
 export const clusterTarget: Target<ClusterPart, ClusterPlan> = {
   name: "cluster",
   description: "three nodes with sharded, replicated transactions, and whatever can break",
-  profiles: Object.fromEntries(Object.entries(PROFILES).map(([name, { about }]) => [name, about])),
+  profiles: {
+    ...Object.fromEntries(Object.entries(PROFILES).map(([name, { about }]) => [name, about])),
+    [AMID_SHIFTS]:
+      "any other profile, amid shifts whose leaders change, with clients whose maps of keys are old",
+  },
   plan: planCluster,
   run,
   describePart,
@@ -129,9 +139,10 @@ class ClusterSimulation {
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
     this.#heal();
     await this.#during(runtime.settle(working, 600_000));
-    if ("join" in PROFILES[setup.profile].targetFaults) await this.#during(this.#checkMembers());
+    const { targetFaults } = PROFILES[setup.profile];
+    if (setup.isAmidShifts || "join" in targetFaults) await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
-    if ("shift" in PROFILES[setup.profile].targetFaults) checkShards(this.#cluster);
+    if (setup.isAmidShifts || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
     this.#requireNoFailure();
     checkHistory(PROFILES[setup.profile], this.#clients);
