@@ -7,10 +7,8 @@
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { KeyMap } from "../placement/key-map.ts";
-import { isWithin } from "../placement/span-table.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { CommitRequest, DigestRequest, ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { CommitRequest, ShardAnswer, ShardRequest } from "../ports/messages.ts";
 import { changesAfter } from "../shard/changes.ts";
 import type { Command, ShiftCommand } from "../shard/command.ts";
 import {
@@ -24,9 +22,9 @@ import {
 import type { Applied, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { ROWS_VERSION, versionOf } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
-import { digestOf } from "../shifts/digest.ts";
+import { TakenDigest } from "../shifts/taken-digest.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { jittered, pause } from "../time/pause.ts";
+import { jittered } from "../time/pause.ts";
 import { type TurnRequest, Turns } from "../turns/turns.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
@@ -94,10 +92,12 @@ export class ShardReplica {
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
   readonly #nearby: NearbyReads;
+  readonly #digest: TakenDigest;
   #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
 
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
+    this.#digest = new TakenDigest(options.runtime);
     this.turns = new Turns(options.runtime);
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({ ...options, lockMs: options.patience.lockMs });
@@ -234,21 +234,12 @@ export class ShardReplica {
     else await this.shift(command);
     const { edition, state } = log.machine.shifting;
     if (command?.kind === "receive") return { kind: "shifting", edition, state, digest: log.lastPiece };
-    return { kind: "shifting", edition, state, digest: digest && (await this.#digest(digest)) };
-  }
-
-  /** Undefined if that was too long ago. */
-  async #digest({ shift }: DigestRequest): Promise<number | undefined> {
-    const { log, runtime } = this.#options;
-    const { machine } = log;
-    const { layout, taken } = machine.shifting.state;
-    const found = layout?.shifts.find(({ number }) => number === shift);
-    if (layout === undefined || found === undefined) throw new Error(`Shift ${shift} is not known here`);
-    if (taken?.shift !== shift) return undefined;
-    const keys = new KeyMap(layout);
-    const isWanted = (key: string) => isWithin(found.spans, keys.hashOf(key));
-    const digest = await digestOf(machine, isWanted, taken.clock, () => pause(runtime, 0));
-    return taken.clock < machine.versions.floor ? undefined : digest;
+    return {
+      kind: "shifting",
+      edition,
+      state,
+      digest: digest && (await this.#digest.of(log.machine, digest.shift)),
+    };
   }
 
   #deadline(): number {

@@ -221,3 +221,20 @@ describe("SH-11: late steps of a shift that was given up", () => {
     expect([machine.shifting.state.coming, machine.versions.keyCount]).toEqual([undefined, 0]);
   });
 });
+
+test("the last pass looks at new versions only, and watches see none that were given", () => {
+  const giver = new ShardDriver(0);
+  const { machine } = giver;
+  giver.commit({ puts: Object.fromEntries(KEYS.map((key) => [key, "old"])) });
+  const { clock, versions } = machine;
+  giver.commit({ puts: { [a]: "new" } });
+  machine.apply({ kind: "give", layout, round: 1 });
+  const looked: string[] = [];
+  expect([...versions.everythingAfter(clock, (key) => looked.push(key) > 0)]).toHaveLength(1);
+  expect(looked).toEqual([a]);
+  expect([...versions.installedAfter(clock, everything)]).toEqual([]);
+  machine.apply({ kind: "forget", shift: 1 });
+  versions.purge(1000);
+  expect([...versions.installedAfter(clock, everything)]).toEqual([]);
+  expect([...versions.everythingAfter(clock, () => true)]).toEqual([]);
+});

@@ -300,7 +300,6 @@ export class ShardStateMachine {
     for (const { transaction } of this.#prepared.values()) if (shifting.isClosedTo(transaction)) return;
     shifting.give();
     versions.sort(shifting.standings());
-    versions.beginNews(this.#clock);
   }
 
   #receive(command: Extract<ShiftCommand, { kind: "receive" }>): void {

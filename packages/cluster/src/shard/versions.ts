@@ -108,8 +108,13 @@ export class Versions {
   /** The chains of versions of the shard's own keys in `range`, in order, including those of absent keys. */
   *chainsIn(range: KeyRange, isReverse = false): Generator<VersionChain<ShardValue>> {
     for (const chain of this.#allIn(range, isReverse)) {
-      if (this.#standing === undefined || this.#standing(chain.key) === "own") yield chain;
+      if (this.#isOwn(chain)) yield chain;
     }
+  }
+
+  /** The news may still have versions of a key that was given away and removed. */
+  #isOwn({ isForgotten, key }: VersionChain<ShardValue>): boolean {
+    return !isForgotten && (this.#standing === undefined || this.#standing(key) === "own");
   }
 
   *#allIn(range: KeyRange, isReverse: boolean): Generator<VersionChain<ShardValue>> {
@@ -131,12 +136,13 @@ export class Versions {
 
   /**
    * The versions in `range` above `timestamp`, which must not be below the floor. It looks at no more than
-   * was installed since, unless that was before a restart.
+   * was installed since, unless that was before a restart or before the shard took keys.
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
     const news = this.#news.after(timestamp);
     if (news !== undefined) {
-      for (const version of news) if (contains(range, version.chain.key)) yield version;
+      for (const version of news)
+        if (contains(range, version.key) && this.#isOwn(version.chain)) yield version;
       return;
     }
     for (const { newest } of this.chainsIn(range)) {
@@ -160,7 +166,7 @@ export class Versions {
   ): Generator<Version<ShardValue>, void> {
     const news = this.#news.after(after);
     if (news !== undefined) {
-      for (const version of news) if (isWanted(version.key)) yield version;
+      for (const version of news) if (!version.chain.isForgotten && isWanted(version.key)) yield version;
       return;
     }
     for (const { key, newest } of this.#allIn(EVERYTHING, false)) {

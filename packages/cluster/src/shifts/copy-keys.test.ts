@@ -151,7 +151,7 @@ class World {
     return copyKeys({
       giver: this.node.replicaOf(layout.shifts.at(-1)!.giver)!,
       layout,
-      shards: { ask: (shard, request) => this.#ask(shard, request) },
+      shards: { ask: (...asked) => this.#ask(...asked) },
       runtime: this.runtime,
       isOver,
       pieceMs,
@@ -159,8 +159,8 @@ class World {
   }
 
   /** Some steps of a shift come a second time, later. */
-  #ask(...[shard, request]: Parameters<ClusterNode["router"]["ask"]>) {
-    const asked = this.node.router.ask(shard, request);
+  #ask(...[shard, request, patienceMs]: Parameters<ClusterNode["router"]["ask"]>) {
+    const asked = this.node.router.ask(shard, request, patienceMs);
     if (this.random() < 0.2) {
       void this.pause(200 * this.random()).then(() => this.node.router.ask(shard, request).catch(() => {}));
     }
@@ -357,6 +357,31 @@ test("a step that no replica could decode is not proposed", () =>
     const propose = vi.spyOn(giver.consensus, "propose");
     await expect(giver.shift({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
     expect(propose).not.toHaveBeenCalled();
+  }));
+
+test("a shift ends although the taker needs longer for its digest than a question may take", () =>
+  withGuest(async (world, session) => {
+    await session.transact((tx) => {
+      for (let index = 0; index < 3000; index++) tx.delete(`key-${index}`);
+    });
+    const { schedule } = world.runtime;
+    // Each turn of a digest takes as long as one over millions of keys would take in all.
+    world.runtime.schedule = (milliseconds, run) => schedule(milliseconds === 0 ? 4000 : milliseconds, run);
+    for (const shard of [0, 1]) world.node.replicaOf(shard)!.raiseFloors = async () => {};
+    expect(await world.copy(layout, () => false)).toBe(true);
+  }));
+
+test("SH-12: a taker that has given keys on has no digest for a late copier", () =>
+  withGuest(async (world) => {
+    await world.copy(layout, () => false);
+    const next = { ...layout.shifts[0]!, number: 2, giver: 1, taker: 2 };
+    await world.copy({ ...layout, shifts: [...layout.shifts, next] }, () => false);
+    const answer = await world.node.router.ask(1, {
+      kind: "shift",
+      command: undefined,
+      digest: { shift: 1 },
+    });
+    expect(answer).toMatchObject({ kind: "shifting", digest: undefined });
   }));
 
 test("SH-12: the giver keeps keys that the taker has lost", () =>

@@ -50,6 +50,8 @@ const FEW_PIECES = 2;
 const CLOSING_MS = 2000;
 /** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
 const WITHDRAWN_MS = 1000;
+/** How long the taker may need for its digest, in milliseconds. */
+const DIGEST_MS = 60_000;
 
 type Shifted = Extract<ShardAnswer, { kind: "shifting" }>;
 
@@ -197,11 +199,14 @@ class Copy {
     const { giver, runtime } = this.#options;
     const { number, taker } = this.#shift;
     const { machine } = giver.log;
-    if (machine.shifting.state.given.includes(number)) {
+    // The `forget` of a former leader may come at any time.
+    const isKept = () => machine.shifting.state.given.includes(number);
+    if (isKept()) {
+      // The taker comes first, because its floor rises.
+      const asked = { kind: "shift", command: undefined, digest: { shift: number } } as const;
+      const { digest } = await this.#ask(taker, asked, DIGEST_MS);
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
-      const asked = { shift: number };
-      const { digest } = await this.#ask(taker, { kind: "shift", command: undefined, digest: asked });
-      if (digest !== undefined && digest !== mine) {
+      if (digest !== undefined && digest !== mine && isKept()) {
         const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of shift ${number}`;
         throw new ClusterError("KHONSU_INVARIANT_VIOLATED", message, { detail: { invariant: "SH-12" } });
       }
@@ -214,8 +219,8 @@ class Copy {
     return this.#ask(this.#shift.taker, { kind: "shift", command });
   }
 
-  async #ask(shard: number, request: Extract<ShardRequest, { kind: "shift" }>) {
-    const answer = await this.#options.shards.ask(shard, request);
+  async #ask(shard: number, request: Extract<ShardRequest, { kind: "shift" }>, patienceMs?: number) {
+    const answer = await this.#options.shards.ask(shard, request, patienceMs);
     if (answer.kind !== "shifting")
       throw new Error(`Invariant: a step of a shift is answered, not ${answer.kind}`);
     return answer;

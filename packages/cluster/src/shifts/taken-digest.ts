@@ -1,0 +1,38 @@
+/**
+ * The taker's digest of the keys of a shift, as they came (SH-12). With millions of keys it takes longer than
+ * a question may. So a replica makes it once, and a question that is asked again waits for the same one.
+ */
+import type { Runtime } from "@khonsu/core";
+import { KeyMap } from "../placement/key-map.ts";
+import { isWithin } from "../placement/span-table.ts";
+import type { ShardStateMachine } from "../shard/state-machine.ts";
+import { pause } from "../time/pause.ts";
+import { digestOf } from "./digest.ts";
+
+export class TakenDigest {
+  readonly #runtime: Runtime;
+  #made: { readonly shift: number; readonly digest: Promise<number | undefined> } | undefined;
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Resolves with undefined if the versions of that time are purged, or after a later shift. */
+  async of(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
+    const { edition } = machine.shifting;
+    if (edition < shift) throw new Error(`Shift ${shift} is not known here`);
+    if (edition > shift) return undefined;
+    if (this.#made?.shift !== shift) this.#made = { shift, digest: this.#make(machine, shift) };
+    return this.#made.digest;
+  }
+
+  async #make(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
+    const { layout, taken } = machine.shifting.state;
+    if (layout === undefined || taken?.shift !== shift) return undefined;
+    const keys = new KeyMap(layout);
+    const { spans } = layout.shifts.find(({ number }) => number === shift)!;
+    const isWanted = (key: string) => isWithin(spans, keys.hashOf(key));
+    const digest = await digestOf(machine, isWanted, taken.clock, () => pause(this.#runtime, 0));
+    return taken.clock < machine.versions.floor || machine.shifting.edition > shift ? undefined : digest;
+  }
+}
