@@ -71,7 +71,10 @@ function checkRecord(node: number, cluster: TestCluster): void {
 export function checkShards(cluster: TestCluster): void {
   for (let shard = 0; shard < cluster.placement.shardCount; shard++) {
     const hashes = new Map<number, number>();
-    for (const node of cluster.running) {
+    // A move may have begun since the cluster was at rest, and its new replica has nothing yet.
+    const listed = cluster.directory.state!.groups.get(shard)?.replicas ?? [];
+    for (const { node, record } of cluster.members) {
+      if (!listed.some((replica) => replica.node === record.current.node)) continue;
       const replica = node.replicaOf(shard);
       if (replica === undefined) continue;
       const { machine } = replica.log;

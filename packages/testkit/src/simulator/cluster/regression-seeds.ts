@@ -22,5 +22,6 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     found:
       "a validation met something prepared that its home had forgotten, and asked again without end and without a pause",
   },
-  { seed: "removals:cc41983694eb-117", found: "the simulated operator killed the node of the last check" },
+  { seed: "amid-shifts:a-425", found: "a late copier compared its keys with a taker that had given them on" },
+  { seed: "amid-shifts:b-135", found: "the last check looked at a replica that had just begun to join" },
 ];
