@@ -11,6 +11,8 @@ export class News {
   #first = 0;
   /** All versions above this are here. */
   #since = 0;
+  /** All versions above `since` that have come from another shard. They are no news before `take`. */
+  #coming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
 
   /** A late decision of two-phase commit has a lower timestamp than others, but seldom than many of them. */
   add(version: Version<ShardValue>): void {
@@ -19,6 +21,26 @@ export class News {
     while (at > this.#first && versions[at - 1]!.timestamp > version.timestamp) at--;
     if (at === versions.length) versions.push(version);
     else versions.splice(at, 0, version);
+  }
+
+  /** Notes that no version above `since` has come from the other shard yet. Undefined: nothing is known. */
+  expect(since: CommitTimestamp | undefined): void {
+    this.#coming = since === undefined ? undefined : { since, versions: [] };
+  }
+
+  came(version: Version<ShardValue>): void {
+    this.#coming?.versions.push(version);
+  }
+
+  /** What has come is news from now on. @param clock at or above all of it */
+  take(clock: CommitTimestamp): void {
+    const { since = clock, versions = [] } = this.#coming ?? {};
+    this.#coming = undefined;
+    this.forget(since);
+    // Both lists are nearly in order, so that sorting them takes one pass.
+    const all = this.#versions.slice(this.#first).concat(versions);
+    this.#versions = all.sort((a, b) => a.timestamp - b.timestamp);
+    this.#first = 0;
   }
 
   /** The versions above `timestamp`; undefined if some of them are not here. */

@@ -3,7 +3,7 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import type { ReceivedVersion, ShiftCommand } from "./command.ts";
@@ -237,4 +237,22 @@ test("the last pass looks at new versions only, and watches see none that were g
   versions.purge(1000);
   expect([...versions.installedAfter(clock, everything)]).toEqual([]);
   expect([...versions.everythingAfter(clock, () => true)]).toEqual([]);
+});
+
+test("a watch goes on at the taker without a look at all keys, unless it is behind the first pass", () => {
+  const taker = new ShardDriver(1);
+  const { machine } = taker;
+  taker.commit({ proposed: 440, puts: { a: "its own" } });
+  machine.apply({ ...piece(1, [version(a, 410)]), upTo: at(420) } as ShiftCommand);
+  machine.apply(piece(2, [version(a, 450), version(b, 430)]));
+  machine.apply(take(2));
+  const scan = vi.spyOn(machine.versions, "chainsIn");
+  const after = (time: number) =>
+    [...machine.versions.installedAfter(at(time), everything)].map(({ timestamp }) => timestamp);
+  expect([after(420), after(435)]).toEqual([
+    [430, 440, 450],
+    [440, 450],
+  ]);
+  expect(scan).not.toHaveBeenCalled();
+  expect(after(405).sort()).toEqual([410, 430, 440, 450]);
 });

@@ -283,8 +283,8 @@ export class ShardStateMachine {
         // SH-9: commits are above everything that the giver has answered, and reads above all that it purged.
         this.#raiseClock(command.clock);
         versions.raiseFloor(command.gcFloor);
+        versions.takeNews(this.#clock);
         versions.sort(shifting.standings());
-        versions.beginNews(this.#clock);
         break;
       case "forget":
         shifting.forget(command.shift);
@@ -305,6 +305,7 @@ export class ShardStateMachine {
   #receive(command: Extract<ShiftCommand, { kind: "receive" }>): void {
     const { shifting, versions } = this;
     const { attempt, layout, piece, shift, upTo } = command;
+    const isFirstPass = piece === 1 || shifting.state.coming?.upTo === 0;
     if (!shifting.receive(shift, attempt, piece, layout, upTo)) return;
     if (piece === 1) {
       versions.sort(shifting.standings());
@@ -312,6 +313,7 @@ export class ShardStateMachine {
       versions.removeOthers();
     }
     for (const version of command.versions) versions.receive(version);
+    if (isFirstPass && upTo !== undefined) versions.expectNews(upTo);
   }
 
   #applyRecord(record: ShardRecord): Applied {

@@ -136,7 +136,7 @@ export class Versions {
 
   /**
    * The versions in `range` above `timestamp`, which must not be below the floor. It looks at no more than
-   * was installed since, unless that was before a restart or before the shard took keys.
+   * was installed since, unless that was before a restart or before keys began to come.
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
     const news = this.#news.after(timestamp);
@@ -186,14 +186,20 @@ export class Versions {
   /** Sets what keys are to the shard, after a step of a shift. */
   sort({ isExpecting, hasGiven, standing }: Standings): void {
     this.#isExpecting = isExpecting;
+    if (!isExpecting) this.#news.expect(undefined);
     this.#hasOthers ||= hasGiven;
     this.#standing = isExpecting || this.#hasOthers ? standing : undefined;
     this.#removing = this.#hasOthers ? { cursor: this.#store.ascend(""), hasKept: false } : undefined;
   }
 
-  /** Declares that changes up to `clock` are found in the versions of keys alone. */
-  beginNews(clock: CommitTimestamp): void {
-    this.#news.forget(clock);
+  /** Notes the end of the first pass. Watches that come from the giver ask for what follows it. */
+  expectNews(after: CommitTimestamp): void {
+    this.#news.expect(after);
+  }
+
+  /** Makes news of the versions that have come. @param clock at or above their timestamps */
+  takeNews(clock: CommitTimestamp): void {
+    this.#news.take(clock);
   }
 
   /** Takes a version from another shard, or more chunks of it. One that has come before changes nothing. */
@@ -213,11 +219,13 @@ export class Versions {
     const value = chunks === undefined ? undefined : ShardValue.ofChunks(chunks, base);
     this.#hasOthers = true;
     const version = this.#install(key, timestamp, value);
+    this.#news.came(version);
     for (const capture of this.#captures) capture.installed(version);
   }
 
   /** Removes at once all keys that are not the shard's own. */
   removeOthers(): void {
+    this.#news.expect(undefined);
     if (!this.#hasOthers) return;
     for (const capture of this.#captures) capture.finish();
     const cursor = this.#store.ascend("");
