@@ -30,6 +30,7 @@ export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
+export type { WriteBrake } from "./replica/write-brake.ts";
 export type { ClusterTable } from "./session/cluster-table.ts";
 export * from "./session/index.ts";
 export type { Capture } from "./shard/capture.ts";

@@ -7,6 +7,7 @@
  * waits only for older ones, so that two never wait for each other. After that time it is proposed anyway,
  * and certified as usual (TX-7). It waits in the same way for a shift of its keys to be completed.
  */
+
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
@@ -14,6 +15,7 @@ import type { CommitRequest } from "../ports/messages.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
+import type { WriteBrake } from "./write-brake.ts";
 
 /** A request that the shard certifies when its entry is applied. */
 export type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
@@ -24,6 +26,7 @@ export interface CertificationsOptions {
   readonly runtime: Runtime;
   /** How long a transaction waits for those that hold its keys, in milliseconds. */
   readonly lockMs: number;
+  readonly brake?: WriteBrake;
 }
 
 /**
@@ -78,10 +81,19 @@ export class Certifications {
   }
 
   #propose(request: Certification): Promise<unknown> {
-    const { log, consensus, runtime, lockMs } = this.#options;
-    if (!this.#isToWait(request)) return consensus.propose(encodeCommand(request));
+    const { log, runtime, lockMs } = this.#options;
+    if (!this.#isToWait(request)) return this.#send(request);
     const isFree = () => !this.#isToWait(request);
-    return log.until(isFree, runtime, lockMs).then(() => consensus.propose(encodeCommand(request)));
+    return log.until(isFree, runtime, lockMs).then(() => this.#send(request));
+  }
+
+  #send(request: Certification): Promise<unknown> {
+    const { brake, consensus } = this.#options;
+    const command = encodeCommand(request);
+    const admitted = brake?.admit(request.request.writes, command.length);
+    return admitted === undefined
+      ? consensus.propose(command)
+      : admitted.then(() => consensus.propose(command));
   }
 
   /**

@@ -32,6 +32,7 @@ import { type Certification, Certifications } from "./certifications.ts";
 import { NearbyReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
+import { WriteBrake } from "./write-brake.ts";
 
 export interface ShardReplicaOptions {
   readonly log: ShardLog;
@@ -88,6 +89,7 @@ export class ShardReplica {
   /** Leases of snapshots that long transactions read at. */
   readonly leases = new SnapshotLeases();
   readonly turns: Turns;
+  readonly brake: WriteBrake;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
@@ -98,9 +100,14 @@ export class ShardReplica {
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
     this.#digest = new TakenDigest(options.runtime);
+    this.brake = new WriteBrake(options.runtime);
     this.turns = new Turns(options.runtime);
     this.#acknowledgements = new Acknowledgements(options);
-    this.#certifications = new Certifications({ ...options, lockMs: options.patience.lockMs });
+    this.#certifications = new Certifications({
+      ...options,
+      brake: this.brake,
+      lockMs: options.patience.lockMs,
+    });
     this.#nearby = new NearbyReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
   }
 

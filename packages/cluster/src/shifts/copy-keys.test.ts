@@ -384,6 +384,25 @@ test("SH-12: a taker that has given keys on has no digest for a late copier", ()
     expect(answer).toMatchObject({ kind: "shifting", digest: undefined });
   }));
 
+test("a shift ends although clients write faster than one piece after the other is copied", () =>
+  withGuest(async (world) => {
+    const large = tableFromArrays({ bytes: new Uint8Array(100_000) });
+    let isOver = false;
+    const writers = Array.from({ length: 8 }, async (_, index) => {
+      const session = world.node.session();
+      while (!isOver) await session.transact((tx) => tx.write(`large/${index}`, large));
+    });
+    await world.pause(100);
+    const taker = world.node.replicaOf(1)!;
+    const shift = taker.shift.bind(taker);
+    taker.shift = (command) => world.pause(10).then(() => shift(command));
+    const until = world.time.now() + 2000;
+    const isDone = await world.copy(layout, () => world.time.now() > until, 30);
+    isOver = true;
+    await Promise.all(writers);
+    expect(isDone).toBe(true);
+  }));
+
 test("SH-12: the giver keeps keys that the taker has lost", () =>
   withGuest(async (world) => {
     const taker = world.node.replicaOf(1)!;

@@ -35,7 +35,7 @@ export interface CopyOptions {
   readonly runtime: Runtime;
   /** Whether to stop, because this replica does not lead any more or the shift is cancelled. */
   readonly isOver: () => boolean;
-  /** The time that each piece takes at least while both shards serve, in milliseconds. Default 30. */
+  /** The pause after each piece while clients write little, in milliseconds. Default 30. */
   readonly pieceMs?: number;
 }
 
@@ -142,13 +142,15 @@ class Copy {
         versions,
         upTo: isLast ? upTo : undefined,
       };
-      // SH-7: a former leader may have sent other versions under the same number.
       const { digest } = await this.#tell(command);
-      return digest === xxHash32(encodeCommand(command), 0);
+      const encoded = encodeCommand(command);
+      if (!isGiven) giver.brake.copied(encoded.length, this.#isWanted);
+      // SH-7: a former leader may have sent other versions under the same number.
+      return digest === xxHash32(encoded, 0);
     };
     for (const versions of this.#versionsAfter(after, upTo)) {
       if (this.#options.isOver() || !(await send(versions, false))) return undefined;
-      if (!isGiven) await pause(runtime, pieceMs);
+      if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
     }
     // SH-6: a floor that was proposed before the lease may have come meanwhile.
     if (after !== undefined && after < machine.versions.floor) return undefined;
@@ -187,6 +189,7 @@ class Copy {
     const { withdrawn } = shifting.state;
     const round = (withdrawn?.shift === number ? withdrawn.round : 0) + 1;
     await giver.shift({ kind: "give", layout, round });
+    giver.brake.release();
     const isGiven = () => giver.log.machine.shifting.edition >= number;
     await giver.log.until(isGiven, runtime, CLOSING_MS);
     if (isGiven()) return;
