@@ -15,8 +15,6 @@ import { startCluster, type TestCluster, untilReady } from "../cluster/test-clus
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
 
-const VALUE_BYTES = 65_536;
-const VALUES_PER_COMMIT = 2;
 const COMMITS_AT_ONCE = 2;
 const POLL_MS = 200;
 
@@ -25,12 +23,27 @@ interface Subject {
   readonly key: string;
 }
 
-export async function dividing({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
+/** How the data of the shard is cut into values. */
+interface Shape {
+  readonly suite: string;
+  /** The bytes of the one column of a value, and about those of the whole value. */
+  readonly columnBytes: number;
+  readonly valueBytes: number;
+  readonly valuesPerCommit: number;
+}
+
+const LARGE: Shape = { suite: "dividing", columnBytes: 65_536, valueBytes: 65_536, valuesPerCommit: 2 };
+const SMALL: Shape = { suite: "dividing-keys", columnBytes: 700, valueBytes: 1000, valuesPerCommit: 128 };
+
+export const dividing = (options: SuiteOptions): Promise<SuiteResult> => measure(LARGE, options);
+export const dividingKeys = (options: SuiteOptions): Promise<SuiteResult> => measure(SMALL, options);
+
+async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const megabytes = quick ? 100 : 1000;
   const cluster = await startCluster((directory) => khonsuCluster(directory, { shards: 1 }));
   try {
     progress.step(`writing ${megabytes} MB`);
-    await load(cluster, megabytes);
+    await load(cluster, shape, megabytes);
     progress.step("restarting all nodes");
     const restart = await restartSeconds(cluster);
     const calm = await pausesDuring(cluster, () => new Promise((resolve) => setTimeout(resolve, 5000)));
@@ -57,9 +70,11 @@ export async function dividing({ quick, progress }: SuiteOptions): Promise<Suite
       },
     ];
     return {
-      rows: [...rowsOf("without a division", calm), ...rowsOf("during the division", pauses)],
+      rows: [...rowsOf(shape, "without a division", calm), ...rowsOf(shape, "during the division", pauses)],
       details,
-      notes: ["The values have 64 KiB each, and their bytes repeat, so that LevelDB compresses them well."],
+      notes: [
+        `The values have about ${shape.valueBytes.toLocaleString("en-US")} bytes each. These repeat, so that LevelDB compresses them well.`,
+      ],
     };
   } finally {
     await cluster.close();
@@ -78,22 +93,23 @@ function subjects(): readonly Subject[] {
   ];
 }
 
-async function load({ addresses }: TestCluster, megabytes: number): Promise<void> {
+async function load({ addresses }: TestCluster, shape: Shape, megabytes: number): Promise<void> {
+  const { columnBytes, valueBytes, valuesPerCommit } = shape;
   const client = await connectCluster({ addresses });
   const schema = new Schema([new Field("bytes", new Uint8(), false)]);
-  const commits = Math.ceil((megabytes * 1e6) / VALUE_BYTES / VALUES_PER_COMMIT);
+  const commits = Math.ceil((megabytes * 1e6) / valueBytes / valuesPerCommit);
   let next = 0;
   const writer = async () => {
     for (let commit = next++; commit < commits; commit = next++) {
-      const data = new Uint8Array(VALUE_BYTES).map((_, index) => index * (commit + 1));
-      const child = makeData({ type: new Uint8(), length: VALUE_BYTES, data });
+      const data = new Uint8Array(columnBytes).map((_, index) => index * (commit + 1));
+      const child = makeData({ type: new Uint8(), length: columnBytes, data });
       const batch = new RecordBatch(
         schema,
-        makeData({ type: new Struct(schema.fields), length: VALUE_BYTES, children: [child] }),
+        makeData({ type: new Struct(schema.fields), length: columnBytes, children: [child] }),
       );
       const write = () =>
         client.transact((tx) => {
-          for (let value = 0; value < VALUES_PER_COMMIT; value++) tx.write(`bulk/${commit}/${value}`, batch);
+          for (let value = 0; value < valuesPerCommit; value++) tx.write(`bulk/${commit}/${value}`, batch);
         });
       // A busy machine may answer too late. To write the same again does no harm.
       while (
@@ -144,12 +160,12 @@ async function restartSeconds(cluster: TestCluster): Promise<number> {
   return (performance.now() - begun) / 1000;
 }
 
-function rowsOf(name: string, pauses: readonly number[]): MeasuredRow[] {
+function rowsOf({ suite }: Shape, name: string, pauses: readonly number[]): MeasuredRow[] {
   return subjects().map((subject, index) => {
     const pause = pauses[index]!;
     const perSecond = Number((1000 / pause).toPrecision(4));
     return {
-      suite: "dividing",
+      suite,
       case: `longest pause of a client ${name}`,
       subject: subject.name,
       ops_per_s: perSecond,

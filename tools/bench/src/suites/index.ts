@@ -15,7 +15,7 @@ import { checkers } from "./checkers.ts";
 import { cluster } from "./cluster.ts";
 import { clusterGrowth } from "./cluster-growth.ts";
 import { core } from "./core.ts";
-import { dividing } from "./dividing.ts";
+import { dividing, dividingKeys } from "./dividing.ts";
 import { durable } from "./durable.ts";
 import { failover } from "./failover.ts";
 import { files } from "./files.ts";
@@ -66,6 +66,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   cluster: suite(cluster, 12, 4, clusterGoals),
   "cluster-growth": suite(clusterGrowth, 8, 1, clusterGrowthGoals),
   dividing: suite(dividing, 5, 1, dividingGoals),
+  "dividing-keys": suite(dividingKeys, 5, 1, dividingGoals),
   failover: {
     measure: failover,
     goalsOf: failoverGoals,
