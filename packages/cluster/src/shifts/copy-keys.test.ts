@@ -2,12 +2,14 @@
  * Tests that keys move between shards while transactions, scans and watches go on: nothing is lost, doubled
  * or torn (docs/spec/shifts.md). One node has all shards, time is virtual, and each seed gives another run.
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
 import { tableFromArrays } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { ShardDriver } from "../../test/shard-driver.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import { LiveKeyMap } from "../placement/live-key-map.ts";
 import type { Consensus, LogApplication } from "../ports/consensus.ts";
@@ -401,6 +403,25 @@ test("a shift ends although clients write faster than one piece after the other 
     isOver = true;
     await Promise.all(writers);
     expect(isDone).toBe(true);
+  }));
+
+test("keys are not closed while a transaction is in doubt", () =>
+  withGuest(async (world, session) => {
+    const giver = world.node.replicaOf(0)!;
+    const { clock } = giver.log.machine;
+    const request = new ShardDriver(0).requestOf({ snapshot: clock, deletes: ["doubtful"] });
+    await giver.certify({
+      kind: "prepare",
+      id: { birth: clock, random: 1, home: 2 },
+      participants: [0, 2],
+      request,
+    });
+    const copying = world.copy(layout, () => false);
+    await world.pause(200);
+    const began = world.time.now();
+    await session.transact((tx) => tx.write("guest", amount(2)));
+    expect(world.time.now() - began).toBeLessThan(50);
+    expect(await copying).toBe(true);
   }));
 
 test("SH-12: the giver keeps keys that the taker has lost", () =>

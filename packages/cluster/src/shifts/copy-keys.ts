@@ -48,6 +48,8 @@ const SHORT_PASS_MS = 50;
 const FEW_PIECES = 2;
 /** How long prepared transactions may keep the keys from being given, in milliseconds. */
 const CLOSING_MS = 2000;
+/** How long a pass waits for them while the keys are still open, in milliseconds. It is within a lease. */
+const IN_DOUBT_MS = 10_000;
 /** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
 const WITHDRAWN_MS = 1000;
 /** How long the taker may need for its digest, in milliseconds. */
@@ -88,6 +90,7 @@ class Copy {
   async advance(): Promise<boolean> {
     const { giver, runtime } = this.#options;
     const { number } = this.#shift;
+    await this.#outwaitPrepared();
     const taker = await this.#tell(undefined);
     if (taker.edition >= number) return this.#finish();
     const { machine } = giver.log;
@@ -101,6 +104,14 @@ class Copy {
       await this.#tell({ kind: "take", shift: number, attempt, pieces, clock, gcFloor: versions.floor });
     } else if (sent.now <= FEW_PIECES || runtime.now() - begun < SHORT_PASS_MS) await this.#give();
     return false;
+  }
+
+  /** A transaction in doubt would keep the keys closed until recovery has decided it. */
+  async #outwaitPrepared(): Promise<void> {
+    const { giver, runtime } = this.#options;
+    const { clock, shifting } = giver.log.machine;
+    if (shifting.edition >= this.#shift.number || shifting.state.closing !== undefined) return;
+    await giver.log.until(() => giver.log.machine.watermark >= clock, runtime, IN_DOUBT_MS);
   }
 
   /**
