@@ -60,7 +60,9 @@ export class ShiftRunner {
     try {
       await this.#advance(shift);
     } catch (error) {
-      if (!this.#isClosed && this.#isLeading(shift)) this.#options.onProblem(shift.giver, error);
+      // Another leader may have ended the shift meanwhile, and its taker may be removed.
+      const isOpen = !this.#isClosed && this.#underWay()?.number === shift.number;
+      if (isOpen && this.#isLeading(shift)) this.#options.onProblem(shift.giver, error);
     }
   }
 

@@ -424,6 +424,18 @@ test("keys are not closed while a transaction is in doubt", () =>
     expect(await copying).toBe(true);
   }));
 
+test("a lost question for the digest is asked again", () =>
+  withGuest(async (world) => {
+    const taker = world.node.replicaOf(1)!;
+    const serve = taker.serve.bind(taker);
+    taker.serve = (request) => {
+      if (!("digest" in request)) return serve(request);
+      taker.serve = serve;
+      return new Promise(() => {});
+    };
+    expect(await world.copy(layout, () => world.time.now() > 15_000)).toBe(true);
+  }));
+
 test("SH-12: the giver keeps keys that the taker has lost", () =>
   withGuest(async (world) => {
     const taker = world.node.replicaOf(1)!;

@@ -52,8 +52,9 @@ const CLOSING_MS = 2000;
 const IN_DOUBT_MS = 10_000;
 /** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
 const WITHDRAWN_MS = 1000;
-/** How long the taker may need for its digest, in milliseconds. */
-const DIGEST_MS = 60_000;
+/** How long one question for the taker's digest may take, in milliseconds, and how often it is asked. */
+const DIGEST_MS = 10_000;
+const DIGEST_QUESTIONS = 6;
 
 type Shifted = Extract<ShardAnswer, { kind: "shifting" }>;
 
@@ -217,8 +218,7 @@ class Copy {
     const isKept = () => machine.shifting.state.given.includes(number);
     if (isKept()) {
       // The taker comes first, because its floor rises.
-      const asked = { kind: "shift", command: undefined, digest: { shift: number } } as const;
-      const { digest } = await this.#ask(taker, asked, DIGEST_MS);
+      const digest = await this.#digestOfTaker();
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
       if (digest !== undefined && digest !== mine && isKept()) {
         const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of shift ${number}`;
@@ -227,6 +227,18 @@ class Copy {
       await giver.shift({ kind: "forget", shift: number });
     }
     return true;
+  }
+
+  async #digestOfTaker(): Promise<number | undefined> {
+    const { number: shift, taker } = this.#shift;
+    const request = { kind: "shift", command: undefined, digest: { shift } } as const;
+    for (let asked = 1; ; asked++) {
+      try {
+        return (await this.#ask(taker, request, DIGEST_MS)).digest;
+      } catch (error) {
+        if (asked === DIGEST_QUESTIONS || this.#options.isOver()) throw error;
+      }
+    }
   }
 
   async #tell(command: ShiftCommand | undefined): Promise<Shifted> {
