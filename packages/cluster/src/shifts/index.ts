@@ -3,7 +3,7 @@
  * (docs/spec/shifts.md).
  *
  * `copy-keys.ts` takes the steps of a shift at the leader of the giver. `pieces.ts` makes the versions that
- * it sends, and `digest.ts` compares what both shards have afterwards. The state machine of the shard keeps
- * the rules (`shard/shifting.ts`).
+ * it sends. `digest.ts` and `taken-digest.ts` compare what both shards have afterwards. The state machine of
+ * the shard keeps the rules (`shard/shifting.ts`).
  */
 export { type CopyOptions, copyKeys } from "./copy-keys.ts";
