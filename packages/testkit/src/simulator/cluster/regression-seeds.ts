@@ -24,4 +24,5 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
   },
   { seed: "amid-shifts:a-425", found: "a late copier compared its keys with a taker that had given them on" },
   { seed: "amid-shifts:b-135", found: "the last check looked at a replica that had just begun to join" },
+  { seed: "amid-shifts:d-83", found: "the simulated operator left a node down that was fenced in its start" },
 ];

@@ -251,6 +251,8 @@ class ClusterSimulation {
       // A replica that has moved away needs no restart. One during the last checks would end their client.
       if (this.#isHealed && code === "KHONSU_REPLICA_RETIRED") return;
       this.#cluster.crash(node);
+      // The process may not have finished its start.
+      this.#starting.delete(node);
       this.#restart(node);
     });
   }
