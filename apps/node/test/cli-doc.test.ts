@@ -33,7 +33,7 @@ function exampleOf(text: string): Example {
 
 /** A pattern for the output, in which `…` matches anything in its line. */
 function patternOf(output: string): RegExp {
-  const lines = output.split("\n").map((line) => line.split("…").map(escaped).join(".*"));
+  const lines = output.split("\n").map((line) => line.split(/…+/).map(escaped).join(".*"));
   return new RegExp(`^${lines.join("\n")}$`);
 }
 
