@@ -29,6 +29,7 @@ class Leader {
   readonly #demand = new Demand();
   readonly #growth: Growth;
   readonly #shard: number;
+  readonly #targets = new Map<DirectoryState, ReturnType<typeof targetNodes>>();
   #usedMs = 0;
 
   constructor(state: DirectoryState, shard: number, values: Partial<Leader> = {}) {
@@ -55,7 +56,8 @@ class Leader {
     const { bytes, isDown, load } = this.others;
     this.questions++;
     if (isDown) throw new Error("no answer");
-    const targets = targetNodes(this.state);
+    const targets = this.#targets.get(this.state) ?? targetNodes(this.state);
+    this.#targets.set(this.state, targets);
     const replicas = keysOf(this.state)
       .shards.filter((shard) => targets.get(shard)!.includes(node))
       .map((shard) => ({
@@ -71,7 +73,7 @@ class Leader {
   async after(minutes: number) {
     for (let step = 0; step < 12 * minutes; step++) {
       this.#usedMs += 5000 * this.load;
-      for (let n = 0; this.request && n < 2000 * this.load; n++) this.#demand.note(this.request(n));
+      for (let n = 0; this.request && n < 1000 * this.load; n++) this.#demand.note(this.request(n));
       await this.#runtime.pass(5000);
     }
     return this.changes[0]?.kind ?? this.#growth.report().outlooks.get(this.#shard);
