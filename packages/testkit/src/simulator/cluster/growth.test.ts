@@ -31,12 +31,12 @@ test("large shards are divided until each is small enough, unless one prefix has
 
   await write(Array.from({ length: 60 }, (_, index) => `${index}/key`));
   await cluster.until(() => shiftsOf(cluster.directory.state!).done.length > 0 && isAtRest(cluster), 120_000);
-  await runtime.elapse(20_000);
+  await runtime.elapse(60_000);
   checkMembers(cluster);
   checkShards(cluster);
   const shifts = shiftsOf(cluster.directory.state!).last;
   expect(shifts).toBeLessThan(6);
-  await runtime.elapse(20_000);
+  await runtime.elapse(60_000);
   expect(shiftsOf(cluster.directory.state!).last).toBe(shifts);
 
   await runtime.settle(
