@@ -254,7 +254,7 @@ export class ClusterNode {
 
   #schedulePurge(): void {
     const { runtime, tickMs = 10 } = this.#options;
-    const isIdle = [...this.#hosted.values()].every(({ replica }) => replica.log.machine.versions.isPurged);
+    const isIdle = this.replicas.every(({ log }) => log.machine.versions.isPurged);
     const pauseMs = untilBeat(runtime, isIdle ? IDLE_LOOK_TICKS * tickMs : tickMs);
     this.#cancelPurge = runtime.schedule(pauseMs, () => {
       for (const { replica } of this.#hosted.values()) purgeSome(replica);
@@ -267,7 +267,7 @@ export class ClusterNode {
     const retention = this.#retention;
     this.#cancelFloors = runtime.schedule(jittered(runtime, retention.everyMs), () => {
       const now = runtime.now();
-      const clocks = [...this.#hosted.values()].map(({ replica }) => replica.log.machine.clock);
+      const clocks = this.replicas.map(({ log }) => log.machine.clock);
       const latest = Math.max(0, ...clocks) as CommitTimestamp;
       for (const { history, replica, tenure } of this.#hosted.values()) {
         history.note(replica.log.machine.clock, now);

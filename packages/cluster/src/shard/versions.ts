@@ -252,12 +252,12 @@ export class Versions {
    * To be called once all versions of a checkpoint are restored.
    *
    * @param clock at or above the timestamps of the shard's own keys
-   * @param standings those of the checkpoint. Default: all keys are the shard's own
+   * @param standings those of the checkpoint
    */
-  restored(floor: CommitTimestamp, clock: CommitTimestamp, standings?: Standings): void {
+  restored(floor: CommitTimestamp, clock: CommitTimestamp, standings: Standings): void {
     // Some of the keys that are expected may have come before the checkpoint.
-    this.#hasOthers = standings?.isExpecting === true;
-    if (standings !== undefined) this.sort(standings);
+    this.#hasOthers = standings.isExpecting;
+    this.sort(standings);
     this.#superseded.sort();
     this.raiseFloor(floor);
     this.#news.forget(clock);

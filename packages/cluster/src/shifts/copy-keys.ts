@@ -230,11 +230,10 @@ class Copy {
   }
 
   async #digestOfTaker(): Promise<number | undefined> {
-    const { number: shift, taker } = this.#shift;
-    const request = { kind: "shift", command: undefined, digest: { shift } } as const;
+    const request = { kind: "shift", command: undefined, digest: { shift: this.#shift.number } } as const;
     for (let asked = 1; ; asked++) {
       try {
-        return (await this.#ask(taker, request, DIGEST_MS)).digest;
+        return (await this.#askTaker(request, DIGEST_MS)).digest;
       } catch (error) {
         if (asked === DIGEST_QUESTIONS || this.#options.isOver()) throw error;
       }
@@ -242,11 +241,11 @@ class Copy {
   }
 
   async #tell(command: ShiftCommand | undefined): Promise<Shifted> {
-    return this.#ask(this.#shift.taker, { kind: "shift", command });
+    return this.#askTaker({ kind: "shift", command });
   }
 
-  async #ask(shard: number, request: Extract<ShardRequest, { kind: "shift" }>, patienceMs?: number) {
-    const answer = await this.#options.shards.ask(shard, request, patienceMs);
+  async #askTaker(request: Extract<ShardRequest, { kind: "shift" }>, patienceMs?: number) {
+    const answer = await this.#options.shards.ask(this.#shift.taker, request, patienceMs);
     if (answer.kind !== "shifting")
       throw new Error(`Invariant: a step of a shift is answered, not ${answer.kind}`);
     return answer;

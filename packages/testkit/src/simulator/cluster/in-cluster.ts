@@ -35,8 +35,8 @@ export async function shift(cluster: TestCluster, change: ShardChange): Promise<
 }
 
 /** The session of a client outside the cluster. It learns of later shifts from answers alone. */
-export function outsideSession(cluster: TestCluster, through = 1): ClusterSession {
-  const { clock, coordinators: coordinator, router } = cluster.node(through);
+export function outsideSession(cluster: TestCluster): ClusterSession {
+  const { clock, coordinators: coordinator, router } = cluster.node(1);
   const shards = { placement: new LiveKeyMap(router.placement.keys!), ask: router.ask.bind(router) };
   return new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
 }
