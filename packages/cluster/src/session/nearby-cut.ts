@@ -45,8 +45,8 @@ export async function takeCut(
     answer !== undefined && answer.upTo < Math.max(all[shard]!, Math.min(lastSeen, answer.takenUpTo ?? 0));
   let answers = await reachTogether(shards, all);
   if (answers.some(isBehind) || lowestIn(answers) < takenIn(answers)) {
-    // After a start from a checkpoint or a shift, a replica is read no later than the shards whose clocks are
-    // behind. With a majority these can come to a later time.
+    // The client cannot read a restarted replica or a taker later than the shards whose clocks are behind.
+    // With a majority these can come to a later time.
     const latest = Math.max(lastSeen, takenIn(answers)) as CommitTimestamp;
     answers = await reachTogether(
       shards,

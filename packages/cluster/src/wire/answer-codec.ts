@@ -1,3 +1,4 @@
+/** Encodes and decodes the answers of a shard (`ShardAnswer` of proto/khonsu/shard/v1/request.proto). */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ShardAnswer } from "../ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";

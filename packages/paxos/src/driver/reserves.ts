@@ -155,7 +155,7 @@ export class Reserves {
     return this.followers.findIndex((follower) => follower.replica === replica);
   }
 
-  /** Slots that were answered for under another ballot say nothing about who is fast now. */
+  /** The leader ranks its followers anew under each ballot, because a fast one may have died since. */
   private followBallot(ballot: Ballot): void {
     if (this.ballot !== undefined && sameBallot(this.ballot, ballot)) return;
     this.ballot = ballot;

@@ -626,7 +626,8 @@ export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
   state?: ShiftingState | undefined;
 
   /**
-   * Absent: not asked for, or the versions of that time are purged. After a `receive`: XXH32 of the last such entry that counted.
+   * Absent: not asked for, or the versions of that time are purged.
+   * After a `receive`: XXH32 of the last such entry that counted.
    *
    * @generated from field: optional uint32 digest = 3;
    */
