@@ -5,8 +5,8 @@
  * certification to its acknowledgement. The folder `isolation/` decides which transactions may commit, and
  * `table/` works on the Arrow data.
  */
-export { check, orElse } from "./composition.ts";
-export type { ConflictResolution } from "./conflict-resolution.ts";
+
+export { concatBatches } from "./arrow/concat.ts";
 export {
   type ConflictDetail,
   type ConflictKind,
@@ -15,16 +15,21 @@ export {
   KhonsuError,
   type KhonsuErrorOptions,
 } from "./errors.ts";
+export { batchForIpc } from "./ipc/ipc-input.ts";
 export type { IsolationLevel } from "./isolation/active-transaction.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/timestamp.ts";
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
-export { KeyedTable } from "./keyed-table.ts";
-export { MemoryStorage } from "./memory-storage.ts";
-export type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./options.ts";
-export type { ConflictResolver, WriteConflict } from "./resolver.ts";
-export { type Runtime, systemRuntime } from "./runtime.ts";
-export type { TransactionStatus } from "./scoped-state.ts";
-export type { ConflictCounts, Stats } from "./stats.ts";
+export { KeyedTable } from "./row-api/keyed-table.ts";
+export { type Row, RowCodec } from "./row-codec/row-codec.ts";
+export {
+  type Columns,
+  type OptionalColumn,
+  optional,
+  type RowOf,
+  type RowType,
+  rowType,
+} from "./row-codec/row-type.ts";
+export { MemoryStorage } from "./storage/memory-storage.ts";
 export type {
   CommitRecord,
   LoadOptions,
@@ -34,20 +39,16 @@ export type {
   RowsMutation,
   Storage,
   StoredEntry,
-} from "./storage.ts";
-export { Khonsu } from "./store.ts";
-export { concatBatches } from "./table/concat.ts";
-export { batchForIpc } from "./table/ipc-input.ts";
-export { type Row, RowCodec } from "./table/row-codec.ts";
-export {
-  type Columns,
-  type OptionalColumn,
-  optional,
-  type RowOf,
-  type RowType,
-  rowType,
-} from "./table/row-type.ts";
-export { Transaction } from "./transaction.ts";
+} from "./storage/storage.ts";
+export type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./store/options.ts";
+export { type Runtime, systemRuntime } from "./store/runtime.ts";
+export type { ConflictCounts, Stats } from "./store/stats.ts";
+export { Khonsu } from "./store/store.ts";
+export { check, orElse } from "./transaction/composition.ts";
+export type { ConflictResolution } from "./transaction/conflict-resolution.ts";
+export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
+export type { TransactionStatus } from "./transaction/scoped-state.ts";
+export { Transaction } from "./transaction/transaction.ts";
 export type {
   BatchInput,
   MaybePromise,
@@ -58,6 +59,6 @@ export type {
   ScanOptions,
   TransactionContext,
   WriteOptions,
-} from "./transaction-context.ts";
-export type { WatchOptions } from "./watch.ts";
-export type { Change, ChangedRows, CommitEvent, Watch } from "./watcher.ts";
+} from "./transaction/transaction-context.ts";
+export type { WatchOptions } from "./watch/watch.ts";
+export type { Change, ChangedRows, CommitEvent, Watch } from "./watch/watcher.ts";

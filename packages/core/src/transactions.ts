@@ -3,9 +3,10 @@
  * transactions of an embedded store and those of a cluster share: the retry loop, scopes, and the checks of
  * options.
  */
-export { AbortScope } from "./abort-scope.ts";
-export type { ConflictPolicy } from "./conflict-resolution.ts";
-export { checkKeyUnchanged } from "./keyed-table.ts";
+
+export { checkKeyUnchanged } from "./row-api/keyed-table.ts";
+export { rowOf } from "./row-api/row-access.ts";
+export { type Baselines, RowChange, RowsOperation } from "./row-api/rows-operation.ts";
 export {
   checkExpectation,
   checkIsolation,
@@ -16,10 +17,12 @@ export {
   scanPlan,
   type UpsertPolicy,
   upsertPolicy,
-} from "./options.ts";
-export { callResolver, type ErrorClass } from "./resolver.ts";
-export { rowOf } from "./row-access.ts";
-export { type Baselines, RowChange, RowsOperation } from "./rows-operation.ts";
+} from "./store/options.ts";
+export { ChangedRow, DELETED } from "./table/row-chunk.ts";
+export type { RowWrite } from "./table/row-write.ts";
+export { AbortScope } from "./transaction/abort-scope.ts";
+export type { ConflictPolicy } from "./transaction/conflict-resolution.ts";
+export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
 export {
   RETRY,
   type Savepoint,
@@ -28,9 +31,7 @@ export {
   ScopedState,
   type TransactionStatus,
   type UndoableWrites,
-} from "./scoped-state.ts";
-export { type HandleOf, requestRetry, runNested, runOrElse } from "./scopes.ts";
-export { ChangedRow, DELETED } from "./table/row-chunk.ts";
-export type { RowWrite } from "./table/row-write.ts";
-export { type Conflict, type TransactHost, transact } from "./transact.ts";
-export { TransactionHandle } from "./transaction-handle.ts";
+} from "./transaction/scoped-state.ts";
+export { type HandleOf, requestRetry, runNested, runOrElse } from "./transaction/scopes.ts";
+export { type Conflict, type TransactHost, transact } from "./transaction/transact.ts";
+export { TransactionHandle } from "./transaction/transaction-handle.ts";

@@ -3,8 +3,8 @@ import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
 import { BEFORE_ANY, Khonsu, RowCodec } from "../src/index.ts";
-import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/table/index.ts";
 import { Rows } from "../src/table/rows.ts";
+import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/values.ts";
 
 interface Item {
   readonly id: number;

@@ -8,10 +8,10 @@
  * unions may be sliced. If the bound is too large, the caller combines the chunks to find out.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, type Schema, Type } from "apache-arrow";
-import { OFFSET_MAX } from "./copy-buffers.ts";
-import { indexCapacity } from "./dictionary-plan.ts";
-import type { KeptRow } from "./kept-rows.ts";
-import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "./layout.ts";
+import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
+import { indexCapacity } from "../arrow/dictionary-plan.ts";
+import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
 
 /** The amount in each limited place of a schema. */
 export type Load = readonly number[];

@@ -11,10 +11,10 @@
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
+import { concatBatches } from "../arrow/concat.ts";
+import { retypeBatch } from "../arrow/retype.ts";
+import { assertSchemaFits } from "../arrow/schema.ts";
 import { addLoads, fits, type Load, loadOf } from "./capacity.ts";
-import { concatBatches } from "./concat.ts";
-import { retypeBatch } from "./retype.ts";
-import { assertSchemaFits } from "./schema.ts";
 
 /** The number of chunks of similar size that are merged into one. */
 const FAN_OUT = 64;

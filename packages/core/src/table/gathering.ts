@@ -3,12 +3,12 @@
  * Chunks that have changed rows get new columns in this way.
  */
 import type { Data, RecordBatch } from "apache-arrow";
-import { batchOf } from "./concat.ts";
-import { gatherColumns } from "./gather.ts";
-import type { KeptRow } from "./kept-rows.ts";
-import { makeBatch } from "./make-batch.ts";
-import { columnsOf } from "./plain-columns.ts";
-import { pushRange, type RowRange } from "./ranges.ts";
+import { batchOf } from "../arrow/concat.ts";
+import { gatherColumns } from "../arrow/gather.ts";
+import { makeBatch } from "../arrow/make-batch.ts";
+import { pushRange, type RowRange } from "../arrow/ranges.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
+import { columnsOf } from "../row-codec/plain-columns.ts";
 import { type ChangedRow, type Chunk, type Columns, DELETED } from "./row-chunk.ts";
 import type { TableShape } from "./table-shape.ts";
 

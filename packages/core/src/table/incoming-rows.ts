@@ -1,8 +1,8 @@
 /** The rows of a batch on their way into a table. A batch of plain rows keeps them plain. */
 import type { RecordBatch } from "apache-arrow";
-import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
-import { type KeyReader, type KeyValue, keyReader } from "./key-value.ts";
-import { plainKeyReader } from "./plain-columns.ts";
+import { type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
+import { plainKeyReader } from "../row-codec/plain-columns.ts";
 import { ChangedRow } from "./row-chunk.ts";
 
 export class IncomingRows {

@@ -1,7 +1,7 @@
 /** Finds the key column of a schema, and makes the errors about missing, unsuitable or duplicate keys. */
 import { type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
+import { isKeyType, type KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
-import { isKeyType, type KeyValue } from "./key-value.ts";
 
 /**
  * The position of the key column.

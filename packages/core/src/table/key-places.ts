@@ -9,7 +9,7 @@
  *
  * Invariant: for every version that uses the index, each of its indexed rows with a key is in it.
  */
-import type { KeyValue } from "./key-value.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 
 /** The rows of one version. */
 export interface KeyedPlaces {

@@ -5,12 +5,12 @@
  */
 
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
-import { clearBit, copyBits, fillBits, isBitSet, newBitmap, setBit } from "./bitmap.ts";
-import { type BufferArray, newArray } from "./build-data.ts";
-import { utf8 } from "./bytes-codec.ts";
-import { assertAddressable } from "./copy-buffers.ts";
-import type { KeptRow } from "./kept-rows.ts";
-import { makeColumn } from "./make-batch.ts";
+import { clearBit, copyBits, fillBits, isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { type BufferArray, newArray } from "../arrow/build-data.ts";
+import { assertAddressable } from "../arrow/copy-buffers.ts";
+import { makeColumn } from "../arrow/make-batch.ts";
+import { utf8 } from "../row-codec/bytes-codec.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { type Chunk, DELETED } from "./row-chunk.ts";
 
 const NONE = new Uint8Array(0);

@@ -3,9 +3,9 @@
  * has several objects for each column, for as long as any version of the table has the row.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
-import type { KeptRow } from "./kept-rows.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
+import { RowFormat } from "../row-codec/row-format.ts";
 import { isSimple } from "./overwrite.ts";
-import { RowFormat } from "./row-format.ts";
 
 const ROWS_MAX = 8;
 

@@ -3,11 +3,11 @@
  * the same, so all versions of a table that share it can go on with it.
  */
 import type { RecordBatch } from "apache-arrow";
+import { batchOf, rebuildBatch } from "../arrow/concat.ts";
+import { keyReader } from "../arrow/key-value.ts";
+import { makeBatch } from "../arrow/make-batch.ts";
 import type { ChunkTree } from "./chunk-tree.ts";
-import { batchOf, rebuildBatch } from "./concat.ts";
 import { Gathering } from "./gathering.ts";
-import { keyReader } from "./key-value.ts";
-import { makeBatch } from "./make-batch.ts";
 import { overwrite } from "./overwrite.ts";
 import { type Chunk, Columns } from "./row-chunk.ts";
 import type { TableShape } from "./table-shape.ts";

@@ -7,9 +7,9 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
+import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { ChangeLog } from "./change-log.ts";
-import type { KeptRow } from "./kept-rows.ts";
-import type { KeyReader, KeyValue } from "./key-value.ts";
 
 /** Columns that chunks share. Each chunk has a part of their rows. */
 export class Columns {

@@ -1,5 +1,5 @@
 /** A change of one row of a table, before the row has a place. */
-import type { KeyValue } from "./key-value.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 import type { ChangedRow } from "./row-chunk.ts";
 
 export interface RowWrite {

@@ -3,11 +3,11 @@
  * key column, which do not count.
  */
 import type { RecordBatch } from "apache-arrow";
-import { flatLayoutOf } from "./flat-schema.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { flatLayoutOf } from "../ipc/flat-schema.ts";
+import { codecsOf } from "../row-codec/plain-columns.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
-import type { KeyValue } from "./key-value.ts";
-import { codecsOf } from "./plain-columns.ts";
 import { DELETED } from "./row-chunk.ts";
 import { Rows } from "./rows.ts";
 import { type StoredValue, tableOver } from "./stored-value.ts";

@@ -13,22 +13,22 @@
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
+import { checkRows } from "../arrow/check-rows.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { assertSchemaFits } from "../arrow/schema.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
+import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
+import type { RowFormat } from "../row-codec/row-format.ts";
 import { loadOf } from "./capacity.ts";
-import { checkRows } from "./check-rows.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
-import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
-import type { KeyValue } from "./key-value.ts";
 import { plainCopies } from "./plain-copies.ts";
 import { batchesOf, renew } from "./renewal.ts";
 import { type ChangedRow, DELETED } from "./row-chunk.ts";
-import type { RowFormat } from "./row-format.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
-import { assertSchemaFits } from "./schema.ts";
 import {
   type Contents,
   chunkAt,

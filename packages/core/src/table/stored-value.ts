@@ -4,15 +4,15 @@
  * functions here accept all three.
  */
 import { type RecordBatch, Table } from "apache-arrow";
+import { gatherRows } from "../arrow/concat.ts";
+import { mergeRanges } from "../arrow/merge-ranges.ts";
+import { retypeBatch } from "../arrow/retype.ts";
+import { assertSchemaFits } from "../arrow/schema.ts";
 import { ChunkedValue } from "./chunked-value.ts";
-import { gatherRows } from "./concat.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
-import { mergeRanges } from "./merge-ranges.ts";
-import { retypeBatch } from "./retype.ts";
 import type { ChangedPlaces, TableChanges } from "./row-table.ts";
 import { assertUnique, Rows } from "./rows.ts";
-import { assertSchemaFits } from "./schema.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
 

@@ -1,14 +1,14 @@
 /** The rows of one version of a table by their places, and the steps from one version to the next. */
 import type { RecordBatch } from "apache-arrow";
+import { retypeBatch } from "../arrow/retype.ts";
+import { withUsedDictionaries } from "../arrow/used-dictionaries.ts";
 import { ChunkTree } from "./chunk-tree.ts";
 import { Gathering } from "./gathering.ts";
 import { columnsOver, renew, renewSome } from "./renewal.ts";
-import { retypeBatch } from "./retype.ts";
 import { type ChangedRow, Chunk, DELETED } from "./row-chunk.ts";
 import type { TableChanges, TableChunk } from "./row-table.ts";
 import type { TableLoad } from "./table-load.ts";
 import { changesMaxOf, type TableShape } from "./table-shape.ts";
-import { withUsedDictionaries } from "./used-dictionaries.ts";
 
 /**
  * The parts of a version are classes. The history of commits keeps each version for a moment, and V8 then

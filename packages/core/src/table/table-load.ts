@@ -3,8 +3,8 @@
  * bound is kept for each. Most rows are plain, and add to one number.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
+import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { addLoads, type Load, loadOf, loadOfPlain, roomBeside } from "./capacity.ts";
-import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { DELETED } from "./row-chunk.ts";
 import type { RowWrite } from "./row-write.ts";
 

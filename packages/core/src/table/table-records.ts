@@ -1,14 +1,14 @@
 /** Puts a table together from the records of a storage, with every row at the place that it had. */
 import type { RecordBatch } from "apache-arrow";
+import { concatBatches } from "../arrow/concat.ts";
+import { keyReader } from "../arrow/key-value.ts";
+import { retypeBatch } from "../arrow/retype.ts";
 import { KhonsuError } from "../errors.ts";
 import { addLoads, loadOf } from "./capacity.ts";
 import { ChunkTree } from "./chunk-tree.ts";
-import { concatBatches } from "./concat.ts";
 import { Gathering } from "./gathering.ts";
 import { keyColumnIndex } from "./key-column.ts";
-import { keyReader } from "./key-value.ts";
 import { columnsOver, renew } from "./renewal.ts";
-import { retypeBatch } from "./retype.ts";
 import { ChangedRow, Chunk, type Columns, DELETED } from "./row-chunk.ts";
 import type { TableChunk } from "./row-table.ts";
 import { Rows } from "./rows.ts";

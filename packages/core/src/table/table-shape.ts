@@ -1,7 +1,7 @@
 /** What all versions of a table have in common: its schema, its key column, and how rows form chunks. */
 import { DataType, type RecordBatch, type Schema, Struct } from "apache-arrow";
-import type { Model } from "./concat.ts";
-import { someType } from "./layout.ts";
+import type { Model } from "../arrow/concat.ts";
+import { someType } from "../arrow/layout.ts";
 
 /** Versions with one shape have the same rows in the same places. */
 export interface TableShape extends Model {

@@ -25,10 +25,10 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { toRecordBatch } from "../../src/table/batch-input.ts";
+import { toRecordBatch } from "../../src/arrow/batch-input.ts";
+import { concatBatches } from "../../src/arrow/concat.ts";
+import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
-import { concatBatches } from "../../src/table/concat.ts";
-import { decodeBatches, encodeBatches } from "../../src/table/ipc.ts";
 import { columnsOf, tuplesOf } from "./batches.ts";
 import { buildData } from "./build-data.ts";
 import { randomModels, rowsOf } from "./models.ts";

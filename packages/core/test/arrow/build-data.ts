@@ -4,7 +4,7 @@
  * dictionaries in several pieces, and dense unions whose children are out of order.
  */
 import { type Data, type DataType, type Dictionary, makeData, type Union, Vector } from "apache-arrow";
-import { childTypes, hasLargeOffsets, layoutOf } from "../../src/table/layout.ts";
+import { childTypes, hasLargeOffsets, layoutOf } from "../../src/arrow/layout.ts";
 import type { Random } from "./random.ts";
 
 /**

@@ -4,8 +4,8 @@
  */
 import { Field, List, makeData, Null } from "apache-arrow";
 import { expect, test } from "vitest";
+import { concatBatches } from "../../src/arrow/concat.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
-import { concatBatches } from "../../src/table/concat.ts";
 import { batchOfColumns } from "./batches.ts";
 
 const ITEMS = 2 ** 30;

@@ -21,10 +21,10 @@ import {
   Utf8,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { toRecordBatch } from "../../src/table/batch-input.ts";
-import { checkType } from "../../src/table/check-type.ts";
-import { decodeBatches, encodeBatches } from "../../src/table/index.ts";
-import { RowCodec } from "../../src/table/row-codec.ts";
+import { toRecordBatch } from "../../src/arrow/batch-input.ts";
+import { checkType } from "../../src/arrow/check-type.ts";
+import { RowCodec } from "../../src/row-codec/row-codec.ts";
+import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 import { buildData } from "./build-data.ts";
 import { Random } from "./random.ts";

@@ -6,11 +6,11 @@ import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import { concatBatches } from "../../src/arrow/concat.ts";
 import { isKhonsuError } from "../../src/errors.ts";
-import { concatBatches } from "../../src/table/concat.ts";
-import { decodeForeign } from "../../src/table/foreign-ipc.ts";
-import { decodeBatches, encodeBatches } from "../../src/table/ipc.ts";
-import { batchForIpc } from "../../src/table/ipc-input.ts";
+import { decodeForeign } from "../../src/ipc/foreign-ipc.ts";
+import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
+import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 import { buildData } from "./build-data.ts";
 import { randomModels } from "./models.ts";

@@ -11,7 +11,7 @@ import {
   Type,
   Vector,
 } from "apache-arrow";
-import { childTypes, layoutOf } from "../../src/table/layout.ts";
+import { childTypes, layoutOf } from "../../src/arrow/layout.ts";
 import { type Model, widthOf } from "./build-data.ts";
 import type { Random } from "./random.ts";
 

@@ -24,9 +24,9 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { layoutOf } from "../../src/arrow/layout.ts";
 import { isKhonsuError, Khonsu, RowCodec } from "../../src/index.ts";
-import { decodeBatches, encodeBatches } from "../../src/table/index.ts";
-import { layoutOf } from "../../src/table/layout.ts";
+import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 import { buildData, buildSliced } from "./build-data.ts";
 import { randomModels } from "./models.ts";

@@ -2,8 +2,8 @@
 import { Dictionary, Field, Int32, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { RowCodec } from "../../src/index.ts";
-import { appendRows, deleteRows, findRows, keyColumnOf, keysIn, toBatch } from "../../src/table/index.ts";
 import { Rows } from "../../src/table/rows.ts";
+import { appendRows, deleteRows, findRows, keyColumnOf, keysIn, toBatch } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
 const towns = new RowCodec<{ name: string | null; size: number }>(

@@ -17,9 +17,9 @@ import {
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
-import type { KeptRow } from "../../src/table/kept-rows.ts";
-import { isKeyType, type KeyValue, keyReader } from "../../src/table/key-value.ts";
+import type { KeptRow } from "../../src/row-codec/kept-rows.ts";
 import { ChangedRow, DELETED } from "../../src/table/row-chunk.ts";
 import { Rows } from "../../src/table/rows.ts";
 import { appendRows, toBatch } from "../../src/table/stored-value.ts";

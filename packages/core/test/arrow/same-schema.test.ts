@@ -26,7 +26,7 @@ import {
   Utf8,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { sameSchema } from "../../src/table/same-schema.ts";
+import { sameSchema } from "../../src/arrow/same-schema.ts";
 
 /** The schema message as apache-arrow writes it. */
 class SchemaWriter extends RecordBatchStreamWriter {

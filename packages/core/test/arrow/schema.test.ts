@@ -15,7 +15,7 @@ import {
   Utf8,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { assertSchemaFits } from "../../src/table/schema.ts";
+import { assertSchemaFits } from "../../src/arrow/schema.ts";
 import { schemasMatch } from "./schemas-match.ts";
 import { TYPE_CASES } from "./types.ts";
 

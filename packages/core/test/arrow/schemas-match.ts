@@ -1,7 +1,7 @@
 /** Tells whether two schemas fit each other, by the check that the store makes before it adds rows. */
 import type { Schema } from "apache-arrow";
+import { assertSchemaFits } from "../../src/arrow/schema.ts";
 import { isKhonsuError } from "../../src/errors.ts";
-import { assertSchemaFits } from "../../src/table/schema.ts";
 
 /** Whether rows of either schema can be added to a value of the other one. */
 export function schemasMatch(a: Schema, b: Schema): boolean {

@@ -16,9 +16,9 @@ import {
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import { isKeyType } from "../../src/arrow/key-value.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
-import { isKeyType } from "../../src/table/key-value.ts";
 import {
   appendRows,
   chunksOf,

@@ -1,0 +1,120 @@
+/**
+ * Encodes the batches of a value as bytes: an Arrow IPC stream, and a trailer of 16 bytes with its length and
+ * checksum.
+ *
+ * An Arrow stream that is cut after a message still reads as a shorter one, and apache-arrow does not check
+ * the numbers in damaged metadata. So the trailer is checked before anything is parsed. Other readers of
+ * Arrow streams stop at the end marker of the stream and ignore the trailer.
+ *
+ *     stream | "KHSTREAM" | length of the stream, its low 32 bits | xxHash32 of the stream
+ *     (little-endian)
+ */
+import { type RecordBatch, RecordBatchStreamWriter } from "apache-arrow";
+import { checkBatch } from "../arrow/check-batch.ts";
+import { KhonsuError } from "../errors.ts";
+import { xxHash32 } from "./checksum.ts";
+import { readFlatStream, rememberSchema, writeFlatStream } from "./flat-stream.ts";
+import { batchesForIpc } from "./ipc-input.ts";
+import { readBatchesOf } from "./read-stream.ts";
+import { ROWS_MAX, verifyStream } from "./verify-stream.ts";
+
+const MAGIC = new TextEncoder().encode("KHSTREAM");
+const TRAILER_BYTES = 16;
+
+/**
+ * Encodes the batches of one value. Batches without rows are left out unless all are empty.
+ *
+ * @param batches at least one; their schemas fit the first one's (see `assertSchemaFits`), which is the one
+ *   stored
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if Arrow IPC cannot hold them; `cause` is the error of
+ *   apache-arrow
+ */
+export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
+  const flat = writeFlatStream(batches, TRAILER_BYTES);
+  if (flat !== undefined) return sealInPlace(flat);
+  let stream: Uint8Array;
+  try {
+    stream = RecordBatchStreamWriter.writeAll(batchesForIpc(batches)).toUint8Array(true);
+  } catch (cause) {
+    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
+      cause,
+    });
+  }
+  return seal(stream);
+}
+
+/**
+ * Decodes the result of `encodeBatches`. The batches are views of `bytes`, which must not change afterwards.
+ *
+ * @returns at least one batch, all of one schema
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the bytes are damaged, cut short, or something else
+ */
+export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
+  const stream = unseal(bytes);
+  try {
+    const flat = readFlatStream(stream);
+    if (flat !== undefined) {
+      for (const batch of flat) checkBatch(batch);
+      return flat;
+    }
+    // The checksum finds accidental damage, but anybody can compute one for a forged stream.
+    verifyStream(stream, ROWS_MAX);
+    const batches = readBatchesOf(stream);
+    if (batches.length === 0) throw new Error("there is no batch in the stream");
+    for (const batch of batches) checkBatch(batch);
+    rememberSchema(stream, batches[0]!.schema);
+    return batches;
+  } catch (cause) {
+    throw new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode a value: not an Arrow IPC stream", {
+      cause,
+    });
+  }
+}
+
+/**
+ * The batches of an Arrow IPC stream. They may be views of its bytes.
+ *
+ * @param stream has a checksum elsewhere, which the caller has compared
+ */
+export function decodeStream(stream: Uint8Array): RecordBatch[] {
+  const flat = readFlatStream(stream);
+  if (flat !== undefined) return flat;
+  const batches = readBatchesOf(stream);
+  if (batches.length > 0) rememberSchema(stream, batches[0]!.schema);
+  return batches;
+}
+
+function seal(stream: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(stream.length + TRAILER_BYTES);
+  bytes.set(stream);
+  return sealInPlace(bytes);
+}
+
+/** @param bytes the stream, and room for the trailer */
+function sealInPlace(bytes: Uint8Array): Uint8Array {
+  const length = bytes.length - TRAILER_BYTES;
+  bytes.set(MAGIC, length);
+  const trailer = new DataView(bytes.buffer, length + MAGIC.length);
+  trailer.setUint32(0, length, true);
+  trailer.setUint32(4, xxHash32(bytes.subarray(0, length)), true);
+  return bytes;
+}
+
+function unseal(bytes: Uint8Array): Uint8Array {
+  const length = bytes.length - TRAILER_BYTES;
+  if (length < 0 || !MAGIC.every((byte, i) => bytes[length + i] === byte)) {
+    throw new KhonsuError(
+      "KHONSU_STORAGE_CORRUPT",
+      `Cannot decode a value: its ${bytes.length} bytes have no trailer`,
+    );
+  }
+  const trailer = new DataView(bytes.buffer, bytes.byteOffset + length + MAGIC.length);
+  const stream = bytes.subarray(0, length);
+  if (trailer.getUint32(0, true) !== length % 2 ** 32 || trailer.getUint32(4, true) !== xxHash32(stream)) {
+    throw new KhonsuError(
+      "KHONSU_STORAGE_CORRUPT",
+      `Cannot decode a value: its ${length} bytes fail their checksum`,
+    );
+  }
+  return stream;
+}

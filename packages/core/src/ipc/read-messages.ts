@@ -1,0 +1,56 @@
+/** Reads messages of Arrow IPC as RecordBatches, one at a time. `openMessage` has checked each of them. */
+import { RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
+import { toRecordBatch } from "../arrow/batch-input.ts";
+import { checkRows } from "../arrow/check-rows.ts";
+import { batchForIpc } from "./ipc-input.ts";
+import { nameFields } from "./read-stream.ts";
+import type { StreamMessage } from "./stream-message.ts";
+
+/** The marker before each message. */
+const CONTINUATION = [0xff, 0xff, 0xff, 0xff];
+
+export interface MessageBatches {
+  readonly schema: Schema;
+  /** The batches that have rows. They may be views of the messages. */
+  readonly batches: AsyncGenerator<RecordBatch, void, undefined>;
+}
+
+/**
+ * Reads the schema, which is the first message, and then the batches as they are asked for.
+ *
+ * @throws KhonsuError for data that the store cannot hold; Error that says what is wrong
+ */
+export async function readMessages(messages: AsyncIterable<StreamMessage>): Promise<MessageBatches> {
+  const reader = await RecordBatchReader.from(framed(messages));
+  await reader.open({ autoDestroy: false });
+  if ((reader.schema as Schema | undefined) === undefined) throw new Error("it has no schema");
+  nameFields(reader.schema);
+  return { schema: reader.schema, batches: checked(reader as AsyncIterable<RecordBatch>) };
+}
+
+/** A batch without rows that has all buffers. apache-arrow makes one without buffers. */
+export function emptyBatch(schema: Schema): RecordBatch {
+  return toRecordBatch(batchForIpc(new RecordBatch(schema, undefined)));
+}
+
+async function* checked(batches: AsyncIterable<RecordBatch>): AsyncGenerator<RecordBatch, void, undefined> {
+  for await (const batch of batches) {
+    if (batch.numRows === 0) continue;
+    const whole = toRecordBatch(batch);
+    checkRows(whole);
+    yield whole;
+  }
+}
+
+async function* framed(messages: AsyncIterable<StreamMessage>): AsyncGenerator<Uint8Array> {
+  for await (const { metadata, body } of messages) {
+    const head = new Uint8Array(8 + metadata.length);
+    head.set(CONTINUATION);
+    new DataView(head.buffer).setUint32(4, metadata.length, true);
+    head.set(metadata, 8);
+    yield head;
+    if (body.length > 0) yield body;
+    // apache-arrow asks for more before it hands out a message that ends with a piece.
+    yield new Uint8Array(0);
+  }
+}

@@ -1,0 +1,28 @@
+/**
+ * Reads streams and files of Arrow IPC with apache-arrow 21, and works around two faults of it. The caller
+ * has checked the bytes before.
+ */
+import { type Field, type RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
+import { alignedBytes } from "../arrow/copy-buffers.ts";
+
+export function readBatchesOf(bytes: Uint8Array): RecordBatch[] {
+  const reader = RecordBatchReader.from(alignedBytes(bytes)).open();
+  nameFields(reader.schema);
+  return [...reader];
+}
+
+/**
+ * Gives columns whose name is empty that name. apache-arrow leaves such a name out when it writes, and reads
+ * it as "null".
+ *
+ * @param schema of a reader, before its first batch
+ */
+export function nameFields(schema: Schema): void {
+  // Without a schema there is nothing to name; the caller finds that there are no batches.
+  for (const field of schema?.fields ?? []) nameField(field);
+}
+
+function nameField(field: Field): void {
+  if ((field.name as string | null) === null) Object.assign(field, { name: "" });
+  for (const child of (field.type.children ?? []) as readonly Field[]) nameField(child);
+}

@@ -1,0 +1,109 @@
+/** The rows of one table by their keys, as `tx.table` of an embedded store gives them. */
+
+import { KhonsuError } from "../errors.ts";
+import type { RowType } from "../row-codec/row-type.ts";
+import { ChangedRow, DELETED } from "../table/row-chunk.ts";
+import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+import type { RowChanges, RowTableContext } from "../transaction/transaction-context.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { readRow, readRows } from "./row-access.ts";
+import { changeRows, visibleValue } from "./row-writes.ts";
+
+export class KeyedTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
+  readonly #state: TransactionState;
+  readonly #scope: number;
+  readonly #name: string;
+  readonly #type: RowType<R, K>;
+  readonly #policy: ConflictPolicy;
+
+  /** @internal */
+  constructor(
+    state: TransactionState,
+    scope: number,
+    name: string,
+    type: RowType<R, K>,
+    policy: ConflictPolicy,
+  ) {
+    this.#state = state;
+    this.#scope = scope;
+    this.#name = name;
+    this.#type = type;
+    this.#policy = policy;
+  }
+
+  /**
+   * The row with this key, with the transaction's own changes. The caller may change the object.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold the key;
+   *   `KHONSU_SCHEMA_MISMATCH` if the table has other columns.
+   */
+  get(key: R[K]): R | undefined {
+    this.#state.checkUsable(this.#scope);
+    return readRow(this.#state, this.#name, this.#type, this.#type.keyFrom(key));
+  }
+
+  /** All rows as of now, with the transaction's own changes. */
+  rows(): Iterable<R> {
+    return readRows(this.#state, this.#scope, this.#name, this.#type);
+  }
+
+  /**
+   * Adds the row, or replaces the one with its key. An absent table is created.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
+   *   column; `KHONSU_SCHEMA_MISMATCH`. Nothing has changed then.
+   */
+  upsert(row: R): void {
+    this.#state.checkWritable(this.#scope);
+    this.#type.checkNames(row);
+    const { format, keyColumn } = this.#type;
+    const kept = format.keep(row as Readonly<Record<string, unknown>>);
+    const plainKey = kept[keyColumn];
+    this.#change(plainKey, new ChangedRow(this.#type.keyFrom(plainKey), kept, -1));
+  }
+
+  /**
+   * Changes some columns of a row, and returns whether the row was there. The key does not change: delete the
+   * row, and upsert another one.
+   *
+   * @throws KhonsuError as `get` and `upsert`.
+   */
+  update(key: R[K], changes: RowChanges<R, K>): boolean {
+    this.#state.checkWritable(this.#scope);
+    checkKeyUnchanged(this.#type.keyColumn, changes);
+    this.#type.checkNames(changes);
+    const row = this.get(key);
+    if (row === undefined) return false;
+    this.upsert(Object.assign(row, changes));
+    return true;
+  }
+
+  /** Deletes the row with this key, which need not be there. */
+  delete(key: R[K]): void {
+    this.#state.checkWritable(this.#scope);
+    const found = this.#type.keyFrom(key);
+    const isAbsent = this.#state.entry(this.#name) === undefined && this.#isTableAbsent();
+    // Who learns that there is no table has read that.
+    if (isAbsent) readRow(this.#state, this.#name, this.#type, found);
+    else this.#change(key, DELETED, found);
+  }
+
+  #isTableAbsent(): boolean {
+    return visibleValue(this.#state, this.#name) === undefined;
+  }
+
+  #change(plainKey: unknown, row: ChangedRow, key = row.key): void {
+    const write = { key, row, plainKey };
+    const { keyColumn, schema } = this.#type;
+    changeRows(this.#state, this.#name, keyColumn, schema, [write], this.#policy);
+  }
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have the key column. */
+export function checkKeyUnchanged(keyColumn: string, changes: object): void {
+  if (!(keyColumn in changes)) return;
+  throw new KhonsuError(
+    "KHONSU_INVALID_BATCH",
+    `Cannot change ${JSON.stringify(keyColumn)}: it is the key of the row`,
+  );
+}

@@ -1,0 +1,193 @@
+/**
+ * The rows of one table that a transaction changes. They are merged into the table at the commit. Each row
+ * keeps its conflict policy, and conflicts by itself (RW-3 in docs/spec/isolation.md).
+ */
+
+import type { Schema } from "apache-arrow";
+import { rebuildBatch } from "../arrow/concat.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { keyColumnIndex } from "../table/key-column.ts";
+import { isSameKey } from "../table/key-places.ts";
+import { DELETED } from "../table/row-chunk.ts";
+import type { RowWrite } from "../table/row-write.ts";
+import { Rows } from "../table/rows.ts";
+import { type StoredValue, tableOver } from "../table/stored-value.ts";
+import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+
+/** The newest commits that a write may replace under read committed. */
+export interface Baselines {
+  readonly row: CommitTimestamp;
+  readonly any: CommitTimestamp;
+}
+
+/** The change of one row by a transaction. */
+export class RowChange implements RowWrite {
+  readonly key: KeyValue | null;
+  readonly row: RowWrite["row"];
+  readonly plainKey: unknown;
+  readonly policy: ConflictPolicy;
+  readonly baselines: Baselines | undefined;
+  /** Whether the transaction has read the row after it wrote it. */
+  isReadBack = false;
+  /** The entries for the name of the row and for `any`. Undefined if no names are needed. */
+  name: { readonly isIgnored?: boolean } | undefined = undefined;
+  guard: { readonly isIgnored?: boolean } | undefined = undefined;
+
+  constructor(write: RowWrite, policy: ConflictPolicy, baselines: Baselines | undefined) {
+    this.key = write.key;
+    this.row = write.row;
+    this.plainKey = write.plainKey;
+    this.policy = policy;
+    this.baselines = baselines;
+  }
+
+  /** Whether the resolution of a conflict has dropped the change. */
+  get isIgnored(): boolean {
+    return this.name?.isIgnored === true || this.guard?.isIgnored === true;
+  }
+}
+
+/** From this many changes on, they are found by a map and no longer by a search. */
+const SEARCHED_MAX = 8;
+
+export class RowsOperation {
+  readonly kind = "rows";
+  readonly #table: string;
+  readonly #keyColumn: string;
+  /** Of the rows that were written. */
+  readonly #schema: Schema;
+  /**
+   * The changes in the order of the calls. Of several changes of a row the last one counts. Later operations
+   * of the transaction share the list, and each has its own length: a savepoint goes back to a shorter one.
+   */
+  readonly #changes: RowChange[];
+  readonly #length: number;
+  #lastByKey: Map<KeyValue, RowChange> | undefined = undefined;
+  /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
+  #last: { readonly base: StoredValue | undefined; readonly result: StoredValue | undefined } | undefined =
+    undefined;
+
+  constructor(table: string, keyColumn: string, schema: Schema, changes: RowChange[]) {
+    this.#table = table;
+    this.#keyColumn = keyColumn;
+    this.#schema = schema;
+    this.#changes = changes;
+    this.#length = changes.length;
+  }
+
+  get keyColumn(): string {
+    return this.#keyColumn;
+  }
+
+  get schema(): Schema {
+    return this.#schema;
+  }
+
+  /** @param schema fits that of the rows before. */
+  with(changes: readonly RowChange[], schema: Schema): RowsOperation {
+    const isLast = this.#changes.length === this.#length;
+    const all = isLast ? this.#changes : this.#changes.slice(0, this.#length);
+    for (const change of changes) all.push(change);
+    const next = new RowsOperation(this.#table, this.#keyColumn, schema, all);
+    // The map goes to the next operation. This one needs it again only after a return to a savepoint.
+    next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
+    this.#lastByKey = undefined;
+    return next;
+  }
+
+  /** The last change of the row with this key. */
+  find(key: KeyValue): RowChange | undefined {
+    const changes = this.#changes;
+    if (this.#length > SEARCHED_MAX) return this.#byKey().get(key);
+    for (let i = this.#length - 1; i >= 0; i--) {
+      if (isSameKey(changes[i]!.key, key)) return changes[i];
+    }
+    return undefined;
+  }
+
+  /** One change for each row, in the order in which the rows were first written. */
+  effective(): readonly RowChange[] {
+    const changes = this.#own();
+    if (changes.length <= SEARCHED_MAX && areOfDifferentRows(changes)) return changes;
+    const byKey = this.#byKey();
+    const withoutKey = changes.filter(({ key }) => key === null);
+    return withoutKey.length === 0 ? [...byKey.values()] : [...byKey.values(), ...withoutKey];
+  }
+
+  /**
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`
+   *   if the rows do not fit the table that is there now.
+   */
+  merge(base: StoredValue | undefined): StoredValue | undefined {
+    const changes = this.effective();
+    if (changes.some(isIgnored)) {
+      const kept = changes.filter((change) => !isIgnored(change));
+      return this.#apply(base, kept);
+    }
+    if (this.#last === undefined || this.#last.base !== base) {
+      this.#last = { base, result: this.#apply(base, changes) };
+    }
+    return this.#last.result;
+  }
+
+  /** Whether it does more than delete rows. */
+  get addsRows(): boolean {
+    return this.effective().some(({ row }) => row !== DELETED);
+  }
+
+  /** Whether the resolution of a conflict has dropped one of the changes. */
+  get hasIgnored(): boolean {
+    return this.effective().some(({ isIgnored }) => isIgnored);
+  }
+
+  #apply(base: StoredValue | undefined, changes: readonly RowChange[]): StoredValue | undefined {
+    let value = base;
+    if (value === undefined) {
+      if (changes.every(({ row }) => row === DELETED)) return undefined;
+      value = rebuildBatch({ schema: this.#schema, metadata: new Map() }, []);
+    }
+    const table = this.#tableOf(value);
+    table.checkSchema(this.#schema, this.#table);
+    const result = table.apply(changes, this.#table);
+    // Nothing has changed, whatever form the value has.
+    return result === table && base !== undefined ? base : result;
+  }
+
+  #tableOf(value: StoredValue): Rows {
+    if (value instanceof Rows && value.keyColumn === this.#keyColumn) return value;
+    return tableOver(value, keyColumnIndex(value.schema, this.#keyColumn, this.#table));
+  }
+
+  #own(): readonly RowChange[] {
+    if (this.#changes.length === this.#length) return this.#changes;
+    return this.#changes.slice(0, this.#length);
+  }
+
+  #byKey(): Map<KeyValue, RowChange> {
+    this.#lastByKey ??= withChanges(new Map(), this.#own());
+    return this.#lastByKey;
+  }
+}
+
+function isIgnored(change: RowChange): boolean {
+  return change.isIgnored;
+}
+
+function withChanges(
+  byKey: Map<KeyValue, RowChange>,
+  changes: readonly RowChange[],
+): Map<KeyValue, RowChange> {
+  for (const change of changes) if (change.key !== null) byKey.set(change.key, change);
+  return byKey;
+}
+
+/** Whether all have keys, and no two the same. */
+function areOfDifferentRows(changes: readonly RowChange[]): boolean {
+  for (let i = 0; i < changes.length; i++) {
+    const { key } = changes[i]!;
+    if (key === null) return false;
+    for (let j = 0; j < i; j++) if (isSameKey(changes[j]!.key, key)) return false;
+  }
+  return true;
+}

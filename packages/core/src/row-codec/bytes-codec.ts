@@ -1,0 +1,89 @@
+/**
+ * Writes and reads the values of text and binary columns. Arrow stores their bytes one after the other in one
+ * buffer, and the position of each value in another.
+ */
+import { type Data, type DataType, Type } from "apache-arrow";
+import { assertAddressable } from "../arrow/copy-buffers.ts";
+import { hasLargeOffsets } from "../arrow/layout.ts";
+import type { ValueCodec } from "./value-codec.ts";
+
+const encoder = new TextEncoder();
+/** A byte order mark at the beginning of a value is part of it. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+export function bytesCodec(type: DataType): ValueCodec {
+  const isText = type.typeId === Type.Utf8 || type.typeId === Type.LargeUtf8;
+  const slice = ({ values, valueOffsets }: Data, row: number): Uint8Array =>
+    values.subarray(Number(valueOffsets[row]), Number(valueOffsets[row + 1]));
+  return {
+    name: isText ? "well-formed strings" : "Uint8Arrays",
+    accepts: isText
+      ? (value) => typeof value === "string" && value.isWellFormed()
+      : (value) => value instanceof Uint8Array,
+    keep: isText ? (value) => value : (value) => new Uint8Array(value as Uint8Array),
+    fill: (values) => {
+      const pieces = values.map((value) => (typeof value === "string" ? utf8(value) : value)) as (
+        | Uint8Array
+        | undefined
+      )[];
+      return joined(type, pieces, isText);
+    },
+    read: isText ? (column, row) => textAt(column, row) ?? decoder.decode(slice(column, row)) : slice,
+  };
+}
+
+/** Up to here a loop over the bytes is faster than the platform's decoder. */
+const SHORT_TEXT_MAX = 24;
+/** A list of each length, for the characters of the text that is being read. */
+const CODES = Array.from({ length: SHORT_TEXT_MAX + 1 }, (_, length) => Array.from({ length }, () => 0));
+
+/** A short text of ASCII characters; undefined for any other. */
+function textAt({ values, valueOffsets }: Data, row: number): string | undefined {
+  const from = Number(valueOffsets[row]);
+  const to = Number(valueOffsets[row + 1]);
+  const codes = CODES[to - from];
+  if (codes === undefined) return undefined;
+  for (let i = 0; i < codes.length; i++) {
+    const code = values[from + i];
+    if (code > 0x7f) return undefined;
+    codes[i] = code;
+  }
+  return String.fromCharCode.apply(null, codes);
+}
+
+/** Offsets and bytes of the pieces, one after the other; bytes that were given are copied. */
+function joined(
+  type: DataType,
+  pieces: readonly (Uint8Array | undefined)[],
+  isText: boolean,
+): readonly [unknown, Uint8Array] {
+  const offsets = new Int32Array(pieces.length + 1);
+  let end = 0;
+  for (let row = 0; row < pieces.length; row++) {
+    end += pieces[row]?.length ?? 0;
+    offsets[row + 1] = end;
+  }
+  assertAddressable(type, end);
+  const isOwn = pieces.length === 1 && isText;
+  const bytes = isOwn && pieces[0] !== undefined ? pieces[0] : new Uint8Array(end);
+  if (!isOwn) {
+    pieces.forEach((piece, row) => {
+      if (piece !== undefined) bytes.set(piece, offsets[row]!);
+    });
+  }
+  return [hasLargeOffsets(type) ? BigInt64Array.from(offsets, BigInt) : offsets, bytes];
+}
+
+/** Up to here a loop over the characters is faster than the platform's encoder. */
+const LOOP_MAX = 48;
+
+export function utf8(text: string): Uint8Array {
+  if (text.length > LOOP_MAX) return encoder.encode(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit > 0x7f) return encoder.encode(text);
+    bytes[i] = unit;
+  }
+  return bytes;
+}

@@ -1,0 +1,95 @@
+/**
+ * Writes the values of one flat column to new buffers, and reads them back. Nulls are handled here, values by
+ * their type's codec.
+ */
+import { type Data, DataType, type Field, Precision } from "apache-arrow";
+import { isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { checkType } from "../arrow/check-type.ts";
+import { makeColumn } from "../arrow/make-batch.ts";
+import { KhonsuError } from "../errors.ts";
+import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";
+import { bytesCodec } from "./bytes-codec.ts";
+import { bits, floats, integers, type ValueCodec } from "./value-codec.ts";
+import { byVector } from "./vector-codec.ts";
+
+export interface ColumnCodec {
+  /** Whether the size of its values differs from row to row. */
+  readonly isVariable: boolean;
+  /**
+   * What `read` gives once the value has been written.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the column cannot hold the value
+   */
+  keep(value: unknown): unknown;
+  /** The column that holds `values`; null or undefined is null. */
+  write(values: readonly unknown[]): Data;
+  /** The value of a row, null where it is null. */
+  read(column: Data, row: number): unknown;
+}
+
+const EMPTY = new Uint8Array(0);
+
+/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` unless the column is flat, of a type that Arrow has */
+export function columnCodec({ name, type, nullable }: Field): ColumnCodec {
+  checkType(type);
+  const layout = flatLayoutOf(type);
+  if (layout === undefined)
+    throw new KhonsuError(
+      "KHONSU_UNSUPPORTED_TYPE",
+      `Cannot make rows with the column ${JSON.stringify(name)}: ${type} is not flat`,
+    );
+  const codec = valueCodec(type, layout);
+  const invalid = (value: unknown) => {
+    const isNull = value === null || value === undefined;
+    const why = isNull ? "it is not nullable" : `it holds ${codec.name}, this is ${describe(value)}`;
+    return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(name)}: ${why}`);
+  };
+  return {
+    isVariable: layout === "bytes" || layout === "large-bytes",
+    keep: (value) => {
+      if (value === null || value === undefined) {
+        if (!nullable) throw invalid(value);
+        return null;
+      }
+      if (!codec.accepts(value)) throw invalid(value);
+      return codec.keep(value);
+    },
+    write: (given) => {
+      let nulls = 0;
+      for (const value of given) {
+        const isNull = value === null || value === undefined;
+        if (isNull ? !nullable : !codec.accepts(value)) throw invalid(value);
+        if (isNull) nulls++;
+      }
+      const [offsets, values] = codec.fill(nulls === 0 ? given : given.map((value) => value ?? undefined));
+      const bitmap = nulls === 0 ? EMPTY : validity(given);
+      return makeColumn(type, given.length, nulls, [offsets, values, bitmap]);
+    },
+    read: (column, row) => {
+      if (column.nullCount > 0 && !isBitSet(column.nullBitmap, column.offset + row)) return null;
+      return codec.read(column, row);
+    },
+  };
+}
+
+function describe(value: unknown): string {
+  return typeof value === "number" || typeof value === "bigint" ? String(value) : typeof value;
+}
+
+function validity(values: readonly unknown[]): Uint8Array {
+  const bitmap = newBitmap(values.length);
+  values.forEach((value, row) => {
+    if (value !== null && value !== undefined) setBit(bitmap, row);
+  });
+  return bitmap;
+}
+
+function valueCodec(type: DataType, layout: FlatLayout): ValueCodec {
+  if (layout === "bits") return bits;
+  if (layout !== "fixed") return bytesCodec(type);
+  if (DataType.isInt(type)) return integers(type, type.bitWidth, type.isSigned);
+  if (DataType.isTime(type)) return integers(type, type.bitWidth, true);
+  if (DataType.isDuration(type)) return integers(type, 64, true);
+  if (DataType.isFloat(type) && type.precision !== Precision.HALF) return floats(type);
+  return byVector(type);
+}

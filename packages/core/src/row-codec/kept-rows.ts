@@ -1,0 +1,90 @@
+/**
+ * Batches that hold plain rows and make their Arrow columns when somebody asks for them. For a record of a
+ * few fields the columns cost ten times as much as the record, in time and in memory, and most are only read
+ * back as records.
+ *
+ * To apache-arrow such a batch is one like any other: its `data` is a `Data` whose children appear at the
+ * first access. The rows go then, so a batch never holds both.
+ */
+import { Data, RecordBatch, type Schema, type Struct } from "apache-arrow";
+import { CHECKED } from "../arrow/make-batch.ts";
+
+/** The values of a row by the names of their columns, as a codec reads them from the columns. */
+export type KeptRow = Readonly<Record<string, unknown>>;
+
+/** Makes the columns that hold the rows. */
+export type MakeColumns = (rows: readonly KeptRow[]) => Data[];
+
+const NONE: readonly never[] = [];
+
+/** The rows of a batch, with the properties of `Data` for a struct without nulls. */
+export class KeptRows {
+  readonly type: Struct;
+  readonly dictionary = undefined;
+  readonly offset = 0;
+  readonly length: number;
+  readonly _nullCount = 0;
+  readonly stride = 1;
+  readonly variadicBuffers = NONE;
+  #rows: readonly KeptRow[] | undefined;
+  #columns: Data[] | undefined = undefined;
+  readonly #make: MakeColumns;
+
+  constructor(type: Struct, rows: readonly KeptRow[], make: MakeColumns) {
+    this.type = type;
+    this.length = rows.length;
+    this.#rows = rows;
+    this.#make = make;
+  }
+
+  /** The rows; undefined once the columns have been made. */
+  get rows(): readonly KeptRow[] | undefined {
+    return this.#rows;
+  }
+
+  get children(): Data[] {
+    if (this.#columns === undefined) {
+      this.#columns = this.#make(this.#rows!);
+      this.#rows = undefined;
+    }
+    return this.#columns;
+  }
+}
+
+Object.setPrototypeOf(KeptRows.prototype, Data.prototype);
+
+/** A batch with the properties that apache-arrow's constructor sets, in their order. */
+class KeptBatch {
+  readonly schema: Schema;
+  readonly data: KeptRows;
+  _metadata: Map<string, string> | undefined = undefined;
+  readonly [CHECKED] = true;
+
+  constructor(schema: Schema, data: KeptRows) {
+    this.schema = schema;
+    this.data = data;
+  }
+
+  get metadata(): Map<string, string> {
+    this._metadata ??= new Map();
+    return this._metadata;
+  }
+}
+
+Object.setPrototypeOf(KeptBatch.prototype, RecordBatch.prototype);
+
+/** A checked batch of rows that nobody changes any more. */
+export function keptBatch(
+  schema: Schema,
+  struct: Struct,
+  rows: readonly KeptRow[],
+  make: MakeColumns,
+): RecordBatch {
+  return new KeptBatch(schema, new KeptRows(struct, rows, make)) as unknown as RecordBatch;
+}
+
+/** The plain rows of a batch, if it still holds them. */
+export function keptRowsOf(batch: RecordBatch): readonly KeptRow[] | undefined {
+  const data: unknown = batch.data;
+  return data instanceof KeptRows ? data.rows : undefined;
+}

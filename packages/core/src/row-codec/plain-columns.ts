@@ -1,0 +1,74 @@
+/**
+ * The columns of plain rows, and the keys of plain rows. Every schema has its codecs once, whoever asks for
+ * them.
+ */
+import { type Data, DataType, type Schema } from "apache-arrow";
+import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { type ColumnCodec, columnCodec } from "./column-codec.ts";
+import type { KeptRow } from "./kept-rows.ts";
+
+const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
+
+/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a column is not flat */
+export function codecsOf(schema: Schema): readonly ColumnCodec[] {
+  let codecs = codecsOfSchema.get(schema);
+  if (codecs === undefined) {
+    codecs = schema.fields.map(columnCodec);
+    codecsOfSchema.set(schema, codecs);
+  }
+  return codecs;
+}
+
+/** New columns that hold the rows. */
+export function columnsOf(schema: Schema, rows: readonly KeptRow[]): Data[] {
+  return codecsOf(schema).map((codec, i) => {
+    const { name } = schema.fields[i]!;
+    return codec.write(rows.map((row) => row[name]));
+  });
+}
+
+/** The key of a plain value: the one that `keyReader` reads once the value stands in its column. */
+export type PlainKeyReader = (value: unknown) => KeyValue | null;
+
+const keyReadersOfSchema = new WeakMap<Schema, PlainKeyReader[]>();
+
+/** @param column the position of the key column */
+export function plainKeyReader(schema: Schema, column: number): PlainKeyReader {
+  let readers = keyReadersOfSchema.get(schema);
+  if (readers === undefined) {
+    readers = [];
+    keyReadersOfSchema.set(schema, readers);
+  }
+  readers[column] ??= makeKeyReader(schema, column);
+  return readers[column];
+}
+
+function makeKeyReader(schema: Schema, column: number): PlainKeyReader {
+  const { type } = schema.fields[column]!;
+  const codec = codecsOf(schema)[column]!;
+  const byColumn = (value: unknown) => keyReader(codec.write([value]))(0);
+  const read = quickKeyReader(type) ?? byColumn;
+  return (value) => (value === null || value === undefined ? null : read(value));
+}
+
+function quickKeyReader(type: DataType): ((value: unknown) => KeyValue) | undefined {
+  if (DataType.isInt(type) && type.bitWidth === 64) return (value) => integerKey(value as bigint);
+  if (DataType.isInt(type) || DataType.isFloat(type) || DataType.isBool(type)) {
+    return (value) => value as KeyValue;
+  }
+  if (DataType.isUtf8(type) || DataType.isLargeUtf8(type)) return (value) => textKey(value as string);
+  return undefined;
+}
+
+const encoder = new TextEncoder();
+
+/** Text of ASCII characters is its own key. */
+function textKey(text: string): string {
+  for (let i = 0; i < text.length; i++) {
+    if (text.charCodeAt(i) > 127) {
+      const bytes = encoder.encode(text);
+      return bytesKey(bytes, 0, bytes.length);
+    }
+  }
+  return text;
+}

@@ -1,0 +1,102 @@
+/**
+ * Converts plain objects to the rows of a batch, and back. It is for small records, whose batches have one
+ * row or a few. For them apache-arrow is slow: its builders make a dozen objects for each column, and reading
+ * a value makes a vector. A batch of a few rows holds plain copies of them until its columns are needed.
+ */
+import { type Data, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { assertChecked } from "../arrow/check-batch.ts";
+import { makeBatch } from "../arrow/make-batch.ts";
+import { type KeptRow, keptBatch, keptRowsOf } from "./kept-rows.ts";
+import { columnsOf } from "./plain-columns.ts";
+import { RowFormat } from "./row-format.ts";
+
+/** A batch with more rows gets its columns at once, since they take less memory than objects. */
+const KEPT_ROWS_MAX = 64;
+
+/** So does one with a longer text or more bytes in a value: what does not fit is refused at once. */
+const KEPT_LENGTH_MAX = 2 ** 16;
+
+/** The values of a row by the names of their columns. */
+export type Row = Readonly<Record<string, unknown>>;
+
+/**
+ * Makes and reads batches of one schema. Values have the same types as in apache-arrow's vectors: numbers,
+ * bigints for integers of 64 bits, booleans, strings, milliseconds for dates and timestamps, `Uint8Array`s
+ * for bytes (views of the batch), and null.
+ *
+ * @example
+ * const accounts = new RowCodec<{ owner: string; cents: number }>(
+ *   new Schema([new Field("owner", new Utf8(), false), new Field("cents", new Float64(), false)]),
+ * );
+ * tx.write("account/7", accounts.toBatch([{ owner: "Ada", cents: 100 }]));
+ * accounts.row(tx.read("account/7")!).cents; // 100
+ */
+export class RowCodec<R extends object = Row> {
+  readonly schema: Schema;
+  protected readonly format: RowFormat;
+  readonly #struct: Struct;
+  /** The names of the columns whose values differ in size. */
+  readonly #variable: readonly string[];
+  readonly #makeColumns = (rows: readonly KeptRow[]): Data[] => columnsOf(this.schema, rows);
+
+  /**
+   * @param schema at least one column, of different names, each flat: of fixed width, booleans, text or bytes
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` for columns of one name, or none; `KHONSU_UNSUPPORTED_TYPE`
+   *   for another type
+   */
+  constructor(schema: Schema) {
+    this.schema = schema;
+    this.format = new RowFormat(schema);
+    this.#struct = new Struct(schema.fields);
+    const { names, columns } = this.format;
+    this.#variable = names.filter((_, i) => columns[i]!.isVariable);
+  }
+
+  /**
+   * A batch with one row for each object, in order. An undefined property becomes null. Properties without a
+   * column are ignored.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` where a value is not one of its column's type, or null and the
+   *   column not nullable
+   */
+  toBatch(rows: readonly R[]): RecordBatch {
+    if (rows.length <= KEPT_ROWS_MAX) {
+      const kept = rows.map((row) => this.format.keep(row as Row));
+      if (kept.every((row) => this.#isShort(row))) {
+        return keptBatch(this.schema, this.#struct, kept, this.#makeColumns);
+      }
+    }
+    const columns = this.#makeColumns(rows as readonly Row[]);
+    const batch = makeBatch(this.schema, this.#struct, rows.length, columns);
+    assertChecked(batch);
+    return batch;
+  }
+
+  /**
+   * Row `index` of `batch`, which has the columns of the schema in the same order. Default: the first.
+   *
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if it has others; RangeError if it has no such row
+   */
+  row(batch: RecordBatch, index = 0): R {
+    if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);
+    this.format.checkSchema(batch.schema);
+    const kept = keptRowsOf(batch);
+    return (
+      kept === undefined ? this.format.read(batch.data.children, index) : this.format.copy(kept[index]!)
+    ) as R;
+  }
+
+  /** All rows in order. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */
+  rows(batch: RecordBatch): R[] {
+    return Array.from({ length: batch.numRows }, (_, index) => this.row(batch, index));
+  }
+
+  #isShort(row: KeptRow): boolean {
+    const variable = this.#variable;
+    for (let i = 0; i < variable.length; i++) {
+      const value = row[variable[i]!] as string | Uint8Array | null;
+      if (value !== null && value.length > KEPT_LENGTH_MAX) return false;
+    }
+    return true;
+  }
+}

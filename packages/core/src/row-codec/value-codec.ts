@@ -1,0 +1,76 @@
+/**
+ * The interface for writing and reading the values of one column type, and its implementations for booleans
+ * and numbers.
+ */
+import { type Data, type DataType, type Float, Precision } from "apache-arrow";
+import { isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
+
+/** How the values of a type are set in buffers of zeros, and read where they are not null. */
+export interface ValueCodec {
+  /** What a value is, for messages. */
+  readonly name: string;
+  accepts(value: unknown): boolean;
+  /** What `read` gives once the value has been written; of bytes a copy. */
+  keep(value: unknown): unknown;
+  /** The offsets, where the layout has some, and the values; those of nulls are undefined. */
+  fill(values: readonly unknown[]): readonly [offsets: unknown, values: unknown];
+  read(column: Data, row: number): unknown;
+}
+
+const itself = (value: unknown): unknown => value;
+
+export const bits: ValueCodec = {
+  name: "booleans",
+  accepts: (value) => typeof value === "boolean",
+  keep: itself,
+  fill: (values) => {
+    const bitmap = newBitmap(values.length);
+    values.forEach((value, row) => {
+      if (value === true) setBit(bitmap, row);
+    });
+    return [undefined, bitmap];
+  },
+  read: (column, row) => isBitSet(column.values, column.offset + row),
+};
+
+interface Elements {
+  [index: number]: unknown;
+}
+
+const readElement = (column: Data, row: number): unknown => column.values[row];
+
+/** An array of the type's class with the values, zero for those that are undefined. */
+function fixed(type: DataType, values: readonly unknown[], zero: unknown): readonly [undefined, Elements] {
+  const array: Elements = new type.ArrayType(values.length);
+  for (let row = 0; row < values.length; row++) array[row] = values[row] ?? zero;
+  return [undefined, array];
+}
+
+export function integers(type: DataType, bitWidth: number, isSigned: boolean): ValueCodec {
+  const low = isSigned ? -(2 ** (bitWidth - 1)) : 0;
+  const high = isSigned ? 2 ** (bitWidth - 1) - 1 : 2 ** bitWidth - 1;
+  const name = `whole numbers of ${bitWidth} bits${isSigned ? "" : ", from 0 on"}`;
+  if (bitWidth === 64) {
+    const clamp = isSigned ? BigInt.asIntN : BigInt.asUintN;
+    const accepts = (value: unknown) => typeof value === "bigint" && clamp(64, value) === value;
+    return {
+      name: `bigints, ${name}`,
+      accepts,
+      keep: itself,
+      fill: (values) => fixed(type, values, 0n),
+      read: readElement,
+    };
+  }
+  const accepts = (value: unknown) =>
+    Number.isInteger(value) && (value as number) >= low && (value as number) <= high;
+  // An integer has no negative zero.
+  const keep = (value: unknown) => (value as number) + 0;
+  return { name, accepts, keep, fill: (values) => fixed(type, values, 0), read: readElement };
+}
+
+export function floats(type: Float): ValueCodec {
+  const accepts = (value: unknown) => typeof value === "number";
+  const keep =
+    type.precision === Precision.SINGLE ? (value: unknown) => Math.fround(value as number) : itself;
+  return { name: "numbers", accepts, keep, fill: (values) => fixed(type, values, 0), read: readElement };
+}

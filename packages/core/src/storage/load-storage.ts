@@ -1,0 +1,31 @@
+/** Loads the values of a storage into a store, before the first transaction. */
+import { isKhonsuError, KhonsuError } from "../errors.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
+import type { OpenOptions } from "../store/options.ts";
+import { Rows } from "../table/rows.ts";
+import { fromChunks, type StoredValue } from "../table/stored-value.ts";
+
+/**
+ * @returns the timestamp of the last commit.
+ * @throws KhonsuError that of the storage's `load`; `KHONSU_STORAGE_FAILED` if `load` throws anything else.
+ */
+export async function loadStorage(
+  { storage, onLoadProgress }: OpenOptions,
+  visit: (key: string, timestamp: CommitTimestamp, value: StoredValue) => void,
+): Promise<CommitTimestamp> {
+  if (storage?.load === undefined) return BEFORE_ANY;
+  try {
+    return await storage.load(
+      (entry) => {
+        const { key, timestamp, table } = entry;
+        visit(key, timestamp, table instanceof Rows ? table : fromChunks(entry.chunks));
+      },
+      onLoadProgress === undefined ? {} : { onProgress: onLoadProgress },
+    );
+  } catch (cause) {
+    if (isKhonsuError(cause)) throw cause;
+    throw new KhonsuError("KHONSU_STORAGE_FAILED", "Cannot open the store: its storage could not be loaded", {
+      cause,
+    });
+  }
+}

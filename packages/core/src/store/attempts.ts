@@ -1,0 +1,102 @@
+/**
+ * The attempts of `transact` in an embedded store: how each one begins, what it waits for after `retry`, and
+ * how long `transact` pauses after a conflict.
+ */
+
+import { KhonsuError } from "../errors.ts";
+import { CommitConflict } from "../isolation/commit-conflict.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { lookUpReads } from "../row-api/row-names.ts";
+import type { AbortScope } from "../transaction/abort-scope.ts";
+import type { Conflict, TransactHost } from "../transaction/transact.ts";
+import { Transaction } from "../transaction/transaction.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import type { TransactOptions } from "./options.ts";
+import type { Runtime } from "./runtime.ts";
+import type { StoreHost } from "./store-host.ts";
+
+const IMMEDIATE_RETRIES = 8;
+const BACKOFF_CAP_MS = 50;
+
+export class Attempts implements TransactHost<TransactionState, Transaction, TransactOptions> {
+  readonly runtime: Runtime;
+  readonly maxRetries: number;
+  readonly #store: StoreHost;
+
+  constructor(store: StoreHost, maxRetries: number) {
+    this.runtime = store.runtime;
+    this.maxRetries = maxRetries;
+    this.#store = store;
+  }
+
+  begin(
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): TransactionState | Promise<TransactionState> {
+    if (options.deferrable !== true) return this.#store.begin(options, true, isTracked);
+    const isWanted = () => abort?.error === undefined;
+    const begun = this.#store.beginDeferrable(options, true, isTracked, isWanted);
+    if (abort === undefined) return begun;
+    // The transaction may begin at the moment at which the signal or the timeout ends the wait for it.
+    begun.then(
+      (state) => abort.error !== undefined && state.rollback(abort.error),
+      () => {},
+    );
+    return abort.race(begun);
+  }
+
+  handleOf(state: TransactionState): Transaction {
+    return new Transaction(state, 0);
+  }
+
+  commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
+    return this.#store.commit(state);
+  }
+
+  async waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
+    const { manager, ending } = this.#store;
+    // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and waits
+    // then.
+    if (state.active.reads === undefined || state.status !== "open") {
+      state.rollback(undefined);
+      return;
+    }
+    lookUpReads(state);
+    const { versions, ranges } = state.active.reads;
+    if (versions.length === 0 && ranges === undefined) {
+      state.rollback(undefined);
+      throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
+    }
+    const parked = manager.park(state.active);
+    try {
+      state.rollback(undefined);
+      if (parked === undefined) return;
+      const woken = ending.race(parked.woken);
+      await (abort === undefined ? woken : abort.race(woken));
+    } finally {
+      if (parked !== undefined) manager.unpark(parked);
+    }
+  }
+
+  isConflict(error: unknown): boolean {
+    return error instanceof CommitConflict;
+  }
+
+  toConflict(error: unknown): Conflict {
+    return (error as CommitConflict).toError();
+  }
+
+  /**
+   * In each round of attempts at least one of the conflicting transactions commits, so the first retries
+   * follow at once. Later ones wait for a random time below a limit that doubles: 1, 2, 4 … ms.
+   */
+  pauseBefore(retry: number): number {
+    if (retry <= IMMEDIATE_RETRIES) return 0;
+    return this.runtime.random() * Math.min(BACKOFF_CAP_MS, 2 ** (retry - IMMEDIATE_RETRIES - 1));
+  }
+
+  noteRetry(): void {
+    this.#store.counters.retries++;
+  }
+}

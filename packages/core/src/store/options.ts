@@ -1,0 +1,156 @@
+/** The options of a store, a transaction, a scan and a write, and the checks of their values. */
+
+import { KhonsuError } from "../errors.ts";
+import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import type { KeyRange } from "../isolation/predicate.ts";
+import type { VersionStore } from "../isolation/version-store.ts";
+import { toRange } from "../key.ts";
+import type { LoadProgress, Storage } from "../storage/storage.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-resolution.ts";
+import type { MergeOptions, ScanOptions, WriteOptions } from "../transaction/transaction-context.ts";
+import type { Runtime } from "./runtime.ts";
+
+/** The options of a transaction. The store's options are the defaults. */
+export interface TransactionOptions {
+  readonly isolation?: IsolationLevel | undefined;
+  readonly onConflict?: ConflictResolution | undefined;
+  /** The column by which `append` and `upsert` tell rows apart; `null`: none. */
+  readonly keyColumn?: string | null | undefined;
+  /**
+   * Refuses writes. Such a transaction often needs no tracking, and then its commit cannot fail. Default:
+   * false.
+   */
+  readonly readOnly?: boolean | undefined;
+}
+
+export interface TransactOptions extends TransactionOptions {
+  /**
+   * Waits for a safe snapshot, on which a read-only serializable transaction never aborts and needs no
+   * tracking. Default: false.
+   */
+  readonly deferrable?: boolean | undefined;
+  /** How often the body may run again after a conflict. Default: 100. Calls of `retry` do not count. */
+  readonly maxRetries?: number | undefined;
+  /** Milliseconds for all attempts together, with all pauses and waits. Default: no limit. */
+  readonly timeout?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface OpenOptions {
+  /** Where commits are stored. Default: nowhere, the store is only in memory. */
+  readonly storage?: Storage | undefined;
+  /** Default: "serializable". */
+  readonly isolation?: IsolationLevel | undefined;
+  /** Default: "fail". */
+  readonly onConflict?: ConflictResolution | undefined;
+  /** Default: "id", for batches that have such a column. `null`: none. */
+  readonly keyColumn?: string | null | undefined;
+  /** Default of `transact`: 100. */
+  readonly maxRetries?: number | undefined;
+  /** How many commits the store keeps for a `watch` that begins in the past. Default: 1024. */
+  readonly watchHistoryCommits?: number | undefined;
+  /**
+   * Reports transactions that were begun by hand and never ended. Default: unless NODE_ENV is "production".
+   */
+  readonly detectLeaks?: boolean | undefined;
+  /** Called for each such transaction. Default: a warning on the console. */
+  readonly onLeak?: ((leak: LeakReport) => void) | undefined;
+  readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
+  /** The clock, timers and random numbers. Default: those of the platform. */
+  readonly runtime?: Runtime | undefined;
+  /** Where the versions of keys are kept. Default: in memory. */
+  readonly versionStore?: VersionStore<StoredValue> | undefined;
+}
+
+/** A transaction that was open when the garbage collector freed its handle. It has been rolled back. */
+export interface LeakReport {
+  readonly transactionId: string;
+  /** The stack of the call that began it. */
+  readonly begunAt: string;
+}
+
+const LEVELS: readonly unknown[] = ["read-committed", "repeatable-read", "serializable"];
+const RESOLUTIONS: readonly unknown[] = ["fail", "ignore", "replace", "append"];
+
+export function checkIsolation(level: unknown): asserts level is IsolationLevel {
+  if (!LEVELS.includes(level)) throw invalidOption("isolation", LEVELS.join(", "), level);
+}
+
+export function checkTransactOptions({ maxRetries, timeout }: TransactOptions): void {
+  if (maxRetries !== undefined && !(maxRetries >= 0))
+    throw invalidOption("maxRetries", "a number from 0", maxRetries);
+  if (timeout !== undefined && !(timeout >= 0))
+    throw invalidOption("timeout", "milliseconds from 0", timeout);
+}
+
+export function checkCount(name: string, value: number): number {
+  if (!Number.isSafeInteger(value) || value < 0) throw invalidOption(name, "a whole number from 0", value);
+  return value;
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` if a write has both expectations. */
+export function checkExpectation({ ifVersion, ifAbsent }: WriteOptions): void {
+  if (ifVersion === undefined || ifAbsent !== true) return;
+  throw new KhonsuError("KHONSU_INVALID_OPTION", "ifVersion and ifAbsent exclude each other");
+}
+
+/** Which keys a scan goes through, and how. */
+export interface ScanPlan {
+  readonly range: KeyRange;
+  readonly isReverse: boolean;
+  readonly limit: number;
+}
+
+export function scanPlan(options: ScanOptions): ScanPlan {
+  const { limit = Number.POSITIVE_INFINITY, reverse = false } = options;
+  if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);
+  return { range: toRange(options), isReverse: reverse, limit };
+}
+
+export type UpsertPolicy = ConflictPolicy & { readonly keyColumn: string };
+
+/** The policy of an upsert, which needs a key column. */
+export function upsertPolicy(base: ConflictPolicy, options: MergeOptions | undefined): UpsertPolicy {
+  const policy = mergePolicy(base, options);
+  if (policy.keyColumn !== undefined) return policy as UpsertPolicy;
+  throw new KhonsuError("KHONSU_INVALID_OPTION", "An upsert needs a key column");
+}
+
+/** The policy for changes of single rows. */
+export function rowPolicy(
+  base: ConflictPolicy,
+  options: Pick<MergeOptions, "onConflict"> | undefined,
+): ConflictPolicy {
+  const policy = mergePolicy(base, options);
+  if (typeof policy.onConflict !== "function") return policy;
+  throw new KhonsuError(
+    "KHONSU_INVALID_OPTION",
+    "A resolver function decides about whole tables; give the rows another onConflict",
+  );
+}
+
+/** `base` with the values that `options` give. */
+export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefined): ConflictPolicy {
+  if (options === undefined || (options.onConflict === undefined && options.keyColumn === undefined))
+    return base;
+  const { onConflict = base.onConflict, keyColumn } = options;
+  if (!RESOLUTIONS.includes(onConflict) && typeof onConflict !== "function") {
+    throw invalidOption("onConflict", `${RESOLUTIONS.join(", ")}, or a function`, onConflict);
+  }
+  if (keyColumn === undefined) return { ...base, onConflict };
+  if (keyColumn !== null && (typeof keyColumn !== "string" || keyColumn === "")) {
+    throw invalidOption("keyColumn", "the name of a column, or null", keyColumn);
+  }
+  return { onConflict, keyColumn: keyColumn ?? undefined, isKeyColumnRequired: keyColumn !== null };
+}
+
+export const DEFAULT_POLICY: ConflictPolicy = {
+  onConflict: "fail",
+  keyColumn: "id",
+  isKeyColumnRequired: false,
+};
+
+function invalidOption(name: string, allowed: string, value: unknown): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_OPTION", `${name} is ${allowed}: ${String(value)}`);
+}

@@ -1,0 +1,92 @@
+/**
+ * Publishes the commits of a store: writes them to the storage, if there is one, and shows them to watches
+ * once they are durable. Both happen in commit order (IS-12 in docs/spec/isolation.md).
+ */
+
+import type { KhonsuError } from "../errors.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { CommitLog } from "../storage/commit-log.ts";
+import { mutationsOf } from "../storage/mutation.ts";
+import type { Storage } from "../storage/storage.ts";
+import type { Entry } from "../transaction/conflict-resolution.ts";
+import { WatchHub, type WatchOptions } from "../watch/watch.ts";
+import type { Watch } from "../watch/watcher.ts";
+
+export interface PublicationOptions {
+  /** Undefined: commits count as durable at once. */
+  readonly storage: Storage | undefined;
+  /** How many commits are kept for watches that begin in the past. */
+  readonly historyCommits: number;
+  readonly lastCommit: CommitTimestamp;
+  /** Called once, before the promises of the waiting commits are rejected. */
+  readonly onFailure: (error: KhonsuError) => void;
+}
+
+export class Publication {
+  readonly #log: CommitLog | undefined;
+  readonly #takesRows: boolean;
+  readonly #hub: WatchHub;
+  /** Commits that transactions see already and that are not yet durable, in commit order. */
+  #unpublished: { readonly timestamp: CommitTimestamp; readonly entries: readonly Entry[] }[] = [];
+
+  constructor({ storage, historyCommits, lastCommit, onFailure }: PublicationOptions) {
+    this.#hub = new WatchHub(historyCommits, lastCommit);
+    this.#takesRows = storage?.takesRows === true;
+    if (storage === undefined) return;
+    const onDurable = (upTo: CommitTimestamp) => this.#publishUpTo(upTo);
+    this.#log = new CommitLog(storage, lastCommit, { onDurable, onFailure });
+  }
+
+  /** All commits up to this one are durable; undefined without a storage. */
+  get durable(): CommitTimestamp | undefined {
+    return this.#log?.durable;
+  }
+
+  get watchers(): number {
+    return this.#hub.size;
+  }
+
+  isDurable(timestamp: CommitTimestamp): boolean {
+    return this.#log === undefined || this.#log.durable >= timestamp;
+  }
+
+  /** Resolves once all commits up to `timestamp` are durable; rejects with `KHONSU_STORAGE_FAILED`. */
+  whenDurable(timestamp: CommitTimestamp): Promise<void> {
+    return this.#log === undefined ? Promise.resolve() : this.#log.whenDurable(timestamp);
+  }
+
+  /** Publishes a commit and its writes. Timestamps rise from call to call. */
+  committed(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    if (this.#log === undefined) {
+      this.#hub.publish(timestamp, entries);
+      return;
+    }
+    this.#log.append({ timestamp, mutations: mutationsOf(entries, this.#takesRows) });
+    this.#unpublished.push({ timestamp, entries });
+  }
+
+  watch(options: WatchOptions): Watch {
+    return this.#hub.watch(options);
+  }
+
+  /** Ends all watches with `error`. */
+  end(error: KhonsuError): void {
+    this.#hub.close(error);
+  }
+
+  /** Waits until all commits up to `lastCommit` are durable or have failed, and ends all watches. */
+  async close(lastCommit: CommitTimestamp): Promise<void> {
+    await this.#log?.whenDurable(lastCommit).catch(() => {});
+    this.#hub.close(this.#log?.failure);
+  }
+
+  #publishUpTo(timestamp: CommitTimestamp): void {
+    let due = 0;
+    const unpublished = this.#unpublished;
+    while (due < unpublished.length && unpublished[due]!.timestamp <= timestamp) {
+      const { timestamp: at, entries } = unpublished[due++]!;
+      this.#hub.publish(at, entries);
+    }
+    this.#unpublished = due === unpublished.length ? [] : unpublished.slice(due);
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * The core of an embedded store. It begins transactions and carries out their commits. Certification makes a
+ * commit visible to other transactions. The caller gets its acknowledgement once the storage has written it.
+ */
+
+import { KhonsuError } from "../errors.ts";
+import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import { CommitConflict } from "../isolation/commit-conflict.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { TransactionManager } from "../isolation/transaction-manager.ts";
+import { MemoryVersionStore } from "../isolation/version-store.ts";
+import { certifiedEntries } from "../row-api/row-names.ts";
+import { RowsOperation } from "../row-api/rows-operation.ts";
+import { loadStorage } from "../storage/load-storage.ts";
+import type { Storage } from "../storage/storage.ts";
+import { Rows } from "../table/rows.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import { type ConflictPolicy, type Entry, resolveConflict } from "../transaction/conflict-resolution.ts";
+import { Ending } from "../transaction/ending.ts";
+import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
+import type { WatchOptions } from "../watch/watch.ts";
+import type { Watch } from "../watch/watcher.ts";
+import { CommitCounters } from "./commit-counters.ts";
+import {
+  checkCount,
+  checkIsolation,
+  checkTransactOptions,
+  DEFAULT_POLICY,
+  mergePolicy,
+  type OpenOptions,
+  type TransactionOptions,
+} from "./options.ts";
+import { Publication } from "./publication.ts";
+import { type Runtime, systemRuntime } from "./runtime.ts";
+import type { Stats } from "./stats.ts";
+
+export class StoreHost implements TransactionHost {
+  readonly manager: Manager;
+  readonly name: string;
+  readonly runtime: Runtime;
+  readonly ending = new Ending();
+  readonly counters = new CommitCounters();
+  readonly #isolation: IsolationLevel;
+  readonly #policy: ConflictPolicy;
+  readonly #storage: Storage | undefined;
+  readonly #publication: Publication;
+  hasTables: boolean;
+  #closing: Promise<void> | undefined = undefined;
+
+  private constructor(options: OpenOptions, manager: Manager, hasTables: boolean) {
+    const { isolation = "serializable", watchHistoryCommits = 1024 } = options;
+    this.manager = manager;
+    this.hasTables = hasTables;
+    this.runtime = options.runtime ?? systemRuntime;
+    this.name = Math.floor(this.runtime.random() * 2 ** 48).toString(36);
+    this.#isolation = isolation;
+    this.#policy = mergePolicy(DEFAULT_POLICY, options);
+    this.#storage = options.storage;
+    this.#publication = new Publication({
+      storage: options.storage,
+      historyCommits: watchHistoryCommits,
+      lastCommit: manager.lastCommit,
+      onFailure: (error) => this.#stop(error),
+    });
+  }
+
+  static async open(options: OpenOptions): Promise<StoreHost> {
+    checkIsolation(options.isolation ?? "serializable");
+    checkTransactOptions(options);
+    mergePolicy(DEFAULT_POLICY, options);
+    checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
+    const store = options.versionStore ?? new MemoryVersionStore<StoredValue>();
+    const clock = (options.runtime ?? systemRuntime).now;
+    const manager: Manager = new TransactionManager(store, clock);
+    let hasTables = false;
+    const place = (key: string, timestamp: CommitTimestamp, value: StoredValue) => {
+      hasTables ||= value instanceof Rows;
+      manager.load(key, timestamp, value);
+    };
+    manager.startAfter(await loadStorage(options, place));
+    return new StoreHost(options, manager, hasTables);
+  }
+
+  /** Set once the store is closed or its storage has failed: no transaction can go on then. */
+  get stopped(): KhonsuError | undefined {
+    return this.ending.error;
+  }
+
+  /**
+   * @param isManaged whether `transact` runs the transaction.
+   * @param isTracked whether its reads are tracked even on a safe snapshot, so that `retry` can wait for
+   *   them.
+   */
+  begin(options: TransactionOptions, isManaged: boolean, isTracked = false): TransactionState {
+    if (this.stopped !== undefined) throw this.stopped;
+    const level = options.isolation ?? this.#isolation;
+    if (options.isolation !== undefined) checkIsolation(level);
+    const policy = mergePolicy(this.#policy, options);
+    const active = this.manager.transactions.begin(level, options.readOnly === true, isTracked);
+    return new TransactionState(this, active, policy, isManaged);
+  }
+
+  /**
+   * Begins a read-only transaction once there is a safe snapshot.
+   *
+   * @param isWanted whether the caller still waits.
+   */
+  async beginDeferrable(
+    options: TransactionOptions,
+    isManaged: boolean,
+    isTracked = false,
+    isWanted: () => boolean = () => true,
+  ): Promise<TransactionState> {
+    if ((options.isolation ?? "serializable") !== "serializable" || options.readOnly === false) {
+      const message = "Only a read-only serializable transaction can wait for a safe snapshot";
+      throw new KhonsuError("KHONSU_INVALID_OPTION", message);
+    }
+    if (this.stopped !== undefined) throw this.stopped;
+    const isGoingOn = () => isWanted() && this.stopped === undefined;
+    const active = await this.ending.race(this.manager.transactions.beginDeferrable(isTracked, isGoingOn));
+    if (active === undefined)
+      throw this.stopped ?? new KhonsuError("KHONSU_ABORTED", "The transaction was aborted");
+    return new TransactionState(this, active, mergePolicy(this.#policy, options), isManaged);
+  }
+
+  commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
+    state.checkUsable(0);
+    const timestamp = this.#certify(state);
+    // A commit without writes waits too: a crash must not undo a commit that an acknowledged transaction has
+    // read.
+    if (this.#publication.isDurable(timestamp)) return committed(state, timestamp);
+    return this.#publication.whenDurable(timestamp).then(() => committed(state, timestamp));
+  }
+
+  rolledBack(_state: TransactionState): void {
+    this.counters.rollbacks++;
+  }
+
+  watch(options: WatchOptions): Watch {
+    if (this.stopped !== undefined) throw this.stopped;
+    return this.#publication.watch(options);
+  }
+
+  stats(): Stats {
+    const { manager } = this;
+    const oldest = manager.snapshots.oldest;
+    return {
+      keys: manager.store.size,
+      versions: manager.store.size + manager.snapshots.supersededCount,
+      openTransactions: manager.transactions.count,
+      trackedTransactions: manager.transactions.trackedCount,
+      trackedRanges: manager.ranges.size,
+      trackedRows: manager.store.names ?? 0,
+      parkedTransactions: manager.parkedCount,
+      oldestSnapshotAge: oldest === undefined ? 0 : this.runtime.now() - oldest.openedAt,
+      lastCommit: manager.lastCommit,
+      durable: this.#publication.durable ?? manager.lastCommit,
+      watchers: this.#publication.watchers,
+      ...this.counters.read(),
+    };
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    this.#stop(new KhonsuError("KHONSU_STORE_CLOSED", "The store is closed"));
+    await this.#publication.close(this.manager.lastCommit);
+    await this.#storage?.close?.();
+  }
+
+  /** The synchronous part of a commit. After it the writes are visible, or the transaction is rolled back. */
+  #certify(state: TransactionState): CommitTimestamp {
+    const { manager } = this;
+    const { active, writes } = state;
+    const { entries } = writes;
+    // Under read committed the transaction may have read commits that are newer than its snapshot.
+    const observed = active.level === "read-committed" ? manager.lastCommit : active.snapshot.timestamp;
+    let written: CommitTimestamp | undefined;
+    // This status keeps a conflict resolver, which is the caller's code, from changing the transaction.
+    state.status = "committing";
+    try {
+      const certified = certifiedEntries(state);
+      if (entries.length === 0) manager.commitReadOnly(active);
+      else {
+        this.#requireRoom(state);
+        written = manager.commit(active, certified, resolveConflict);
+      }
+    } catch (error) {
+      this.counters.refused(error);
+      state.status = "rolled back";
+      state.runRollbackHooks(0);
+      throw error instanceof CommitConflict && !state.isManaged ? error.toError() : error;
+    }
+    state.commitTimestamp = written ?? observed;
+    if (written === undefined) {
+      this.counters.readOnlyCommits++;
+    } else {
+      this.counters.commits++;
+      if (!this.hasTables && entries.some(isNewTable)) this.hasTables = true;
+      this.#publication.committed(written, entries);
+    }
+    return state.commitTimestamp;
+  }
+
+  /** Refuses a commit that adds data while the storage takes none. */
+  #requireRoom({ active, writes }: TransactionState): void {
+    if (this.#storage?.refusal === undefined) return;
+    const addsData = ({ operation }: Entry) =>
+      operation instanceof RowsOperation
+        ? operation.addsRows
+        : operation.kind === "put" || operation.kind === "merge";
+    if (!writes.entries.some(addsData)) return;
+    const refusal = this.#storage.refusal();
+    if (refusal === undefined) return;
+    this.manager.rollback(active);
+    throw refusal;
+  }
+
+  #stop(error: KhonsuError): void {
+    if (this.stopped !== undefined) return;
+    this.ending.end(error);
+    if (error.code !== "KHONSU_STORE_CLOSED") this.#publication.end(error);
+  }
+}
+
+/** A put of a table has set `hasTables` already, and most writes are puts of batches. */
+function isNewTable({ isDerived, result }: Entry): boolean {
+  return isDerived && result instanceof Rows;
+}
+
+function committed(state: TransactionState, timestamp: CommitTimestamp): CommitTimestamp {
+  state.status = "committed";
+  if (state.commitHooks !== undefined) state.runCommitHooks(timestamp);
+  return timestamp;
+}

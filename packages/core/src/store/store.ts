@@ -1,0 +1,113 @@
+/** The embedded store: the class that applications open. */
+
+import { transact } from "../transaction/transact.ts";
+import { Transaction } from "../transaction/transaction.ts";
+import type { WatchOptions } from "../watch/watch.ts";
+import type { Watch } from "../watch/watcher.ts";
+import { Attempts } from "./attempts.ts";
+import { isDevelopment, LeakDetector } from "./leak-detector.ts";
+import type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./options.ts";
+import type { Stats } from "./stats.ts";
+import { StoreHost } from "./store-host.ts";
+
+const NO_OPTIONS: TransactOptions = {};
+
+export class Khonsu implements AsyncDisposable {
+  readonly #host: StoreHost;
+  readonly #attempts: Attempts;
+  readonly #leaks: LeakDetector | undefined;
+
+  private constructor(host: StoreHost, maxRetries: number | undefined, leaks: LeakDetector | undefined) {
+    this.#host = host;
+    this.#attempts = new Attempts(host, maxRetries ?? 100);
+    this.#leaks = leaks;
+  }
+
+  /**
+   * Opens a store, and loads all values of its storage into memory.
+   *
+   * @example
+   * ```ts
+   * await using db = await Khonsu.open();
+   * await db.transact((tx) => tx.write("greeting", batch));
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_OPTION`; `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FORMAT`,
+   *   `KHONSU_STORAGE_FAILED`.
+   */
+  static async open(options: OpenOptions = {}): Promise<Khonsu> {
+    const host = await StoreHost.open(options);
+    const detects = options.detectLeaks ?? isDevelopment();
+    const leaks = detects ? new LeakDetector(options.onLeak ?? warnOfLeak) : undefined;
+    return new Khonsu(host, options.maxRetries, leaks);
+  }
+
+  /**
+   * Begins a transaction that the caller commits or rolls back. `using` rolls it back at the end of the scope
+   * unless it has been committed.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_STORE_CLOSED`, `KHONSU_STORAGE_FAILED`.
+   */
+  begin(options: TransactionOptions = NO_OPTIONS): Transaction {
+    const state = this.#host.begin(options, false);
+    const transaction = new Transaction(state, 0);
+    this.#leaks?.watch(transaction, state);
+    return transaction;
+  }
+
+  /**
+   * Begins a read-only serializable transaction as soon as there is a safe snapshot. Its reads are not
+   * tracked, and its commit cannot fail (Ports & Grittner 2012, §4.3).
+   */
+  async beginDeferrable(): Promise<Transaction> {
+    const state = await this.#host.beginDeferrable({}, false);
+    const transaction = new Transaction(state, 0);
+    this.#leaks?.watch(transaction, state);
+    return transaction;
+  }
+
+  /**
+   * Runs `body` in a transaction and commits it. After a conflict the body runs again. It may be synchronous
+   * or not, and must have no effects but those on the transaction, because it may run more than once.
+   *
+   * @returns the result of the body, once the transaction is durable.
+   * @throws the error of the body, after a rollback; KhonsuError `KHONSU_RETRIES_EXHAUSTED`,
+   *   `KHONSU_TIMEOUT`, `KHONSU_ABORTED`; errors of `Transaction.commit` that are no conflicts.
+   */
+  transact<R>(body: (tx: Transaction) => R | Promise<R>, options: TransactOptions = NO_OPTIONS): Promise<R> {
+    return transact(this.#attempts, body, options);
+  }
+
+  /**
+   * Iterates over commits in commit order, from now on or after `fromTimestamp`, with one event for each
+   * commit.
+   *
+   * @throws KhonsuError `KHONSU_WATCH_TOO_OLD`, `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`,
+   *   `KHONSU_STORE_CLOSED`; the iteration ends with `KHONSU_WATCH_OVERFLOW`, `KHONSU_ABORTED` or
+   *   `KHONSU_STORAGE_FAILED`.
+   */
+  watch(options: WatchOptions = {}): Watch {
+    return this.#host.watch(options);
+  }
+
+  stats(): Stats {
+    return this.#host.stats();
+  }
+
+  /**
+   * Refuses new transactions, ends open ones without a commit, waits for commits that are on their way to the
+   * storage, and closes the storage. Later calls return the same promise.
+   */
+  close(): Promise<void> {
+    return this.#host.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function warnOfLeak({ transactionId, begunAt }: LeakReport): void {
+  console.warn(
+    `Khonsu: the transaction ${transactionId} was forgotten while open, and was rolled back.\n${begunAt}`,
+  );
+}

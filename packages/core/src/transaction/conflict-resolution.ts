@@ -1,0 +1,100 @@
+/**
+ * Resolves write-write conflicts. A transaction has one if it writes a key that another transaction has
+ * committed after its snapshot was taken. `fail` aborts the transaction, `ignore` drops its write, `replace`
+ * keeps the write, and `append` merges its rows into the committed ones. A resolver function decides by
+ * itself.
+ */
+import type { RecordBatch } from "apache-arrow";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { WriteEntry } from "../isolation/write-set.ts";
+import type { Resolution } from "../isolation/write-validation.ts";
+import { appendRows, type StoredValue, toBatch } from "../table/stored-value.ts";
+import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
+
+export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
+
+/** How conflicts of a write are resolved. */
+export interface ConflictPolicy {
+  readonly onConflict: ConflictResolution;
+  /** The column by which `append` finds the rows to replace; undefined: all rows are added. */
+  readonly keyColumn: string | undefined;
+  /** Whether a batch without the key column is an error. If not, all its rows are added. */
+  readonly isKeyColumnRequired: boolean;
+}
+
+export type Entry = WriteEntry<StoredValue, ConflictPolicy>;
+
+export function resolveConflict(
+  entry: Entry,
+  committed: StoredValue | undefined,
+  committedAt: CommitTimestamp,
+): Resolution<StoredValue> {
+  const { onConflict } = entry.policy;
+  if (onConflict === "fail") return { kind: "abort" };
+  if (onConflict === "ignore") return { kind: "drop" };
+  if (entry.operation.kind === "touch" || entry.operation.kind === "guard") {
+    return resolveRow(entry.operation, onConflict);
+  }
+  if (typeof onConflict === "function") return askResolver(onConflict, entry, committed, committedAt);
+  const { operation } = entry;
+  if (operation.kind === "merge") return write(operation.merge(committed), true);
+  if (onConflict === "replace") return write(operation.kind === "put" ? operation.value : undefined, false);
+  // A delete has no rows that could be merged.
+  if (operation.kind !== "put") return { kind: "abort" };
+  return write(mergeRows(entry, committed, operation.value), true);
+}
+
+/** The changed row wins over what was committed. A deleted row cannot append, as a deleted key cannot. */
+function resolveRow(operation: Entry["operation"], onConflict: ConflictResolution): Resolution<StoredValue> {
+  const isDeletion = operation.kind === "touch" && operation.isDeletion;
+  return isDeletion && onConflict === "append" ? { kind: "abort" } : write(undefined, false);
+}
+
+function mergeRows(entry: Entry, committed: StoredValue | undefined, value: StoredValue): StoredValue {
+  return appendRows(committed, toBatch(value), keyColumnFor(entry.policy, committed, value), entry.key);
+}
+
+/** The key column; undefined if it is only the default and one side lacks the column. */
+function keyColumnFor(
+  policy: ConflictPolicy,
+  committed: StoredValue | undefined,
+  value: StoredValue,
+): string | undefined {
+  const { keyColumn, isKeyColumnRequired } = policy;
+  if (keyColumn === undefined || isKeyColumnRequired) return keyColumn;
+  const has = (side: StoredValue) => side.schema.fields.some((field) => field.name === keyColumn);
+  return has(value) && (committed === undefined || has(committed)) ? keyColumn : undefined;
+}
+
+function askResolver(
+  resolver: ConflictResolver,
+  entry: Entry,
+  committed: StoredValue | undefined,
+  committedAt: CommitTimestamp,
+): Resolution<StoredValue> {
+  const answer = callResolver(resolver, {
+    key: entry.key,
+    committed: committed === undefined ? undefined : toBatch(committed),
+    committedAt,
+    mine: ownRows(entry),
+    operation: operationName(entry),
+  });
+  if (answer === "drop" || answer === "abort") return { kind: answer };
+  return write(answer, false);
+}
+
+function write(value: StoredValue | undefined, isDerived: boolean): Resolution<StoredValue> {
+  return { kind: "write", value, isDerived };
+}
+
+function ownRows(entry: Entry): RecordBatch | undefined {
+  const { operation } = entry;
+  if (operation.kind === "put") return toBatch(operation.value);
+  const rows = operation.kind === "merge" ? operation.merge(undefined) : undefined;
+  return rows && toBatch(rows);
+}
+
+function operationName(entry: Entry): WriteConflict["operation"] {
+  if (entry.operation.kind === "put") return "write";
+  return entry.operation.kind === "merge" ? "append" : "delete";
+}

@@ -1,0 +1,98 @@
+/**
+ * Scans a range: merges the committed keys that the transaction sees with the keys that it has written, in
+ * order. The scan counts as read only as far as it has come, so that one that stops early conflicts with
+ * fewer writes.
+ */
+import type { RecordBatch } from "apache-arrow";
+import { contains, type KeyRange } from "../isolation/predicate.ts";
+import type { RangeRead } from "../isolation/range-tracker.ts";
+import type { VersionChain } from "../isolation/version-chain.ts";
+import { readAllNames } from "../row-api/row-names.ts";
+import type { ScanPlan } from "../store/options.ts";
+import { Rows } from "../table/rows.ts";
+import { type StoredValue, toBatch } from "../table/stored-value.ts";
+import type { TransactionState } from "./transaction-state.ts";
+
+/**
+ * @param readOwn gives the value of a key that the transaction has written, or undefined if it has deleted
+ *   the key.
+ * @param check throws if the transaction has ended since the last key.
+ */
+export function* scanRange(
+  state: TransactionState,
+  { range, isReverse, limit }: ScanPlan,
+  readOwn: (key: string) => StoredValue | undefined,
+  check: () => void,
+): Generator<readonly [string, RecordBatch], void, undefined> {
+  const { reads } = state.host.manager;
+  const own = ownKeys(state, range, isReverse);
+  const committed = committedKeys(state, range, isReverse);
+  const hidden: string[] = [];
+  let seen: RangeRead | undefined;
+  let nextCommitted = committed.next();
+  let nextOwn = 0;
+  let count = 0;
+  while (count < limit) {
+    const chain = nextCommitted;
+    const ownKey = own[nextOwn];
+    if (chain === undefined && ownKey === undefined) break;
+    const isOwn = ownKey !== undefined && (chain === undefined || isBefore(ownKey, chain.key, isReverse));
+    const isBoth = chain !== undefined && ownKey === chain.key;
+    const key = isOwn || isBoth ? ownKey! : chain!.key;
+    if (isOwn || isBoth) nextOwn++;
+    const entry = state.entry(key);
+    let value: StoredValue | undefined;
+    if (entry !== undefined && entry.operation.kind !== "ensure") {
+      value = readOwn(key);
+      hidden.push(key);
+    } else if (chain !== undefined && !isOwn) {
+      const version = reads.visible(state.active, chain.newest);
+      value = version.value;
+      if (value !== undefined) reads.track(state.active, version);
+      if (state.active.level === "read-committed" && value instanceof Rows) readAllNames(state, key);
+    }
+    if (value === undefined) {
+      if (!isOwn) nextCommitted = committed.next();
+      continue;
+    }
+    count++;
+    const reached = isReverse ? { ...range, low: key } : { low: range.low, high: key, isHighIncluded: true };
+    if (seen === undefined) seen = reads.trackRange(state.active, reached, hidden);
+    else Object.assign(seen, reached);
+    yield [key, toBatch(value)];
+    check();
+    // The next key is looked up only now, because keys may come and go while the consumer handles this one.
+    if (!isOwn) nextCommitted = committed.next();
+  }
+  if (count < limit) {
+    if (seen === undefined) reads.trackRange(state.active, range, hidden);
+    else Object.assign(seen, range);
+  }
+}
+
+function isBefore(a: string, b: string, isReverse: boolean): boolean {
+  return isReverse ? a > b : a < b;
+}
+
+/** The keys that the transaction has written so far, within `range`, in order. */
+function ownKeys(state: TransactionState, range: KeyRange, isReverse: boolean): string[] {
+  const keys: string[] = [];
+  for (const entry of state.writes.entries) {
+    if (entry.operation.kind !== "ensure" && contains(range, entry.key)) keys.push(entry.key);
+  }
+  keys.sort((a, b) => (isBefore(a, b, isReverse) ? -1 : 1));
+  return keys;
+}
+
+function committedKeys(state: TransactionState, range: KeyRange, isReverse: boolean) {
+  const { store } = state.host.manager;
+  // `descend` excludes its bound, so an included bound becomes the next larger string, which ends in a zero
+  // unit.
+  const above = range.isHighIncluded ? `${range.high}\0` : range.high;
+  const cursor = isReverse ? store.descend(above) : store.ascend(range.low);
+  const next = (): VersionChain<StoredValue> | undefined => {
+    const chain = cursor.next();
+    return chain !== undefined && contains(range, chain.key) ? chain : undefined;
+  };
+  return { next };
+}

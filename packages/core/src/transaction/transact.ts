@@ -1,0 +1,215 @@
+/**
+ * Runs the body of a transaction until it commits. After a conflict the body runs again following a pause;
+ * after `retry` it runs again once a key or range that it has read changes. Embedded stores and clusters
+ * share this loop: each implements `TransactHost`, which begins an attempt, commits it, and waits for a
+ * change.
+ */
+
+import { type ConflictDetail, KhonsuError } from "../errors.ts";
+import { checkTransactOptions, type TransactOptions } from "../store/options.ts";
+import type { Runtime } from "../store/runtime.ts";
+import { AbortScope } from "./abort-scope.ts";
+import { isPromise } from "./promise.ts";
+import { type BodyOutcome, runBody } from "./run-body.ts";
+import type { ScopedState } from "./scoped-state.ts";
+
+/** The reason of a failed attempt after which another one may succeed. */
+export interface Conflict extends Error {
+  readonly code: string;
+  readonly conflicts: readonly ConflictDetail[];
+}
+
+/** The store, or session, in which `transact` runs a body. */
+export interface TransactHost<S extends ScopedState, T, O extends TransactOptions> {
+  readonly runtime: Runtime;
+  /** The default of the option. */
+  readonly maxRetries: number;
+  /**
+   * Begins an attempt.
+   *
+   * @param hasWaited whether an earlier attempt has called `retry`. This one may do so too, and needs its
+   *   reads tracked.
+   */
+  begin(options: O, hasWaited: boolean, abort: AbortScope | undefined): S | Promise<S>;
+  handleOf(state: S): T;
+  /** Commits the attempt, or rolls it back and throws. Returns a promise only if it has to wait. */
+  commit(state: S, abort: AbortScope | undefined): unknown;
+  /**
+   * Called after a body has thrown. Rejects with a conflict if the body has read data that were outdated when
+   * the transaction began: the error may come from them, and the body runs again. A host whose snapshots are
+   * always current leaves it out.
+   */
+  confirmFailure?(state: S): Promise<void>;
+  /** Rolls the transaction back, and waits until a key or range that it has read changes. */
+  waitForChange(state: S, abort: AbortScope | undefined): Promise<void>;
+  /** Whether another attempt may succeed after this error. */
+  isConflict(error: unknown): boolean;
+  /** The conflict as an error for the caller of `transact`. */
+  toConflict(error: unknown): Conflict;
+  /** Milliseconds to wait before the retry with this number, counted from 1. */
+  pauseBefore(retry: number): number;
+  noteRetry(): void;
+}
+
+/** The steps of an attempt that are done already. */
+interface Attempt<S, R> {
+  readonly begun?: S | Promise<S>;
+  readonly outcome?: BodyOutcome<R> | Promise<BodyOutcome<R>>;
+  readonly failure?: CommitFailure;
+}
+
+/** The error of the host's `commit`. */
+class CommitFailure {
+  readonly error: unknown;
+
+  constructor(error: unknown) {
+    this.error = error;
+  }
+}
+
+/**
+ * @param body must have no effects but those on the transaction, because it may run more than once.
+ * @throws what the body throws; KhonsuError `KHONSU_RETRIES_EXHAUSTED`, `KHONSU_TIMEOUT`, `KHONSU_ABORTED`;
+ *   errors of the host's `commit` that are no conflicts.
+ */
+export function transact<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+): Promise<R> {
+  try {
+    checkTransactOptions(options);
+    if (options.signal === undefined && options.timeout === undefined) return runAtOnce(host, body, options);
+    return runUntil(host, body, options);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/**
+ * Runs the first attempt without an async function, as far as it needs no waiting. Most transactions of an
+ * embedded store end here. An `await`, or the state of an async function, costs as much as a small
+ * transaction.
+ */
+function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+): Promise<R> {
+  const begun = host.begin(options, false, undefined);
+  if (isPromise(begun)) return run(host, body, options, undefined, { begun });
+  const outcome = runBody(begun, host.handleOf(begun), body, undefined);
+  if (isPromise(outcome) || outcome.kind !== "done")
+    return run(host, body, options, undefined, { begun, outcome });
+  const committing = tryCommit(host, begun);
+  const goOn = (failure: CommitFailure) => run(host, body, options, undefined, { begun, outcome, failure });
+  if (committing instanceof CommitFailure) return goOn(committing);
+  const { result } = outcome;
+  if (!isPromise(committing)) return Promise.resolve(result);
+  return committing.then(
+    () => result,
+    (error) => goOn(new CommitFailure(error)),
+  );
+}
+
+function tryCommit<S extends ScopedState, T, O extends TransactOptions>(
+  host: TransactHost<S, T, O>,
+  state: S,
+): unknown {
+  try {
+    return host.commit(state, undefined);
+  } catch (error) {
+    return new CommitFailure(error);
+  }
+}
+
+/** Runs attempts until one commits, or until the signal or the timeout of the options ends the call. */
+async function runUntil<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+): Promise<R> {
+  using abort = new AbortScope(host.runtime, options.signal, options.timeout);
+  return await run(host, body, options, abort, {});
+}
+
+/** Finishes the first attempt, and runs more attempts until one commits. */
+async function run<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  abort: AbortScope | undefined,
+  first: Attempt<S, R>,
+): Promise<R> {
+  const maxRetries = options.maxRetries ?? host.maxRetries;
+  let attempt = first;
+  let hasWaited = false;
+  for (let retries = 0; ; attempt = {}) {
+    if (abort?.error !== undefined) throw abort.error;
+    const begun = attempt.begun ?? host.begin(options, hasWaited, abort);
+    const state = isPromise(begun) ? await begun : begun;
+    const running = attempt.outcome ?? runBody(state, host.handleOf(state), body, abort);
+    const outcome = isPromise(running) ? await running : running;
+    if (abort?.error !== undefined && outcome.kind !== "failed") {
+      state.rollback(abort.error);
+      throw abort.error;
+    }
+    if (outcome.kind === "waits") {
+      hasWaited = true;
+      await host.waitForChange(state, abort);
+      continue;
+    }
+    try {
+      if (outcome.kind === "failed") throw await failureOf(host, state, outcome.error, abort);
+      if (attempt.failure !== undefined) throw attempt.failure.error;
+      const committing = host.commit(state, abort);
+      if (isPromise(committing)) await committing;
+      return outcome.result;
+    } catch (error) {
+      // The transaction is still open if a nested one goes on after the body has returned.
+      state.rollback(undefined);
+      if (!host.isConflict(error)) throw error;
+      if (++retries > maxRetries) throw exhausted(host.toConflict(error), retries);
+      host.noteRetry();
+    }
+    await pause(host.runtime, host.pauseBefore(retries), abort);
+  }
+}
+
+/** The error of the body, or a conflict if the body has read outdated data. */
+async function failureOf<S extends ScopedState, T, O extends TransactOptions>(
+  host: TransactHost<S, T, O>,
+  state: S,
+  error: unknown,
+  abort: AbortScope | undefined,
+): Promise<unknown> {
+  if (host.confirmFailure === undefined || host.isConflict(error)) return error;
+  const confirming = host.confirmFailure(state);
+  try {
+    await (abort === undefined ? confirming : abort.race(confirming));
+    return error;
+  } catch (conflict) {
+    return conflict;
+  }
+}
+
+async function pause(runtime: Runtime, milliseconds: number, abort: AbortScope | undefined): Promise<void> {
+  if (milliseconds === 0) return;
+  let cancel = () => {};
+  const elapsed = new Promise<void>((resolve) => {
+    cancel = runtime.schedule(milliseconds, resolve);
+  });
+  try {
+    await (abort === undefined ? elapsed : abort.race(elapsed));
+  } finally {
+    cancel();
+  }
+}
+
+function exhausted(cause: Conflict, attempts: number): KhonsuError {
+  return new KhonsuError(
+    "KHONSU_RETRIES_EXHAUSTED",
+    `Cannot commit: ${attempts} attempts conflicted, the last with ${cause.code}`,
+    { retryable: true, cause, conflicts: cause.conflicts },
+  );
+}

@@ -1,0 +1,158 @@
+/**
+ * What the body of a transaction may do, in an embedded store and in a cluster. A read returns the value in
+ * an embedded store and a promise of it in a cluster. A body that awaits its reads runs in both.
+ */
+import type { RecordBatch, Table } from "apache-arrow";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { KeySelection } from "../key.ts";
+import type { RowType } from "../row-codec/row-type.ts";
+import type { ConflictResolution } from "./conflict-resolution.ts";
+import type { TransactionStatus } from "./scoped-state.ts";
+
+export type MaybePromise<T> = T | Promise<T>;
+
+/**
+ * A batch, or a table, whose chunks are combined. Columns have different names, and as many values as there
+ * are rows.
+ */
+export type BatchInput = RecordBatch | Table;
+
+export type ScanOptions = KeySelection & {
+  /** From the last key to the first. Default: false. */
+  readonly reverse?: boolean | undefined;
+  /** The largest number of keys. Default: no limit. */
+  readonly limit?: number | undefined;
+};
+
+export interface MergeOptions {
+  /** How a write-write conflict on this key is resolved. Default: the transaction's setting. */
+  readonly onConflict?: ConflictResolution | undefined;
+  /** The column whose values tell rows apart. Default: the transaction's setting. `null`: none. */
+  readonly keyColumn?: string | null | undefined;
+}
+
+export interface WriteOptions extends MergeOptions {
+  /** Write only if this is the key's committed version (see `version`). Excludes `ifAbsent`. */
+  readonly ifVersion?: CommitTimestamp | undefined;
+  /** Write only if the key is absent. Default: false. */
+  readonly ifAbsent?: boolean | undefined;
+}
+
+/** New values for some columns of a row, its key apart. */
+export type RowChanges<R extends object, K extends keyof R> = Partial<Omit<R, K>>;
+
+/** The rows of a table by their keys. A body that awaits all but `upsert` runs in every kind of store. */
+export interface RowTableContext<R extends object, K extends keyof R> {
+  /** The row with this key; undefined if it is not there. */
+  get(key: R[K]): MaybePromise<R | undefined>;
+  /** All rows as of now. */
+  rows(): MaybePromise<Iterable<R>>;
+  /** Adds the row, or replaces the one with its key. */
+  upsert(row: R): void;
+  /** Changes some columns of a row, and returns whether the row was there. */
+  update(key: R[K], changes: RowChanges<R, K>): MaybePromise<boolean>;
+  /** Deletes the row with this key, which need not be there. */
+  delete(key: R[K]): MaybePromise<void>;
+}
+
+export interface TransactionContext {
+  /** Unique over all transactions of all stores. */
+  readonly id: string;
+  /** The rows of `key` in order, with this transaction's own writes; undefined if the key is absent. */
+  read(key: string): MaybePromise<RecordBatch | undefined>;
+  /** As `read`, without combining chunks. */
+  readTable(key: string): MaybePromise<Table | undefined>;
+  has(key: string): MaybePromise<boolean>;
+  /**
+   * The commit that wrote the visible version of `key`; undefined if the key is absent. Own writes do not
+   * count.
+   */
+  version(key: string): MaybePromise<CommitTimestamp | undefined>;
+  /** The selected keys in order, with their rows and with this transaction's own writes. */
+  scan(
+    options?: ScanOptions,
+  ): Iterable<readonly [string, RecordBatch]> | AsyncIterable<readonly [string, RecordBatch]>;
+  /** Replaces the rows of `key`. The batch is not copied, so the caller must not change it afterwards. */
+  write(key: string, batch: BatchInput, options?: WriteOptions): void;
+  delete(key: string, options?: WriteOptions): void;
+  /** Adds rows at the end of `key` without reading it. The schema must fit. An absent key is created. */
+  append(key: string, rows: BatchInput, options?: MergeOptions): void;
+  /** As `append`, but a row replaces the one that has the same value in the key column. */
+  upsert(key: string, rows: BatchInput, options?: MergeOptions): void;
+  /**
+   * Reads `key` and writes what `fn` returns. Undefined stands for an absent key, both as argument and as
+   * result.
+   */
+  update(
+    key: string,
+    fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
+    options?: WriteOptions,
+  ): MaybePromise<void>;
+  /**
+   * The rows of `key` by the key column of `type`, which `rowType` makes. `onConflict` is not a resolver
+   * function.
+   */
+  table<R extends object, K extends keyof R & string>(
+    key: string,
+    type: RowType<R, K>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): RowTableContext<R, K>;
+  /**
+   * Protects `key` without writing it: a concurrent transaction that writes the key conflicts with this one.
+   */
+  ensure(key: string): MaybePromise<void>;
+  /** Rolls back, and runs the body again once a key or range that it has read changes. Only in `transact`. */
+  retry(): never;
+  /** `retry` unless `condition` holds. */
+  check(condition: boolean): void;
+  /**
+   * Runs `first`. If it calls `retry`, its writes are undone and `second` runs. If both do, the transaction
+   * waits for a change of what either has read.
+   */
+  orElse<R>(first: (tx: this) => R, second: (tx: this) => R): R;
+  /**
+   * Runs `body` as a nested transaction. If it throws, its writes are undone, and the outer transaction can
+   * go on.
+   */
+  nested<R>(body: (tx: this) => R): R;
+  /** Names a point to which writes can be undone. A second point of one name hides the first. */
+  savepoint(name: string): void;
+  /** Undoes all writes since the savepoint, and keeps the savepoint. */
+  rollbackTo(name: string): void;
+  /** Removes the savepoint and those after it, and keeps the writes. */
+  release(name: string): void;
+  /** Registers a function that is called once the transaction has committed and is durable. */
+  onCommit(hook: (timestamp: CommitTimestamp) => void): void;
+  /**
+   * Registers a function that is called when the transaction, or the nested one that registers it, is rolled
+   * back.
+   */
+  onRollback(hook: () => void): void;
+}
+
+/**
+ * A transaction that its caller ends. `using` rolls it back at the end of the scope unless it has been
+ * committed.
+ */
+export interface OpenTransaction extends TransactionContext, Disposable, AsyncDisposable {
+  readonly status: TransactionStatus;
+  /**
+   * The place in the commit order; undefined before the commit. Without writes it is the timestamp of the
+   * snapshot.
+   */
+  readonly commitTimestamp: CommitTimestamp | undefined;
+  /** The keys whose writes `ignore` or a resolver function has dropped. Empty until the commit. */
+  readonly ignoredKeys: readonly string[];
+  /**
+   * Rejects if the commit is bound to fail, since something that was read has changed. Only transactions of a
+   * cluster have it.
+   */
+  validate?(): Promise<void>;
+  /** Certifies the transaction and makes all its writes visible at once. Resolves once they are durable. */
+  commit(): Promise<CommitTimestamp>;
+  /**
+   * Ends the transaction without a change. Does nothing after a rollback or `commit`, so it may stand in a
+   * `finally`.
+   */
+  rollback(): void;
+}

@@ -1,0 +1,68 @@
+/**
+ * The state of a transaction in an embedded store: its snapshot and reads (`active`), its writes, and its
+ * store.
+ */
+
+import type { ActiveTransaction } from "../isolation/active-transaction.ts";
+import type { RowKey } from "../isolation/row-names.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { TransactionManager } from "../isolation/transaction-manager.ts";
+import { WriteSet } from "../isolation/write-set.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import type { ConflictPolicy, Entry } from "./conflict-resolution.ts";
+import { type ScopedHost, ScopedState } from "./scoped-state.ts";
+
+export type Manager = TransactionManager<StoredValue, ConflictPolicy>;
+
+/** What a transaction needs of its store. */
+export interface TransactionHost extends ScopedHost {
+  readonly manager: Manager;
+  /** Whether there is, or may be, a table whose rows have names. */
+  hasTables: boolean;
+  /** Prefix of transaction ids. */
+  readonly name: string;
+  /**
+   * Throws a `CommitConflict` if `transact` runs the transaction, because it is cheaper than an error.
+   * Returns a promise only if the commit has to wait for the storage.
+   */
+  commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp>;
+  rolledBack(state: TransactionState): void;
+}
+
+/** A read of a single row, there or not. */
+export interface RowRead {
+  readonly table: string;
+  readonly row: RowKey;
+}
+
+export class TransactionState extends ScopedState<TransactionHost> {
+  readonly active: ActiveTransaction<StoredValue>;
+  readonly policy: ConflictPolicy;
+  readonly writes = new WriteSet<StoredValue, ConflictPolicy>();
+  /** The rows that were read and whose names are not looked up yet. Undefined until a row is read. */
+  rowReads: RowRead[] | undefined = undefined;
+
+  constructor(
+    host: TransactionHost,
+    active: ActiveTransaction<StoredValue>,
+    policy: ConflictPolicy,
+    isManaged: boolean,
+  ) {
+    super(host, isManaged);
+    this.active = active;
+    this.policy = policy;
+  }
+
+  get isReadOnly(): boolean {
+    return this.active.isReadOnly;
+  }
+
+  entry(key: string): Entry | undefined {
+    return this.writes.get(key);
+  }
+
+  protected letGo(): void {
+    this.host.manager.rollback(this.active);
+    this.host.rolledBack(this);
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * The handle of a transaction in an embedded store. Reads, writes and scans are synchronous; only `commit` is
+ * awaited.
+ */
+import type { RecordBatch, Table } from "apache-arrow";
+import { toRecordBatch } from "../arrow/batch-input.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { checkKey } from "../key.ts";
+import { KeyedTable } from "../row-api/keyed-table.ts";
+import { RowsOperation } from "../row-api/rows-operation.ts";
+import type { RowType } from "../row-codec/row-type.ts";
+import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
+import { toBatch, toTable } from "../table/stored-value.ts";
+import type { Entry } from "./conflict-resolution.ts";
+import { readCommitted, readOwn, readValue } from "./reads.ts";
+import { scanRange } from "./scan.ts";
+import type {
+  BatchInput,
+  MergeOptions,
+  OpenTransaction,
+  ScanOptions,
+  WriteOptions,
+} from "./transaction-context.ts";
+import { TransactionHandle } from "./transaction-handle.ts";
+import type { TransactionState } from "./transaction-state.ts";
+import { addRows, ensure, put } from "./writes.ts";
+
+const DELETE = { kind: "delete" } as const;
+
+export class Transaction extends TransactionHandle implements OpenTransaction {
+  readonly #state: TransactionState;
+  readonly #scope: number;
+
+  /** @internal */
+  constructor(state: TransactionState, scope: number) {
+    super();
+    this.#state = state;
+    this.#scope = scope;
+  }
+
+  protected get state(): TransactionState {
+    return this.#state;
+  }
+
+  protected get scope(): number {
+    return this.#scope;
+  }
+
+  protected handleOf(scope: number): this {
+    return new Transaction(this.#state, scope) as this;
+  }
+
+  get id(): string {
+    return `${this.#state.host.name}-${this.#state.active.sequence}`;
+  }
+
+  /** The keys whose writes `ignore` or a resolver function has dropped. Empty until the commit. */
+  get ignoredKeys(): readonly string[] {
+    const { status, writes } = this.#state;
+    if (status !== "committed" && status !== "committing") return [];
+    const isIgnored = ({ isIgnored, operation }: Entry) =>
+      isIgnored || (operation instanceof RowsOperation && operation.hasIgnored);
+    return writes.entries.filter(isIgnored).map((entry) => entry.key);
+  }
+
+  /**
+   * The rows of `key` in order, with this transaction's own writes; undefined if the key is absent. A batch
+   * that was written whole is returned without a copy. Several chunks are combined at the first read.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_TRANSACTION_CLOSED`, `KHONSU_STORE_CLOSED`,
+   *   `KHONSU_STORAGE_FAILED`.
+   */
+  read(key: string): RecordBatch | undefined {
+    const value = readValue(this.#state, this.#scope, key);
+    return value === undefined ? undefined : toBatch(value);
+  }
+
+  /** As `read`, without combining chunks. */
+  readTable(key: string): Table | undefined {
+    const value = readValue(this.#state, this.#scope, key);
+    return value === undefined ? undefined : toTable(value);
+  }
+
+  has(key: string): boolean {
+    return readValue(this.#state, this.#scope, key) !== undefined;
+  }
+
+  version(key: string): CommitTimestamp | undefined {
+    this.#state.checkUsable(this.#scope);
+    const version = readCommitted(this.#state, key);
+    return version?.value === undefined ? undefined : version.timestamp;
+  }
+
+  /**
+   * The selected keys with their rows, in the order of UTF-16 code units. Keys that the transaction writes
+   * during the iteration are not added to it.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
+   */
+  scan(options: ScanOptions = {}): IterableIterator<readonly [string, RecordBatch]> {
+    this.#state.checkUsable(this.#scope);
+    const check = () => this.#state.checkUsable(this.#scope);
+    return scanRange(
+      this.#state,
+      scanPlan(options),
+      (key) => readOwn(this.#state, this.#state.entry(key)!),
+      check,
+    );
+  }
+
+  /**
+   * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_INVALID_BATCH`, `KHONSU_INVALID_OPTION`,
+   *   `KHONSU_READ_ONLY`, and `KHONSU_VERSION_MISMATCH` if `ifVersion` or `ifAbsent` does not hold. The
+   *   transaction goes on as before.
+   */
+  write(key: string, batch: BatchInput, options?: WriteOptions): void {
+    this.#state.checkWritable(this.#scope);
+    checkKey(key);
+    const value = toRecordBatch(batch);
+    put(this.#state, key, { kind: "put", value }, options);
+  }
+
+  delete(key: string, options?: WriteOptions): void {
+    this.#state.checkWritable(this.#scope);
+    checkKey(key);
+    put(this.#state, key, DELETE, options);
+  }
+
+  append(key: string, rows: BatchInput, options?: MergeOptions): void {
+    const policy = mergePolicy(this.#state.policy, options);
+    this.#state.checkWritable(this.#scope);
+    addRows(this.#state, key, rows, policy, undefined);
+  }
+
+  /**
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_SCHEMA_MISMATCH`.
+   *   The commit throws them if the fault is in the committed rows.
+   */
+  upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
+    const policy = upsertPolicy(this.#state.policy, options);
+    this.#state.checkWritable(this.#scope);
+    addRows(this.#state, key, rows, policy, policy.keyColumn);
+  }
+
+  /**
+   * The rows of `key` by the key column of `type` (see `rowType`). Transactions that read and change
+   * different rows do not conflict. The first change by key of a value that was written whole still writes
+   * it whole.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
+   *   can only decide about whole tables.
+   */
+  override table<R extends object, K extends keyof R & string>(
+    key: string,
+    type: RowType<R, K>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): KeyedTable<R, K> {
+    this.#state.checkUsable(this.#scope);
+    checkKey(key);
+    return new KeyedTable(this.#state, this.#scope, key, type, rowPolicy(this.#state.policy, options));
+  }
+
+  update(
+    key: string,
+    fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
+    options?: WriteOptions,
+  ): void {
+    const result = fn(this.read(key));
+    if (result === undefined) this.delete(key, options);
+    else this.write(key, result, options);
+  }
+
+  ensure(key: string): void {
+    this.#state.checkWritable(this.#scope);
+    ensure(this.#state, key);
+  }
+
+  /**
+   * Certifies the transaction and makes all its writes visible at once. The promise resolves once the writes,
+   * and the commits that the transaction has read, are durable. Each error but the last two means that it was
+   * rolled back.
+   *
+   * @throws KhonsuError `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE` (a retry can help),
+   *   `KHONSU_VERSION_MISMATCH`, `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`,
+   *   `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_RESOLVER_FAILED`; `KHONSU_STORAGE_FAILED`: the writes may or may
+   *   not be on disk; `KHONSU_HOOK_FAILED`: the transaction has committed.
+   */
+  commit(): Promise<CommitTimestamp> {
+    try {
+      this.#state.checkByHand(this.#scope, "commit");
+      return Promise.resolve(this.#state.host.commit(this.#state));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Puts the writes of a transaction into its write set. The store changes only when the transaction commits.
+ */
+import type { RecordBatch } from "apache-arrow";
+import { toRecordBatch } from "../arrow/batch-input.ts";
+import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
+import { ANY_COMMIT, versionMismatch } from "../isolation/write-validation.ts";
+import { checkKey } from "../key.ts";
+import { namedTable, ROWS_BY_NAME_MAX, upsertByName } from "../row-api/row-writes.ts";
+import { RowsOperation } from "../row-api/rows-operation.ts";
+import { checkExpectation, mergePolicy } from "../store/options.ts";
+import { appendRows, type StoredValue } from "../table/stored-value.ts";
+import type { ConflictPolicy, Entry } from "./conflict-resolution.ts";
+import { MergeOperation } from "./merge-operation.ts";
+import { readCommitted } from "./reads.ts";
+import type { BatchInput, WriteOptions } from "./transaction-context.ts";
+import type { TransactionState } from "./transaction-state.ts";
+
+const ENSURE = { kind: "ensure" } as const;
+
+/** Replaces or deletes the value of a key. */
+export function put(
+  state: TransactionState,
+  key: string,
+  operation: Operation<StoredValue>,
+  options: WriteOptions | undefined,
+): void {
+  const former = state.entry(key);
+  const policy = options === undefined ? state.policy : mergePolicy(state.policy, options);
+  const expected =
+    options === undefined ? former?.expected : (expect(state, key, options) ?? former?.expected);
+  const entry = new WriteEntry(key, operation, expected, policy);
+  const { active } = state;
+  if (active.level === "read-committed") {
+    // An expected version has just been read. Without one, a second write replaces the same commit as the
+    // first, if the key had been read by then.
+    const { baseline = ANY_COMMIT } = former ?? {};
+    const isNewlyRead = baseline === ANY_COMMIT || expected !== former?.expected;
+    entry.baseline = isNewlyRead ? state.host.manager.baseline(active, key) : baseline;
+  }
+  setEntry(state, entry, former);
+}
+
+/**
+ * Adds rows to a key.
+ *
+ * @param keyColumn the column by which rows replace others; undefined: all rows are added at the end.
+ */
+export function addRows(
+  state: TransactionState,
+  key: string,
+  rows: BatchInput,
+  policy: ConflictPolicy,
+  keyColumn: string | undefined,
+): void {
+  checkKey(key);
+  const batch = toRecordBatch(rows);
+  if (keyColumn !== undefined && changesRows(state, key, batch, policy, keyColumn)) {
+    upsertByName(state, key, batch, policy, keyColumn);
+    return;
+  }
+  // The result may be a table.
+  if (keyColumn !== undefined) state.host.hasTables = true;
+  const former = state.entry(key);
+  const operation = mergeInto(former, key, batch, keyColumn);
+  const entry = new WriteEntry(key, operation, former?.expected, policy);
+  // Rows that are added to a write of this transaction become part of that write, and keep its baseline.
+  entry.baseline = former?.baseline;
+  setEntry(state, entry, former);
+}
+
+/** Whether an upsert changes single rows. Otherwise it writes the table as a whole. */
+function changesRows(
+  state: TransactionState,
+  key: string,
+  { numRows }: RecordBatch,
+  { onConflict }: ConflictPolicy,
+  keyColumn: string,
+): boolean {
+  // A resolver function decides about the whole table.
+  if (!state.host.hasTables || numRows > ROWS_BY_NAME_MAX || typeof onConflict === "function") return false;
+  const former = state.entry(key)?.operation;
+  const isWhole = former !== undefined && former.kind !== "ensure" && !(former instanceof RowsOperation);
+  return !isWhole && namedTable(state, key, keyColumn) !== undefined;
+}
+
+/** Protects a key from changes by others. A key that the transaction writes is protected already. */
+export function ensure(state: TransactionState, key: string): void {
+  if (state.entry(key) !== undefined) return;
+  readCommitted(state, key);
+  state.writes.set(new WriteEntry(key, ENSURE, undefined, state.policy));
+}
+
+function setEntry(state: TransactionState, entry: Entry, former: Entry | undefined): void {
+  if (former?.isReadBack === true) entry.isReadBack = true;
+  state.writes.set(entry);
+}
+
+/** Checks `ifVersion` or `ifAbsent` against the visible version. The commit checks the expectation again. */
+function expect(state: TransactionState, key: string, options: WriteOptions): Expectation | undefined {
+  checkExpectation(options);
+  const { ifVersion, ifAbsent } = options;
+  if (ifAbsent !== true && ifVersion === undefined) return undefined;
+  const version = readCommitted(state, key);
+  const isAbsent = version?.value === undefined;
+  const holds = ifVersion === undefined ? isAbsent : !isAbsent && version.timestamp === ifVersion;
+  if (!holds) throw versionMismatch(key, ifVersion, version);
+  return ifVersion === undefined ? { kind: "absent" } : { kind: "version", timestamp: ifVersion };
+}
+
+/** The operation of `former` with rows added. */
+function mergeInto(
+  former: Entry | undefined,
+  key: string,
+  rows: RecordBatch,
+  keyColumn: string | undefined,
+): Operation<StoredValue> {
+  const operation = former?.operation;
+  if (operation?.kind === "put") {
+    return { kind: "put", value: appendRows(operation.value, rows, keyColumn, key) };
+  }
+  if (operation?.kind === "delete") {
+    return { kind: "put", value: appendRows(undefined, rows, keyColumn, key) };
+  }
+  if (operation instanceof RowsOperation) {
+    return MergeOperation.ofChanges(key, operation).followedBy(rows, keyColumn);
+  }
+  return operation instanceof MergeOperation
+    ? operation.followedBy(rows, keyColumn)
+    : MergeOperation.of(key, rows, keyColumn);
+}

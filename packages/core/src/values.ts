@@ -1,0 +1,44 @@
+/**
+ * The Arrow data of the store: checking, combining and encoding record batches. Start at `stored-value.ts`,
+ * which says what the value of a key is. `rows.ts` holds a table whose rows are changed by key. `ipc.ts`
+ * encodes a value as bytes.
+ *
+ * The exports are for storages and transports, as `@khonsu/core/values`.
+ */
+export { ownSchema } from "./arrow/adopt-type.ts";
+export { toRecordBatch } from "./arrow/batch-input.ts";
+export { checkRows } from "./arrow/check-rows.ts";
+export type { KeyValue } from "./arrow/key-value.ts";
+export { retypeBatch } from "./arrow/retype.ts";
+export { sameSchema } from "./arrow/same-schema.ts";
+export { assertSchemaFits } from "./arrow/schema.ts";
+export { xxHash32 } from "./ipc/checksum.ts";
+export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
+export { decodeForeign } from "./ipc/foreign-ipc.ts";
+export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
+export { emptyBatch, type MessageBatches, readMessages } from "./ipc/read-messages.ts";
+export { nameFields } from "./ipc/read-stream.ts";
+export {
+  bodyBytesOf,
+  type Decompress,
+  type FileFooter,
+  openMessage,
+  readFooter,
+  type StreamMessage,
+} from "./ipc/stream-message.ts";
+export type { ChunkedValue } from "./table/chunked-value.ts";
+export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
+export type { Rows } from "./table/rows.ts";
+export { deleteRows, findRows, keyColumnOf, keysIn } from "./table/rows-by-key.ts";
+export {
+  appendRows,
+  chunksAddedTo,
+  chunksOf,
+  fromChunks,
+  mergeToBatch,
+  rowCount,
+  type StoredValue,
+  toBatch,
+  toTable,
+} from "./table/stored-value.ts";
+export { type TableRecords, type TableRow, type TableSegment, tableOf } from "./table/table-records.ts";

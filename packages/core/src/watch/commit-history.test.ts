@@ -1,0 +1,60 @@
+/** Tests the ring of latest commits: their order, their keys, and what happens when the ring is full. */
+import { expect, test } from "vitest";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { WriteEntry } from "../isolation/write-set.ts";
+import { DEFAULT_POLICY } from "../store/options.ts";
+import type { Entry } from "../transaction/conflict-resolution.ts";
+import { CommitHistory, committedOf } from "./commit-history.ts";
+
+function deleted(...keys: readonly string[]): Entry[] {
+  return keys.map((key) => new WriteEntry(key, { kind: "delete" }, undefined, DEFAULT_POLICY));
+}
+
+function recordAll(history: CommitHistory, ...commits: readonly (readonly string[])[]): void {
+  commits.forEach((keys, index) => {
+    history.record((index + 1) as CommitTimestamp, deleted(...keys));
+  });
+}
+
+test("the latest commits come oldest first, each with its own keys, however many the slot had before", () => {
+  const history = new CommitHistory(2, 0 as CommitTimestamp);
+  recordAll(history, ["a", "b", "c"], ["d"], ["e"], ["f", "g"], ["h"]);
+  expect([...history].map(({ timestamp, keys }) => [timestamp, ...keys])).toEqual([
+    [4, "f", "g"],
+    [5, "h"],
+  ]);
+  expect([...history].map(({ values }) => values.length)).toEqual([2, 1]);
+  expect(history.forgottenUpTo).toBe(3);
+});
+
+test("with room left, all commits after the last one before the store was opened are there", () => {
+  const history = new CommitHistory(10, 7 as CommitTimestamp);
+  expect([history.forgottenUpTo, ...history]).toEqual([7]);
+  history.record(8 as CommitTimestamp, deleted("a"));
+  expect(history.forgottenUpTo).toBe(7);
+});
+
+test("hundreds of keys in a commit, and many commits after it, leave the latest ones", () => {
+  const history = new CommitHistory(3, 0 as CommitTimestamp);
+  const many = Array.from({ length: 300 }, (_, i) => `key ${i}`);
+  recordAll(history, ["a"], many, ["b"], many);
+  expect([...history].map(({ keys }) => keys)).toEqual([many, ["b"], many]);
+  recordAll(history, ...Array.from({ length: 1000 }, (_, i) => [`x ${i}`, "y"]));
+  expect([...history].map(({ keys }) => keys)).toEqual([997, 998, 999].map((i) => [`x ${i}`, "y"]));
+});
+
+test("without room, each commit is forgotten at once", () => {
+  const history = new CommitHistory(0, 0 as CommitTimestamp);
+  recordAll(history, ["a"]);
+  expect([...history]).toEqual([]);
+  expect(history.forgottenUpTo).toBe(1);
+});
+
+test("writes that were dropped are no part of the commit", () => {
+  const [kept, dropped] = deleted("a", "b");
+  dropped!.isDropped = true;
+  const history = new CommitHistory(1, 0 as CommitTimestamp);
+  history.record(1 as CommitTimestamp, [dropped!, kept!]);
+  expect([...history].map(({ keys }) => keys)).toEqual([["a"]]);
+  expect(committedOf(1 as CommitTimestamp, [dropped!, kept!]).keys).toEqual(["a"]);
+});

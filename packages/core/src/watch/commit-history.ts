@@ -1,0 +1,139 @@
+/**
+ * The latest commits, for a watch that begins in the past. The keys and values of all of them stand one after
+ * the other in a ring, so that a commit writes to neighbouring places of few arrays. Keeping the
+ * transaction's own arrays, or an object for each commit, would cost more than the rest of a small commit.
+ *
+ * Invariant: timestamps rise along the ring, and all commits after `forgottenUpTo` are in it.
+ */
+
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { Rows } from "../table/rows.ts";
+import { changesSince, type StoredValue } from "../table/stored-value.ts";
+import type { Entry } from "../transaction/conflict-resolution.ts";
+
+/**
+ * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.
+ */
+export interface Committed {
+  readonly timestamp: CommitTimestamp;
+  readonly keys: readonly string[];
+  readonly values: readonly (StoredValue | undefined)[];
+  /** Whether the commit has changed only rows of the value, a table that knows which. */
+  readonly changedRows: readonly boolean[];
+}
+
+/** What a commit has written. Writes that were dropped are no part of it. */
+export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[]): Committed {
+  const kept = entries.filter(({ isDropped }) => !isDropped);
+  return {
+    timestamp,
+    keys: kept.map(({ key }) => key),
+    values: kept.map(({ result }) => result),
+    changedRows: kept.map(hasChangedRows),
+  };
+}
+
+function hasChangedRows({ base, result, isDerived }: Entry): boolean {
+  return (
+    isDerived && base !== undefined && result instanceof Rows && changesSince(base, result) !== undefined
+  );
+}
+
+const CAPACITY_MIN = 64;
+
+export class CommitHistory {
+  readonly #commitsMax: number;
+  #commits = 0;
+  #forgottenUpTo: CommitTimestamp;
+  /** The ring: a power of two of places, the first that is taken, and how many are. */
+  #capacity = CAPACITY_MIN;
+  #first = 0;
+  #size = 0;
+  #keys: string[] = new Array(CAPACITY_MIN).fill("");
+  #values: (StoredValue | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
+  #timestamps = new Float64Array(CAPACITY_MIN);
+  #changedRows = new Uint8Array(CAPACITY_MIN);
+
+  /** @param commitsMax how many commits are kept, from 0. */
+  constructor(commitsMax: number, lastCommit: CommitTimestamp) {
+    this.#commitsMax = commitsMax;
+    this.#forgottenUpTo = lastCommit;
+  }
+
+  /** At least one commit up to this timestamp is missing from the ring. */
+  get forgottenUpTo(): CommitTimestamp {
+    return this.#forgottenUpTo;
+  }
+
+  record(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    if (this.#commitsMax === 0) {
+      this.#forgottenUpTo = timestamp;
+      return;
+    }
+    if (this.#commits === this.#commitsMax) this.#forgetOldest();
+    const before = this.#size;
+    for (let i = 0; i < entries.length; i++) {
+      const entry = entries[i]!;
+      if (!entry.isDropped) this.#push(timestamp, entry);
+    }
+    if (this.#size > before) this.#commits++;
+  }
+
+  /** Oldest first. */
+  *[Symbol.iterator](): IterableIterator<Committed> {
+    const mask = this.#capacity - 1;
+    for (let i = 0; i < this.#size; ) {
+      const timestamp = this.#timestamps[(this.#first + i) & mask]! as CommitTimestamp;
+      const keys: string[] = [];
+      const values: (StoredValue | undefined)[] = [];
+      const changedRows: boolean[] = [];
+      for (; i < this.#size && this.#timestamps[(this.#first + i) & mask] === timestamp; i++) {
+        const at = (this.#first + i) & mask;
+        keys.push(this.#keys[at]!);
+        values.push(this.#values[at]);
+        changedRows.push(this.#changedRows[at] === 1);
+      }
+      yield { timestamp, keys, values, changedRows };
+    }
+  }
+
+  #push(timestamp: CommitTimestamp, entry: Entry): void {
+    if (this.#size === this.#capacity) this.#grow();
+    const at = (this.#first + this.#size++) & (this.#capacity - 1);
+    // A write to an old array costs more than the comparison.
+    if (this.#keys[at] !== entry.key) this.#keys[at] = entry.key;
+    this.#values[at] = entry.result;
+    this.#timestamps[at] = timestamp;
+    this.#changedRows[at] = hasChangedRows(entry) ? 1 : 0;
+  }
+
+  #forgetOldest(): void {
+    const mask = this.#capacity - 1;
+    const timestamp = this.#timestamps[this.#first]!;
+    while (this.#size > 0 && this.#timestamps[this.#first] === timestamp) {
+      this.#values[this.#first] = undefined;
+      this.#first = (this.#first + 1) & mask;
+      this.#size--;
+    }
+    this.#commits--;
+    this.#forgottenUpTo = timestamp as CommitTimestamp;
+  }
+
+  #grow(): void {
+    const order = Array.from({ length: this.#size }, (_, i) => (this.#first + i) & (this.#capacity - 1));
+    const capacity = 2 * this.#capacity;
+    const timestamps = new Float64Array(capacity);
+    const changedRows = new Uint8Array(capacity);
+    for (const [to, from] of order.entries()) {
+      timestamps[to] = this.#timestamps[from]!;
+      changedRows[to] = this.#changedRows[from]!;
+    }
+    const spare = capacity - order.length;
+    this.#keys = [...order.map((at) => this.#keys[at]!), ...new Array<string>(spare).fill("")];
+    this.#values = [...order.map((at) => this.#values[at]), ...new Array<undefined>(spare).fill(undefined)];
+    this.#timestamps = timestamps;
+    this.#changedRows = changedRows;
+    this.#capacity = capacity;
+    this.#first = 0;
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The watches of a store. Each commit is shown to them in commit order, and only once it is durable, so that
+ * no consumer acts on a change that a crash undoes.
+ */
+
+import { KhonsuError } from "../errors.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
+import { type KeySelection, toRange } from "../key.ts";
+import type { Entry } from "../transaction/conflict-resolution.ts";
+import { CommitHistory, committedOf } from "./commit-history.ts";
+import { type Watch, Watcher } from "./watcher.ts";
+
+export type WatchOptions = KeySelection & {
+  /** Begin with the changes after this commit rather than with the next one. */
+  readonly fromTimestamp?: CommitTimestamp | undefined;
+  /** How many commits the watch keeps for its consumer. Default: 1024. */
+  readonly bufferCommits?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
+
+export class WatchHub {
+  readonly #watchers = new Set<Watcher>();
+  readonly #history: CommitHistory;
+
+  /** @param historyCommits how many commits are kept for `fromTimestamp`. */
+  constructor(historyCommits: number, lastCommit: CommitTimestamp) {
+    this.#history = new CommitHistory(historyCommits, lastCommit);
+  }
+
+  get size(): number {
+    return this.#watchers.size;
+  }
+
+  /** Shows a durable commit to all watches. Timestamps rise from call to call. */
+  publish(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    this.#history.record(timestamp, entries);
+    if (this.#watchers.size === 0) return;
+    const committed = committedOf(timestamp, entries);
+    for (const watcher of this.#watchers) watcher.offer(committed);
+  }
+
+  /**
+   * @throws KhonsuError `KHONSU_WATCH_TOO_OLD` where the commits after `fromTimestamp` are not all kept any
+   *   more; `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
+   */
+  watch(options: WatchOptions): Watch {
+    const { fromTimestamp, bufferCommits = 1024, signal } = options;
+    if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1) {
+      throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits is a number from 1: ${bufferCommits}`);
+    }
+    if (fromTimestamp !== undefined) this.#checkKept(fromTimestamp);
+    const abort = () =>
+      watcher.end(new KhonsuError("KHONSU_ABORTED", "The watch was aborted", { cause: signal?.reason }));
+    const onEnd = (ended: Watcher) => {
+      this.#watchers.delete(ended);
+      signal?.removeEventListener("abort", abort);
+    };
+    const watcher = new Watcher(toRange(options), fromTimestamp ?? BEFORE_ANY, bufferCommits, onEnd);
+    this.#watchers.add(watcher);
+    if (fromTimestamp !== undefined) this.#replay(watcher);
+    if (signal?.aborted) abort();
+    else signal?.addEventListener("abort", abort, { once: true });
+    return watcher;
+  }
+
+  close(error?: KhonsuError): void {
+    for (const watcher of [...this.#watchers]) watcher.end(error);
+  }
+
+  #checkKept(fromTimestamp: CommitTimestamp): void {
+    if (!Number.isSafeInteger(fromTimestamp) || fromTimestamp < 0) {
+      throw new KhonsuError("KHONSU_INVALID_OPTION", `fromTimestamp is a commit timestamp: ${fromTimestamp}`);
+    }
+    const { forgottenUpTo } = this.#history;
+    if (fromTimestamp < forgottenUpTo) {
+      throw new KhonsuError(
+        "KHONSU_WATCH_TOO_OLD",
+        `Cannot watch from ${fromTimestamp}: commits up to ${forgottenUpTo} are not kept any more`,
+      );
+    }
+  }
+
+  #replay(watcher: Watcher): void {
+    for (const committed of this.#history) watcher.offer(committed);
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * What a watch gives its consumer: an event for each commit, with the changes to the keys that are watched.
+ * The buffer has a limit. A consumer that falls behind gets an error with the timestamp from which another
+ * watch can go on.
+ */
+import type { RecordBatch } from "apache-arrow";
+import { KhonsuError } from "../errors.ts";
+import { contains, type KeyRange } from "../isolation/predicate.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { Rows } from "../table/rows.ts";
+import { type StoredValue, toBatch } from "../table/stored-value.ts";
+import type { Committed } from "./commit-history.ts";
+
+/** What a commit did to one key. */
+export interface Change {
+  readonly key: string;
+  readonly kind: "put" | "delete";
+  /** The key's rows as of this commit, combined at the first access; undefined after a delete. */
+  readonly batch: RecordBatch | undefined;
+  /**
+   * The rows that the commit has changed, if it changed single rows of a table. Undefined if it wrote the
+   * whole value: then `batch` tells what is there now.
+   */
+  readonly rows?: ChangedRows | undefined;
+}
+
+/** What a commit did to the rows of a table. */
+export interface ChangedRows {
+  /** The rows that were added or replaced, as of this commit. */
+  readonly put: RecordBatch;
+  /** The keys of the rows that were deleted. */
+  readonly deletedKeys: readonly unknown[];
+}
+
+/** A commit with its changes to the keys that are watched, of which there is at least one. */
+export interface CommitEvent {
+  readonly timestamp: CommitTimestamp;
+  readonly changes: readonly Change[];
+}
+
+/**
+ * The events of a watch, to iterate over once. Leaving the loop ends the watch, and so does `await using`.
+ */
+export interface Watch extends AsyncDisposable {
+  next(): Promise<IteratorResult<CommitEvent, undefined>>;
+  return(): Promise<IteratorResult<CommitEvent, undefined>>;
+  [Symbol.asyncIterator](): this;
+}
+
+class KeyChange implements Change {
+  readonly key: string;
+  readonly #value: StoredValue | undefined;
+  readonly #hasChangedRows: boolean;
+  #rows: ChangedRows | undefined = undefined;
+
+  constructor(key: string, value: StoredValue | undefined, hasChangedRows: boolean) {
+    this.key = key;
+    this.#value = value;
+    this.#hasChangedRows = hasChangedRows;
+  }
+
+  get kind(): "put" | "delete" {
+    return this.#value === undefined ? "delete" : "put";
+  }
+
+  get batch(): RecordBatch | undefined {
+    return this.#value === undefined ? undefined : toBatch(this.#value);
+  }
+
+  get rows(): ChangedRows | undefined {
+    if (!this.#hasChangedRows) return undefined;
+    const table = this.#value as Rows;
+    const { changed, addedFrom, deletedKeys } = table.lastChanges!;
+    this.#rows ??= {
+      put: table.rowsAt([...changed.filter((place) => table.has(place)), ...placesFrom(addedFrom, table)]),
+      deletedKeys,
+    };
+    return this.#rows;
+  }
+}
+
+function placesFrom(first: number, { places }: Rows): number[] {
+  return Array.from({ length: places - first }, (_, index) => first + index);
+}
+
+function eventFor(committed: Committed, range: KeyRange): CommitEvent | undefined {
+  const changes: Change[] = [];
+  committed.keys.forEach((key, index) => {
+    if (contains(range, key))
+      changes.push(new KeyChange(key, committed.values[index], committed.changedRows[index]!));
+  });
+  return changes.length === 0 ? undefined : { timestamp: committed.timestamp, changes };
+}
+
+/** One watch: it keeps the commits that its consumer has not taken yet, up to a limit. */
+export class Watcher implements Watch {
+  readonly #range: KeyRange;
+  /** The watch shows only commits after this one. */
+  readonly #after: CommitTimestamp;
+  readonly #bufferCommits: number;
+  readonly #onEnd: (watcher: Watcher) => void;
+  readonly #buffer: CommitEvent[] = [];
+  #pending: {
+    resolve: (result: IteratorResult<CommitEvent, undefined>) => void;
+    reject: (error: unknown) => void;
+  }[] = [];
+  #end: { readonly error: unknown } | "done" | undefined = undefined;
+
+  constructor(
+    range: KeyRange,
+    after: CommitTimestamp,
+    bufferCommits: number,
+    onEnd: (watcher: Watcher) => void,
+  ) {
+    this.#range = range;
+    this.#after = after;
+    this.#bufferCommits = bufferCommits;
+    this.#onEnd = onEnd;
+  }
+
+  offer(committed: Committed): void {
+    if (this.#end !== undefined || committed.timestamp <= this.#after) return;
+    const event = eventFor(committed, this.#range);
+    if (event === undefined) return;
+    const waiting = this.#pending.shift();
+    if (waiting !== undefined) waiting.resolve({ done: false, value: event });
+    else if (this.#buffer.length < this.#bufferCommits) this.#buffer.push(event);
+    else this.#overflow();
+  }
+
+  /** Ends the iteration after the commits in the buffer: with `error`, or without one if it is undefined. */
+  end(error?: unknown): void {
+    if (this.#end !== undefined) return;
+    this.#end = error === undefined ? "done" : { error };
+    this.#onEnd(this);
+    for (const { resolve, reject } of this.#pending.splice(0)) {
+      if (error === undefined) resolve({ done: true, value: undefined });
+      else reject(error);
+    }
+  }
+
+  next(): Promise<IteratorResult<CommitEvent, undefined>> {
+    const event = this.#buffer.shift();
+    if (event !== undefined) return Promise.resolve({ done: false, value: event });
+    if (this.#end === undefined) {
+      return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
+    }
+    const end = this.#end;
+    this.#end = "done";
+    if (end === "done") return Promise.resolve({ done: true, value: undefined });
+    return Promise.reject(end.error);
+  }
+
+  return(): Promise<IteratorResult<CommitEvent, undefined>> {
+    this.#buffer.length = 0;
+    this.end();
+    this.#end = "done";
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
+  #overflow(): void {
+    const last = this.#buffer[this.#buffer.length - 1];
+    this.end(
+      new KhonsuError(
+        "KHONSU_WATCH_OVERFLOW",
+        `Cannot keep more than ${this.#bufferCommits} commits for a watch that is not consumed: go on with fromTimestamp ${last?.timestamp ?? 0}`,
+      ),
+    );
+  }
+}
