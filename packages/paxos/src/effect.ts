@@ -6,14 +6,14 @@
  * it, since such messages are part of the `persist` effect (PX-3).
  */
 import type { Ballot } from "./ballot.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import type { Configuration, MembershipChange } from "./configuration.ts";
-import type { DurableRecord } from "./durable-record.ts";
-import type { DecidedEntry, ProposalId } from "./entry.ts";
+import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import type { PaxosErrorCode, Refusal } from "./errors.ts";
+import type { DurableRecord } from "./log/durable-record.ts";
+import type { DecidedEntry, ProposalId } from "./log/entry.ts";
+import type { Slot } from "./log/slot.ts";
+import type { Configuration, MembershipChange } from "./membership/configuration.ts";
 import type { Envelope } from "./message.ts";
 import type { ReplicaId } from "./replica-id.ts";
-import type { Slot } from "./slot.ts";
 
 declare const writeIdBrand: unique symbol;
 

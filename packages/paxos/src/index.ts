@@ -9,18 +9,10 @@
  * `phase-1-proposer.ts` prepare a leadership, `phase-2-leader.ts` proposes commands, `acceptor.ts` votes, and
  * `learner.ts` delivers what is decided.
  */
-export type {
-  AcceptorStorage,
-  Recovered,
-  RecoveredEntry,
-  StagedImage,
-  WriteBatch,
-} from "./acceptor-storage.ts";
+
 export type { Ballot } from "./ballot.ts";
 export { compareBallots, formatBallot, maxBallot, sameBallot, ZERO_BALLOT } from "./ballot.ts";
-export type { Checkpoint } from "./checkpoint.ts";
-export { chainAfter, crc32c, entryChecksum, isIntact, type UnsealedEntry } from "./checksum.ts";
-export type { Configuration, Learner, MembershipChange, QuorumSizes } from "./configuration.ts";
+export type { Checkpoint } from "./checkpoint/checkpoint.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
 export { foundingConfiguration, LogAdmin, type LogMembership, type LogReplica } from "./driver/log-admin.ts";
@@ -30,8 +22,18 @@ export {
   type ReplicatedLogStatus,
 } from "./driver/replicated-log.ts";
 export { type Outcome, RefusedError, type Waiter } from "./driver/waiting.ts";
-export type { DurableRecord, DurableRecordKind } from "./durable-record.ts";
 export type { Effect, EffectKind, EffectOf, PersistEffect, WriteId } from "./effect.ts";
+export { invariant, PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
+export type { Input, InputKind, InputOf } from "./input.ts";
+export type {
+  AcceptorStorage,
+  Recovered,
+  RecoveredEntry,
+  StagedImage,
+  WriteBatch,
+} from "./log/acceptor-storage.ts";
+export { chainAfter, crc32c, entryChecksum, isIntact, type UnsealedEntry } from "./log/checksum.ts";
+export type { DurableRecord, DurableRecordKind } from "./log/durable-record.ts";
 export type {
   CommandEntry,
   DecidedEntry,
@@ -41,9 +43,18 @@ export type {
   NoOpEntry,
   Proposal,
   ProposalId,
-} from "./entry.ts";
-export { invariant, PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
-export type { Input, InputKind, InputOf } from "./input.ts";
+} from "./log/entry.ts";
+export { type DamagedRecord, EMPTY_DISK, recover, type StoredRecord } from "./log/recovery.ts";
+export { NO_SLOT, type Slot, slot } from "./log/slot.ts";
+export type { Configuration, Learner, MembershipChange, QuorumSizes } from "./membership/configuration.ts";
+export {
+  acceptQuorumSize,
+  consecutiveQuorumsMeet,
+  isAcceptQuorum,
+  isPrepareQuorum,
+  prepareQuorumSize,
+  quorumsMeet,
+} from "./membership/quorum.ts";
 export type { AcceptedEntry, Envelope, Message, MessageKind, MessageOf, Standing } from "./message.ts";
 export {
   DEFAULT_LIMITS,
@@ -52,15 +63,6 @@ export {
   type ReplicaOptions,
   type StartMode,
 } from "./options.ts";
-export {
-  acceptQuorumSize,
-  consecutiveQuorumsMeet,
-  isAcceptQuorum,
-  isPrepareQuorum,
-  prepareQuorumSize,
-  quorumsMeet,
-} from "./quorum.ts";
-export { type DamagedRecord, EMPTY_DISK, recover, type StoredRecord } from "./recovery.ts";
 export { Replica } from "./replica.ts";
 export {
   compareReplicas,
@@ -72,5 +74,4 @@ export {
   type ReplicaId,
   replicaId,
 } from "./replica-id.ts";
-export { NO_SLOT, type Slot, slot } from "./slot.ts";
 export type { BriefStatus, Role, Status } from "./status.ts";

@@ -3,12 +3,13 @@
  * carries out all effects of one input, in order, before the next. Asynchronous work, such as a write or the
  * reading of an image, reports its result as a later input.
  */
-import type { MembershipChange } from "./configuration.ts";
+
 import type { WriteId } from "./effect.ts";
-import type { Proposal } from "./entry.ts";
+import type { Proposal } from "./log/entry.ts";
+import type { Slot } from "./log/slot.ts";
+import type { MembershipChange } from "./membership/configuration.ts";
 import type { Message } from "./message.ts";
 import type { ReplicaId } from "./replica-id.ts";
-import type { Slot } from "./slot.ts";
 
 export type Input =
   /**

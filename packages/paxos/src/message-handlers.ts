@@ -4,10 +4,10 @@
  */
 
 import { compareBallots, sameBallot } from "./ballot.ts";
+import { slotAfter } from "./log/slot.ts";
 import type { MessageKind, MessageOf, Standing } from "./message.ts";
 import type { ReplicaId } from "./replica-id.ts";
 import type { Roles } from "./roles.ts";
-import { slotAfter } from "./slot.ts";
 
 export type MessageHandlers = {
   readonly [K in MessageKind]: (from: ReplicaId, message: MessageOf<K>) => void;

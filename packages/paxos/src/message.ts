@@ -5,11 +5,11 @@
  * follow *Paxos Made Simple* and OmniPaxos.
  */
 import type { Ballot } from "./ballot.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import type { Entry, Proposal, ProposalId } from "./entry.ts";
+import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import type { RefusalCode } from "./errors.ts";
+import type { Entry, Proposal, ProposalId } from "./log/entry.ts";
+import type { Slot } from "./log/slot.ts";
 import type { ReplicaId } from "./replica-id.ts";
-import type { Slot } from "./slot.ts";
 
 /**
  * A message with its addresses. A replica ignores messages for another replica id, also if only the

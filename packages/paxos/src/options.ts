@@ -2,8 +2,9 @@
  * The options of a replica, each with its unit, default and range. All replicas of a group should use the
  * same.
  */
-import type { Configuration } from "./configuration.ts";
+
 import { PaxosError } from "./errors.ts";
+import type { Configuration } from "./membership/configuration.ts";
 import type { ReplicaId } from "./replica-id.ts";
 
 /**

@@ -2,10 +2,11 @@
  * Collects the effects of one step and numbers the writes. A message about durable state is part of the write
  * that makes it true, or of a barrier after the outstanding writes (PX-3).
  */
-import type { DurableRecord } from "./durable-record.ts";
+
 import type { Effect, WriteId } from "./effect.ts";
-import { sizeOf } from "./entry.ts";
 import { invariant } from "./errors.ts";
+import type { DurableRecord } from "./log/durable-record.ts";
+import { sizeOf } from "./log/entry.ts";
 import type { Envelope, Message } from "./message.ts";
 import type { ReplicaId } from "./replica-id.ts";
 

@@ -1,6 +1,6 @@
 /** Gathers the status of a replica from its roles. */
 
-import { isMember, isVoter } from "./membership.ts";
+import { isMember, isVoter } from "./membership/membership.ts";
 import type { Roles } from "./roles.ts";
 import type { BriefStatus, Role, Status } from "./status.ts";
 

@@ -7,21 +7,21 @@
  * and answers what has become possible.
  */
 
-import type { Recovered } from "./acceptor-storage.ts";
-import type { Configuration } from "./configuration.ts";
 import type { Effect, WriteId } from "./effect.ts";
-import type { DecidedEntry } from "./entry.ts";
 import { invariant, PaxosError, type PaxosErrorCode } from "./errors.ts";
 import type { Input, InputKind, InputOf } from "./input.ts";
-import { isRetired, membersOf } from "./membership.ts";
+import type { Recovered } from "./log/acceptor-storage.ts";
+import type { DecidedEntry } from "./log/entry.ts";
+import type { Slot } from "./log/slot.ts";
+import type { Configuration } from "./membership/configuration.ts";
+import { isRetired, membersOf } from "./membership/membership.ts";
 import type { MessageKind, MessageOf } from "./message.ts";
 import { type MessageHandlers, messageHandlers } from "./message-handlers.ts";
 import type { ReplicaOptions } from "./options.ts";
-import { cannotServe } from "./read-confirmation.ts";
+import { cannotServe } from "./reads/read-confirmation.ts";
 import type { ReplicaId } from "./replica-id.ts";
 import { briefStatusOf, statusOf } from "./replica-status.ts";
 import { assembleRoles, type Roles } from "./roles.ts";
-import type { Slot } from "./slot.ts";
 import { startUp } from "./startup.ts";
 import type { BriefStatus, Status } from "./status.ts";
 

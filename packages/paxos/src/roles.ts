@@ -1,23 +1,23 @@
 /** Creates the roles of one replica and connects them. Each role owns a part of the replica's state. */
 
-import type { Acceptor } from "./acceptor.ts";
-import type { Recovered } from "./acceptor-storage.ts";
-import { Admission } from "./admission.ts";
-import { CatchUp } from "./catch-up.ts";
-import { ChainCheck } from "./chain-check.ts";
-import { Checkpoints } from "./checkpoints.ts";
+import { Checkpoints } from "./checkpoint/checkpoints.ts";
+import { ImageTransfer } from "./checkpoint/image-transfer.ts";
 import type { Context } from "./context.ts";
-import { ImageTransfer } from "./image-transfer.ts";
-import { LeaderElection } from "./leader-election.ts";
-import { Leadership } from "./leadership.ts";
-import type { Learner } from "./learner.ts";
-import { Lease } from "./lease.ts";
-import { MembershipChanges } from "./membership-changes.ts";
-import { Proposals } from "./proposals.ts";
-import { ReadConfirmation } from "./read-confirmation.ts";
-import { Reads } from "./reads.ts";
+import { LeaderElection } from "./election/leader-election.ts";
+import { Leadership } from "./election/leadership.ts";
+import { Transfer } from "./election/transfer.ts";
+import type { Recovered } from "./log/acceptor-storage.ts";
+import { ChainCheck } from "./log/chain-check.ts";
+import { MembershipChanges } from "./membership/membership-changes.ts";
+import { Lease } from "./reads/lease.ts";
+import { ReadConfirmation } from "./reads/read-confirmation.ts";
+import { Reads } from "./reads/reads.ts";
+import type { Acceptor } from "./replication/acceptor.ts";
+import { Admission } from "./replication/admission.ts";
+import { CatchUp } from "./replication/catch-up.ts";
+import type { Learner } from "./replication/learner.ts";
+import { Proposals } from "./replication/proposals.ts";
 import type { Parts } from "./startup.ts";
-import { Transfer } from "./transfer.ts";
 
 export interface Roles {
   readonly context: Context;

@@ -3,21 +3,21 @@
  * entries are readable, and determines from which slot to apply.
  */
 
-import { Acceptor } from "./acceptor.ts";
-import type { Recovered } from "./acceptor-storage.ts";
 import { sameBallot } from "./ballot.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import { isIntact } from "./checksum.ts";
-import type { Configuration } from "./configuration.ts";
+import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import type { Context } from "./context.ts";
 import { PaxosError } from "./errors.ts";
-import { Learner, type LearnerEvents } from "./learner.ts";
-import { Log } from "./log.ts";
-import { isMember, problemOf } from "./membership.ts";
+import type { Recovered } from "./log/acceptor-storage.ts";
+import { isIntact } from "./log/checksum.ts";
+import { Log } from "./log/log.ts";
+import { NO_SLOT, type Slot, slotAfter } from "./log/slot.ts";
+import type { Configuration } from "./membership/configuration.ts";
+import { isMember, problemOf } from "./membership/membership.ts";
 import { type ReplicaOptions, type ResolvedOptions, resolveOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { formatReplica } from "./replica-id.ts";
-import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
+import { Acceptor } from "./replication/acceptor.ts";
+import { Learner, type LearnerEvents } from "./replication/learner.ts";
 
 /**
  * A replica without a readable image applies from slot 1 if at most this many slots are trimmed. Otherwise it

@@ -1,8 +1,8 @@
 /** The status of a replica, for people, metrics and the simulator. It is a copy, and holds only data. */
 import type { Ballot } from "./ballot.ts";
-import type { Configuration } from "./configuration.ts";
+import type { Slot } from "./log/slot.ts";
+import type { Configuration } from "./membership/configuration.ts";
 import type { ReplicaId } from "./replica-id.ts";
-import type { Slot } from "./slot.ts";
 
 export type Role =
   /** A voter that accepts and applies entries. */

@@ -2,20 +2,21 @@
  * A cluster in one thread, for tests of the whole package. Messages and writes wait in queues until the test
  * delivers them, so a test can produce every order. There is no clock: `tick` is an input like any other.
  */
-import type { Recovered } from "../src/acceptor-storage.ts";
-import type { Checkpoint } from "../src/checkpoint.ts";
-import { crc32c } from "../src/checksum.ts";
-import type { Configuration } from "../src/configuration.ts";
-import type { DurableRecord } from "../src/durable-record.ts";
+
+import type { Checkpoint } from "../src/checkpoint/checkpoint.ts";
 import type { Effect, PersistEffect } from "../src/effect.ts";
-import type { DecidedEntry } from "../src/entry.ts";
 import type { Input } from "../src/input.ts";
+import type { Recovered } from "../src/log/acceptor-storage.ts";
+import { crc32c } from "../src/log/checksum.ts";
+import type { DurableRecord } from "../src/log/durable-record.ts";
+import type { DecidedEntry } from "../src/log/entry.ts";
+import { EMPTY_DISK, recover } from "../src/log/recovery.ts";
+import type { Slot } from "../src/log/slot.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import type { Envelope } from "../src/message.ts";
 import type { ReplicaOptions } from "../src/options.ts";
-import { EMPTY_DISK, recover } from "../src/recovery.ts";
 import { Replica } from "../src/replica.ts";
 import { nodeOf, type ReplicaId } from "../src/replica-id.ts";
-import type { Slot } from "../src/slot.ts";
 
 /** The disk of one replica: durable records, pending writes and images. */
 export interface Disk {

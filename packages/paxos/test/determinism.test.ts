@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
 import type { Effect } from "../src/effect.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import { Random } from "../src/random.ts";
 import { type ReplicaId, replicaId } from "../src/replica-id.ts";
 import { Cluster, propose } from "./cluster.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
+import { NO_SLOT } from "../src/log/slot.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import type { Envelope } from "../src/message.ts";
 import { Random } from "../src/random.ts";
 import { type ReplicaId, replicaId } from "../src/replica-id.ts";
-import { NO_SLOT } from "../src/slot.ts";
 import { Cluster, propose } from "./cluster.ts";
 
 /** Four election timeouts of ten ticks. */

@@ -15,22 +15,23 @@
  * looks the same as a crash that lost unflushed writes, and allows larger bounds. `separate` shows that this
  * holds for small ones.
  */
-import { Acceptor } from "../src/acceptor.ts";
+
 import { type Ballot, compareBallots, sameBallot } from "../src/ballot.ts";
-import type { Configuration } from "../src/configuration.ts";
 import type { Context } from "../src/context.ts";
-import type { DurableRecord } from "../src/durable-record.ts";
-import type { Entry } from "../src/entry.ts";
-import { Log } from "../src/log.ts";
+import { Proposer } from "../src/election/phase-1-proposer.ts";
+import type { DurableRecord } from "../src/log/durable-record.ts";
+import type { Entry } from "../src/log/entry.ts";
+import { Log } from "../src/log/log.ts";
+import { recover } from "../src/log/recovery.ts";
+import { noOp, sealCommand } from "../src/log/seal.ts";
+import { NO_SLOT, type Slot, slotAfter } from "../src/log/slot.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
+import { isAcceptQuorum, isPrepareQuorum } from "../src/membership/quorum.ts";
 import type { Message, MessageOf } from "../src/message.ts";
 import { resolveOptions } from "../src/options.ts";
 import { Outbox } from "../src/outbox.ts";
-import { Proposer } from "../src/phase-1-proposer.ts";
-import { isAcceptQuorum, isPrepareQuorum } from "../src/quorum.ts";
-import { recover } from "../src/recovery.ts";
 import { type ReplicaId, replicaId } from "../src/replica-id.ts";
-import { noOp, sealCommand } from "../src/seal.ts";
-import { NO_SLOT, type Slot, slotAfter } from "../src/slot.ts";
+import { Acceptor } from "../src/replication/acceptor.ts";
 
 export interface Bounds {
   readonly acceptors: number;

@@ -1,9 +1,9 @@
 /** Formats messages, records and effects as the lines of scenario traces. */
 import { formatBallot } from "../src/ballot.ts";
-import type { Configuration } from "../src/configuration.ts";
-import type { DurableRecord } from "../src/durable-record.ts";
 import type { Effect } from "../src/effect.ts";
-import type { DecidedEntry, Entry } from "../src/entry.ts";
+import type { DurableRecord } from "../src/log/durable-record.ts";
+import type { DecidedEntry, Entry } from "../src/log/entry.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import type { Message } from "../src/message.ts";
 import { formatReplica, type ReplicaId } from "../src/replica-id.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
 import type { Effect, EffectKind, EffectOf } from "../src/effect.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import type { Envelope } from "../src/message.ts";
 import type { ReplicaOptions } from "../src/options.ts";
 import { nodeOf, replicaId } from "../src/replica-id.ts";

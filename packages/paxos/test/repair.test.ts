@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
+import type { Slot } from "../src/log/slot.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import type { Envelope } from "../src/message.ts";
 import type { ReplicaOptions } from "../src/options.ts";
 import { nodeOf, type ReplicaId, replicaId } from "../src/replica-id.ts";
-import type { Slot } from "../src/slot.ts";
 import { Cluster, propose } from "./cluster.ts";
 
 const IDS = [1, 2, 3].map((node) => replicaId(node));

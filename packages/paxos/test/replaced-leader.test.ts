@@ -4,7 +4,7 @@
  * and keeps the decided entry (PX-1).
  */
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import { nodeOf, type ReplicaId, replicaId } from "../src/replica-id.ts";
 import { Cluster, propose } from "./cluster.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Configuration } from "../src/configuration.ts";
+import type { Configuration } from "../src/membership/configuration.ts";
 import { type ReplicaId, replicaId } from "../src/replica-id.ts";
 import { Cluster, propose } from "./cluster.ts";
 

@@ -7,12 +7,12 @@
  */
 
 import { formatBallot } from "../src/ballot.ts";
-import type { Configuration, MembershipChange } from "../src/configuration.ts";
 import type { Effect } from "../src/effect.ts";
+import { NO_SLOT } from "../src/log/slot.ts";
+import type { Configuration, MembershipChange } from "../src/membership/configuration.ts";
 import type { Envelope, MessageKind } from "../src/message.ts";
 import type { ReplicaOptions } from "../src/options.ts";
 import { formatReplica, nodeOf, type ReplicaId, replicaId } from "../src/replica-id.ts";
-import { NO_SLOT } from "../src/slot.ts";
 import { Cluster, type Node, propose } from "./cluster.ts";
 import { formatConfiguration, formatEffect, formatEntry, formatMessage } from "./format.ts";
 

@@ -5,12 +5,13 @@
  * Each caller gets one answer. It comes from an effect of the replica, from an applied entry, or from the
  * loss of leadership.
  */
-import type { Configuration } from "../configuration.ts";
+
 import type { Effect } from "../effect.ts";
-import type { DuplicateEntry } from "../entry.ts";
 import { refusal } from "../errors.ts";
+import type { DuplicateEntry } from "../log/entry.ts";
+import { NO_SLOT, type Slot } from "../log/slot.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import type { ReplicaId } from "../replica-id.ts";
-import { NO_SLOT, type Slot } from "../slot.ts";
 import { Outcomes } from "./outcomes.ts";
 import { RefusedError, Waiting } from "./waiting.ts";
 

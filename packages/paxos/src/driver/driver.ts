@@ -7,17 +7,17 @@
  * the next.
  */
 
-import type { AcceptorStorage } from "../acceptor-storage.ts";
-import type { Configuration, MembershipChange } from "../configuration.ts";
 import type { Effect, EffectOf, PersistEffect } from "../effect.ts";
-import type { DecidedEntry, Proposal } from "../entry.ts";
 import { PaxosError } from "../errors.ts";
 import type { Input } from "../input.ts";
+import type { AcceptorStorage } from "../log/acceptor-storage.ts";
+import type { DecidedEntry, Proposal } from "../log/entry.ts";
+import { type Slot, slotAfter } from "../log/slot.ts";
+import type { Configuration, MembershipChange } from "../membership/configuration.ts";
 import type { Envelope } from "../message.ts";
 import { DEFAULT_LIMITS, type ReplicaOptions } from "../options.ts";
 import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
-import { type Slot, slotAfter } from "../slot.ts";
 import type { BriefStatus, Status } from "../status.ts";
 import { Answers, stopped } from "./answers.ts";
 import { Gathering } from "./gathering.ts";

@@ -10,7 +10,7 @@
  * Proposals that fill a message do not wait. A tick ends every wait, so a stalled disk does not keep
  * proposals from the next leader.
  */
-import type { Proposal } from "../entry.ts";
+import type { Proposal } from "../log/entry.ts";
 
 export interface BatchLimits {
   readonly batchEntriesMax: number;

@@ -4,7 +4,7 @@
  * as all that it replaces. Only the application knows that, so the driver postpones such an image.
  */
 
-import { ENTRY_BYTES, LOG_TO_IMAGE, LONG_LOG_BYTES } from "../image-pace.ts";
+import { ENTRY_BYTES, LOG_TO_IMAGE, LONG_LOG_BYTES } from "../checkpoint/image-pace.ts";
 import type { StateMachine } from "./interfaces.ts";
 
 /** An image up to this size costs so little that it is always made. */

@@ -2,12 +2,13 @@
  * The driver's work with images of the state machine: making and storing them, reading pieces, and restoring.
  * A large image takes many turns of the event loop, so that other work goes on meanwhile.
  */
-import type { AcceptorStorage } from "../acceptor-storage.ts";
-import type { Checkpoint } from "../checkpoint.ts";
-import { crc32c } from "../checksum.ts";
+
+import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import type { EffectOf } from "../effect.ts";
 import { PaxosError } from "../errors.ts";
 import type { InputOf } from "../input.ts";
+import type { AcceptorStorage } from "../log/acceptor-storage.ts";
+import { crc32c } from "../log/checksum.ts";
 import type { DriverClock, StateMachine } from "./interfaces.ts";
 
 /**

@@ -2,8 +2,9 @@
  * The interfaces that the small driver needs: clock, network and application. All outside effects go through
  * them, so a test can control them.
  */
+
+import type { Slot } from "../log/slot.ts";
 import type { Envelope } from "../message.ts";
-import type { Slot } from "../slot.ts";
 
 export interface DriverClock {
   /** Milliseconds since any fixed time. It never goes back, and continues while the process is paused. */

@@ -2,7 +2,7 @@
  * Administers the members of a log, for an application that moves its replicas between nodes. It offers the
  * driver's membership changes and transfers of leadership, with replicas named by node and incarnation.
  */
-import type { Configuration } from "../configuration.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import { incarnationOf, nodeOf, type ReplicaId, replicaId } from "../replica-id.ts";
 import type { Driver } from "./driver.ts";
 

@@ -2,7 +2,7 @@
  * The callers that wait for the outcome of a proposal, by client and sequence. The structure is fast for the
  * usual case: few clients, and one caller for each proposal.
  */
-import type { ProposalId } from "../entry.ts";
+import type { ProposalId } from "../log/entry.ts";
 import type { Outcome, Waiter } from "./waiting.ts";
 
 type OutcomeWaiter = Waiter<Outcome>;

@@ -2,7 +2,7 @@
  * Proposes one command of a `ReplicatedLog` until it is applied, refused for good, or out of time. The driver
  * answers this object directly, so a command costs only one promise.
  */
-import type { Proposal } from "../entry.ts";
+import type { Proposal } from "../log/entry.ts";
 import type { Driver } from "./driver.ts";
 import type { DriverClock } from "./interfaces.ts";
 import { type Outcome, RefusedError, type Waiter } from "./waiting.ts";

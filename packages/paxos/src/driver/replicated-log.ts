@@ -9,8 +9,9 @@
  * Every command ends: it is applied, refused for good, or given up after `proposeMs`. A command that was
  * given up may still be applied later, once.
  */
-import type { Configuration, MembershipChange } from "../configuration.ts";
+
 import { refusal } from "../errors.ts";
+import type { Configuration, MembershipChange } from "../membership/configuration.ts";
 import type { Envelope } from "../message.ts";
 import { DEFAULT_LIMITS } from "../options.ts";
 import { nodeOf, type ReplicaId } from "../replica-id.ts";

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Configuration } from "../configuration.ts";
-import { sizeOf } from "../entry.ts";
+import { sizeOf } from "../log/entry.ts";
+import { sealCommand } from "../log/seal.ts";
+import { slot } from "../log/slot.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import type { Envelope, Message } from "../message.ts";
 import { nodeOf, replicaId } from "../replica-id.ts";
-import { sealCommand } from "../seal.ts";
-import { slot } from "../slot.ts";
 import { Reserves } from "./reserves.ts";
 
 const DELAY_MS = 8;

@@ -8,10 +8,10 @@
  * To the replicas this is a network that delays messages, so safety does not depend on it (PX-22).
  */
 import { type Ballot, sameBallot } from "../ballot.ts";
-import type { Configuration } from "../configuration.ts";
-import { type Entry, sizeOf } from "../entry.ts";
+import { type Entry, sizeOf } from "../log/entry.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import { acceptQuorumSize } from "../membership/quorum.ts";
 import type { Envelope, MessageOf } from "../message.ts";
-import { acceptQuorumSize } from "../quorum.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { BatchLimits } from "./gathering.ts";
 import type { DriverClock, DriverTransport } from "./interfaces.ts";

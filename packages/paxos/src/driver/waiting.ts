@@ -3,8 +3,8 @@
  * `outcomes.ts` has those of proposals.
  */
 import type { Refusal, RefusalCode } from "../errors.ts";
+import type { Slot } from "../log/slot.ts";
 import type { ReplicaId } from "../replica-id.ts";
-import type { Slot } from "../slot.ts";
 
 /**
  * A request was refused. `code` says why, `retryable` whether a retry can help, and `leader` which replica to

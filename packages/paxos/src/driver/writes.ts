@@ -3,8 +3,9 @@
  * Several may be under way, and the storage completes them in order. Messages leave once the write that they
  * depend on is durable (PX-3).
  */
-import type { AcceptorStorage } from "../acceptor-storage.ts";
+
 import type { PersistEffect } from "../effect.ts";
+import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 
 /**
  * A write with so many accepted entries begins at once. The disk then works while the leader sends the

@@ -6,14 +6,14 @@
  * The prefix must contain every acknowledged record.
  */
 import assert from "node:assert/strict";
-import type { AcceptorStorage, Recovered } from "../acceptor-storage.ts";
-import type { Checkpoint } from "../checkpoint.ts";
-import { crc32c, isIntact } from "../checksum.ts";
-import type { DurableRecord } from "../durable-record.ts";
+import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import type { WriteId } from "../effect.ts";
-import { EMPTY_DISK, recover } from "../recovery.ts";
+import type { AcceptorStorage, Recovered } from "../log/acceptor-storage.ts";
+import { crc32c, isIntact } from "../log/checksum.ts";
+import type { DurableRecord } from "../log/durable-record.ts";
+import { EMPTY_DISK, recover } from "../log/recovery.ts";
+import type { Slot } from "../log/slot.ts";
 import { replicaId } from "../replica-id.ts";
-import type { Slot } from "../slot.ts";
 import {
   ballotOf,
   chunksOf,

@@ -5,13 +5,14 @@
  * keep a prefix of them (a torn tail), damage durable records, or fail. By default a write becomes durable at
  * the end of the current turn, together with the others of that turn. Otherwise the test calls `sync`.
  */
-import type { AcceptorStorage, Recovered, WriteBatch } from "../acceptor-storage.ts";
-import type { Checkpoint } from "../checkpoint.ts";
-import { crc32c } from "../checksum.ts";
-import type { DurableRecord } from "../durable-record.ts";
+
+import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import { PaxosError } from "../errors.ts";
-import { recover, type StoredRecord } from "../recovery.ts";
-import type { Slot } from "../slot.ts";
+import type { AcceptorStorage, Recovered, WriteBatch } from "../log/acceptor-storage.ts";
+import { crc32c } from "../log/checksum.ts";
+import type { DurableRecord } from "../log/durable-record.ts";
+import { recover, type StoredRecord } from "../log/recovery.ts";
+import type { Slot } from "../log/slot.ts";
 
 interface PendingWrite {
   readonly records: readonly DurableRecord[];

@@ -1,13 +1,13 @@
 /** Random streams of records as a replica writes them, with their images. For the compliance suite. */
 import { type Ballot, ZERO_BALLOT } from "../ballot.ts";
-import type { Checkpoint } from "../checkpoint.ts";
-import { crc32c, entryChecksum } from "../checksum.ts";
-import type { Configuration } from "../configuration.ts";
-import type { DurableRecord } from "../durable-record.ts";
-import type { Entry } from "../entry.ts";
+import type { Checkpoint } from "../checkpoint/checkpoint.ts";
+import { crc32c, entryChecksum } from "../log/checksum.ts";
+import type { DurableRecord } from "../log/durable-record.ts";
+import type { Entry } from "../log/entry.ts";
+import type { Slot } from "../log/slot.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import { Random } from "../random.ts";
 import { replicaId } from "../replica-id.ts";
-import type { Slot } from "../slot.ts";
 
 export const SUITE_CONFIGURATION: Configuration = {
   voters: [replicaId(1), replicaId(2), replicaId(3)],

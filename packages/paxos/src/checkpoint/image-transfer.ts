@@ -1,0 +1,139 @@
+/**
+ * Receives the image of a checkpoint piece by piece from another member. A replica needs it when the log
+ * entries that it lacks are already trimmed.
+ *
+ * The receiver asks for one piece at a time, and continues after a crash where its disk says. Each piece has
+ * a checksum, and so has the whole image. One record makes the image current after all its pieces are written
+ * (PX-10).
+ */
+
+import type { Context } from "../context.ts";
+import type { StagedImage } from "../log/acceptor-storage.ts";
+import { crc32c } from "../log/checksum.ts";
+import type { Slot } from "../log/slot.ts";
+import type { MessageOf } from "../message.ts";
+import type { ReplicaId } from "../replica-id.ts";
+import type { Checkpoint } from "./checkpoint.ts";
+
+export class ImageTransfer {
+  private readonly context: Context;
+  private staged: StagedImage | undefined;
+  /** The member that is asked for pieces; undefined while no transfer is under way. */
+  private source: ReplicaId | undefined;
+  private askedAt = 0;
+  private askedTimes = 0;
+  /** For each source whose pieces did not add up to the offered image: that image, and when it failed. */
+  private readonly refused = new Map<ReplicaId, { readonly checkpoint: Checkpoint; readonly at: number }>();
+
+  constructor(context: Context, staged: StagedImage | undefined) {
+    this.context = context;
+    this.staged = staged;
+  }
+
+  /** The received part of the image that is being fetched. */
+  get progress(): StagedImage | undefined {
+    return this.source === undefined ? undefined : this.staged;
+  }
+
+  get active(): boolean {
+    return this.source !== undefined;
+  }
+
+  /**
+   * Handles a member's offer of its checkpoint. Fetches the image, or continues if part of it is here.
+   * Returns the checkpoint if the whole image was received before a restart.
+   */
+  onOffer(from: ReplicaId, checkpoint: Checkpoint): Checkpoint | undefined {
+    if (this.active && this.source !== from && this.staged!.checkpoint.slot >= checkpoint.slot)
+      return undefined;
+    if (this.isRefused(from, checkpoint)) return undefined;
+    if (this.staged === undefined || !sameImage(this.staged.checkpoint, checkpoint)) {
+      this.staged = { checkpoint, received: 0, running: 0 };
+    } else if (this.source === from) {
+      // This source is being asked already. Only pieces count as progress, so that a source without any is
+      // given up.
+      return undefined;
+    }
+    this.source = from;
+    this.askedTimes = 0;
+    if (this.staged.received === checkpoint.size) return this.complete(this.staged);
+    this.ask();
+    return undefined;
+  }
+
+  /**
+   * Whether to refuse an image that `from` has already sent with errors. It must not replace an image that
+   * comes from another source. Without another source it is tried again after a while.
+   */
+  private isRefused(from: ReplicaId, checkpoint: Checkpoint): boolean {
+    const refused = this.refused.get(from);
+    if (refused === undefined || !sameImage(refused.checkpoint, checkpoint)) return false;
+    return this.active || this.context.now - refused.at < 2 * this.context.options.electionTimeoutTicks;
+  }
+
+  private ask(): void {
+    const { staged, source } = this;
+    if (staged === undefined || source === undefined) return;
+    this.askedAt = this.context.now;
+    this.askedTimes++;
+    const { slot } = staged.checkpoint;
+    this.context.outbox.send(source, { kind: "fetchChunk", slot, offset: staged.received });
+  }
+
+  /**
+   * Repeats a request that was not answered. Gives up the source after an election timeout without an answer.
+   */
+  onTick(): void {
+    const { electionTimeoutTicks, retryTicks } = this.context.options;
+    if (!this.active || this.context.now - this.askedAt < retryTicks) return;
+    if (this.askedTimes * retryTicks >= electionTimeoutTicks) this.source = undefined;
+    else this.ask();
+  }
+
+  /**
+   * A checkpoint at `slot` is current. An image up to there is useless, and the storage may have deleted its
+   * pieces.
+   */
+  supersede(slot: Slot): void {
+    if (this.staged !== undefined && this.staged.checkpoint.slot <= slot) this.stop();
+  }
+
+  /** Stops the transfer, because the log has caught up without the image or the image is installed. */
+  stop(): void {
+    this.source = undefined;
+    this.staged = undefined;
+  }
+
+  /** Handles a piece. Returns the checkpoint once the whole image is here and its checksum holds. */
+  onChunk(from: ReplicaId, message: MessageOf<"chunk">): Checkpoint | undefined {
+    const { staged } = this;
+    if (staged === undefined || from !== this.source) return undefined;
+    const { bytes, checkpoint, offset } = message;
+    const fits = sameImage(staged.checkpoint, checkpoint) && offset === staged.received;
+    if (!fits || crc32c(bytes) !== message.checksum || offset + bytes.length > checkpoint.size)
+      return undefined;
+    const running = crc32c(bytes, staged.running);
+    this.context.outbox.record({ kind: "chunk", checkpoint, offset, bytes, running });
+    this.staged = { checkpoint, received: offset + bytes.length, running };
+    this.askedTimes = 0;
+    if (this.staged.received < checkpoint.size) {
+      this.ask();
+      return undefined;
+    }
+    return this.complete(this.staged);
+  }
+
+  private complete({ checkpoint, running }: StagedImage): Checkpoint | undefined {
+    if (running === checkpoint.checksum) return checkpoint;
+    // Every piece was right, but the whole image is not. So it is damaged at the sender. Start again, from
+    // another source if there is one.
+    if (this.source !== undefined) this.refused.set(this.source, { checkpoint, at: this.context.now });
+    this.staged = { checkpoint, received: 0, running: 0 };
+    this.source = undefined;
+    return undefined;
+  }
+}
+
+export function sameImage(a: Checkpoint, b: Checkpoint): boolean {
+  return a.slot === b.slot && a.checksum === b.checksum && a.size === b.size && a.chain === b.chain;
+}

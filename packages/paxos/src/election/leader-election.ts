@@ -1,0 +1,346 @@
+/**
+ * Decides when this replica campaigns for leadership and when it resigns (PX-16). It follows the ballot
+ * leader election of OmniPaxos (Ng, Haridi & Carbone, EuroSys 2023, §5.2), which elects by connection to a
+ * quorum.
+ *
+ * The election runs in rounds of half an election timeout. In each round a voter asks all members for their
+ * state. It campaigns only if it reached a quorum, hears no healthy leader, and no voter that it reached
+ * hears one. So a node with a failed link neither keeps leadership nor disturbs a leader that others can use.
+ * If only one node reaches a quorum, that node becomes leader.
+ *
+ * While the leader asks, and reports that it reaches a quorum, the other voters only listen, since their own
+ * questions would bring the same answer. A voter that has not heard the leader for a round and a tick asks
+ * all members itself.
+ */
+import { type Ballot, compareBallots, maxBallot, sameBallot, ZERO_BALLOT } from "../ballot.ts";
+import type { Context } from "../context.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import { acceptQuorumSize, countVoters, isAcceptQuorum, prepareQuorumSize } from "../membership/quorum.ts";
+import type { Standing } from "../message.ts";
+import { Random } from "../random.ts";
+import type { ReplicaId } from "../replica-id.ts";
+
+/** A leader resigns after this many unhealthy rounds in a row, which are one election timeout. */
+const RESIGN_AFTER_ROUNDS = 2;
+/** A voter waits this many rounds for a voter of higher priority before it campaigns itself. */
+const YIELD_ROUNDS = 2;
+
+/**
+ * Answers to a question that is this many rounds old still count. A busy member answers late, and can be
+ * reached all the same.
+ */
+const LATE_ROUNDS = 8;
+
+/**
+ * A candidate waits at most this many rounds after its first lost campaign. The limit doubles with each
+ * further one, up to `LOST_CAMPAIGNS_MAX` times.
+ */
+const BACKOFF_ROUNDS = 3;
+const LOST_CAMPAIGNS_MAX = 3;
+
+/** How many ticks later than a round the leader's next heartbeat may come before a listening voter asks. */
+const LATE_TICKS = 1;
+
+/** A shorter round cannot spare a tick. */
+const BEAT_ROUND_TICKS_MIN = 4;
+
+/** What the replica must do at the end of a round. */
+export type ElectionVerdict = "none" | "campaign" | "resign";
+
+/** The state of the replica at the end of a round. */
+export interface ElectionView {
+  readonly configuration: Configuration | undefined;
+  /** The ballot that this replica leads or campaigns with; `ZERO_BALLOT` if neither. */
+  readonly ballot: Ballot;
+  readonly promised: Ballot;
+  readonly leading: boolean;
+  /** Whether this replica may lead (see `eligibility.ts`). */
+  readonly mayLead: boolean;
+  readonly stalled: boolean;
+}
+
+/** The last answer of a member, and the round in which it was asked. */
+interface Answer {
+  readonly round: number;
+  readonly standing: Standing;
+}
+
+export class LeaderElection {
+  private readonly context: Context;
+  private readonly random: Random;
+  private readonly roundTicks: number;
+  private roundEndsAt: number;
+  private roundNumber = 0;
+  /** The answers that arrived during this round. */
+  private readonly replies = new Map<ReplicaId, Answer>();
+  /** Answers to earlier rounds may be older than the leader that this replica knows. */
+  private lateFrom = 0;
+  /** How many rounds after its question the last answer came. It halves in each round without any answer. */
+  private lag = 0;
+  /** Whether any answer has arrived in this round. */
+  private isAnswered = false;
+  private unhealthyRounds = 0;
+  private yielded = 0;
+  private backoffRounds = 0;
+  /** Campaigns in a row that another candidate has ended. */
+  private lostCampaigns = 0;
+  private followed: Ballot = ZERO_BALLOT;
+  private highestBallot: Ballot = ZERO_BALLOT;
+  private isHealthy = false;
+  /** Whether a new ballot has appeared in this round. Answers from before it may be out of date. */
+  private expecting = false;
+  private reachesQuorum = false;
+  /** Whether this replica asked nobody in this round, because it heard the leader. */
+  private isListening = false;
+
+  constructor(context: Context) {
+    this.context = context;
+    this.random = new Random(context.options.seed);
+    this.roundTicks = Math.floor(context.options.electionTimeoutTicks / 2);
+    this.roundEndsAt = this.random.below(this.roundTicks) + 1;
+  }
+
+  get round(): number {
+    return this.roundNumber;
+  }
+
+  /** The tick at which the current round ends at the latest. */
+  get endOfRound(): number {
+    return this.roundEndsAt;
+  }
+
+  /** The ballot of the leader that this replica knows; `ZERO_BALLOT` if it knows none. */
+  get leader(): Ballot {
+    return this.followed;
+  }
+
+  get healthy(): boolean {
+    return this.isHealthy;
+  }
+
+  get quorumConnected(): boolean {
+    return this.reachesQuorum;
+  }
+
+  /** As `quorumConnected`, but also true while this replica only listens or the first answers are not in. */
+  get mayReachQuorum(): boolean {
+    return this.reachesQuorum || this.isListening || this.roundNumber <= 1;
+  }
+
+  /**
+   * How much longer than a round the members take to answer, in ticks. A campaign needs this time in addition
+   * to its own.
+   */
+  get lateTicks(): number {
+    return this.lag * this.roundTicks;
+  }
+
+  /** The round of a ballot above all ballots that this replica has seen. */
+  get nextBallotRound(): number {
+    return this.highestBallot.round + 1;
+  }
+
+  /** Notes a ballot that another replica uses, so that this replica's next one is above it. */
+  noteBallot(ballot: Ballot): void {
+    this.highestBallot = maxBallot(this.highestBallot, ballot);
+  }
+
+  /** Follows the leader of `ballot`, which may be this replica. */
+  follow(ballot: Ballot): void {
+    if (compareBallots(ballot, this.followed) <= 0) return;
+    this.followed = ballot;
+    this.lostCampaigns = 0;
+    this.expect();
+    // The new leader has just reached a quorum, so this replica reports itself as healthy at once. Otherwise
+    // a voter that cannot reach the leader finds nobody healthy, and takes over in turn.
+    this.begin();
+  }
+
+  /**
+   * Another replica campaigns, and has reached a quorum. This replica does not campaign in this round, since
+   * the answers of the round may be older.
+   */
+  expectLeader(): void {
+    this.expect();
+    this.begin();
+  }
+
+  private expect(): void {
+    this.expecting = true;
+    this.lateFrom = this.roundNumber + 1;
+  }
+
+  /** Stops following the leader of `ballot`. */
+  unfollow(ballot: Ballot): void {
+    if (sameBallot(ballot, this.followed)) this.followed = ZERO_BALLOT;
+  }
+
+  /** Handles the state that a member reports in a heartbeat. */
+  onStanding(from: ReplicaId, standing: Standing): void {
+    this.noteBallot(standing.promised);
+    const known = this.followed;
+    if (compareBallots(standing.leading, known) > 0) this.follow(standing.leading);
+    else if (known.replica === from && !sameBallot(standing.leading, known)) this.followed = ZERO_BALLOT;
+  }
+
+  /**
+   * Handles a question of another member. If that member is a healthy leader, this replica need not ask in
+   * this round.
+   */
+  onPing(
+    standing: Standing,
+    { ballot, configuration, promised }: Pick<ElectionView, "ballot" | "configuration" | "promised">,
+  ): void {
+    if (ballot.round > 0 || configuration === undefined || !isHealthyLeader(standing, promised)) return;
+    this.begin();
+    this.isListening = true;
+    this.roundEndsAt = this.context.now + this.roundTicks + LATE_TICKS;
+  }
+
+  onPong(from: ReplicaId, round: number, standing: Standing): void {
+    const lag = this.roundNumber - round;
+    if (lag < 0 || lag > LATE_ROUNDS) return;
+    this.lag = lag;
+    this.isAnswered = true;
+    if (lag > 0 && round < this.lateFrom) return;
+    if (round < (this.replies.get(from)?.round ?? 0)) return;
+    this.replies.set(from, { round, standing });
+  }
+
+  /** Waits a random number of rounds before the next campaign. */
+  backOff(): void {
+    this.backoffRounds = 1 + this.random.below(BACKOFF_ROUNDS << this.lostCampaigns);
+    if (this.lostCampaigns < LOST_CAMPAIGNS_MAX) this.lostCampaigns++;
+  }
+
+  /**
+   * Marks this replica as healthy at the start of a campaign or a leadership, until a round shows otherwise.
+   */
+  begin(): void {
+    this.isHealthy = true;
+    this.unhealthyRounds = 0;
+    this.yielded = 0;
+  }
+
+  /**
+   * Whether the round is over. The caller then calls `endRound` and sends the questions of the next round.
+   *
+   * A round ends early if every voter has answered that it hears no leader, for example after all of them
+   * were restarted.
+   */
+  isRoundOver(view: ElectionView): boolean {
+    return this.context.now >= this.roundEndsAt || this.isSureOfNoLeader(view);
+  }
+
+  endRound(view: ElectionView): ElectionVerdict {
+    const verdict = this.judge(view);
+    this.roundNumber++;
+    this.roundEndsAt = this.context.now + this.roundTicks;
+    this.replies.clear();
+    this.isAnswered = false;
+    this.expecting = false;
+    this.isListening = false;
+    return verdict;
+  }
+
+  /**
+   * Shortens a healthy leader's new round by a tick, unless it has begun at a multiple of its length. After a
+   * few rounds, the heartbeats of all groups that a process leads travel together.
+   */
+  approachBeat(tickNumber: number): void {
+    const hasTime = this.isHealthy && this.lag === 0 && this.roundTicks >= BEAT_ROUND_TICKS_MIN;
+    if (hasTime && tickNumber % this.roundTicks !== 0) this.roundEndsAt--;
+  }
+
+  private judge(view: ElectionView): ElectionVerdict {
+    const { configuration } = view;
+    if (configuration === undefined) {
+      // A replica without a configuration asks nobody, so it cannot know that the leader is healthy.
+      // Reporting so would keep other voters from taking over.
+      this.isHealthy = false;
+      return "none";
+    }
+    // No questions are sent in the first round.
+    if (this.roundNumber === 0) return "none";
+    const engaged = view.ballot.round > 0;
+    if (this.isListening) {
+      // The leader has fallen silent. This replica stops reporting a healthy leader, because others would
+      // wait for it.
+      if (!engaged && !this.expecting) this.isHealthy = false;
+      return "none";
+    }
+    this.reachesQuorum = this.reaches(configuration);
+    // Silence is no sign of a busy member. A leader that was cut off must not wait for as long as one late
+    // answer took.
+    if (!this.isAnswered) this.lag >>= 1;
+    // The answers of this round may be older than the ballot that appeared in it, so the next round decides.
+    if (!this.expecting) {
+      this.isHealthy = engaged ? this.hasSupport(view, configuration) : this.hearsHealthyLeader(view);
+    }
+    this.unhealthyRounds = this.isHealthy ? 0 : this.unhealthyRounds + 1;
+    if (this.isHealthy) this.yielded = 0;
+    if (engaged)
+      return view.stalled || this.unhealthyRounds >= RESIGN_AFTER_ROUNDS + this.lag ? "resign" : "none";
+    return this.shouldCampaign(view, configuration) ? "campaign" : "none";
+  }
+
+  private isSureOfNoLeader({ ballot, configuration, mayLead }: ElectionView): boolean {
+    if (configuration === undefined || this.roundNumber === 0 || ballot.round > 0 || !mayLead) return false;
+    if (this.isHealthy || this.expecting || this.backoffRounds > 0) return false;
+    const { options, self } = this.context;
+    return configuration.voters.every((voter) => {
+      const answer = this.replies.get(voter);
+      if (answer?.round !== this.roundNumber) return voter === self;
+      const { standing } = answer;
+      return !standing.healthy && !(standing.electable && standing.priority > options.priority);
+    });
+  }
+
+  private reaches(configuration: Configuration): boolean {
+    const reached = countVoters(configuration, new Set([...this.replies.keys(), this.context.self]));
+    return reached >= Math.max(prepareQuorumSize(configuration), acceptQuorumSize(configuration));
+  }
+
+  /** Whether an accept quorum with working disks supports this replica's ballot. */
+  private hasSupport(view: ElectionView, configuration: Configuration): boolean {
+    const supporters = new Set<ReplicaId>();
+    if (!view.stalled) supporters.add(this.context.self);
+    for (const [replica, { standing }] of this.replies) {
+      if (!standing.stalled && compareBallots(standing.promised, view.ballot) <= 0) supporters.add(replica);
+    }
+    return isAcceptQuorum(configuration, supporters);
+  }
+
+  /** Whether an answer that arrived in this round came from a leader that reaches a quorum. */
+  private hearsHealthyLeader({ promised }: ElectionView): boolean {
+    for (const { standing } of this.replies.values()) if (isHealthyLeader(standing, promised)) return true;
+    return false;
+  }
+
+  private shouldCampaign(view: ElectionView, configuration: Configuration): boolean {
+    if (this.isHealthy || this.expecting || !this.reachesQuorum || !view.mayLead) return false;
+    for (const voter of configuration.voters)
+      if (this.replies.get(voter)?.standing.healthy === true) return false;
+    if (this.backoffRounds > 0) {
+      this.backoffRounds--;
+      return false;
+    }
+    return !this.yields(configuration);
+  }
+
+  private yields(configuration: Configuration): boolean {
+    if (this.yielded >= YIELD_ROUNDS) return false;
+    const { priority } = this.context.options;
+    const better = configuration.voters.some((voter) => {
+      const standing = this.replies.get(voter)?.standing;
+      return standing?.electable === true && standing.priority > priority;
+    });
+    if (better) this.yielded++;
+    return better;
+  }
+}
+
+/** Whether a member with this state leads, reaches a quorum, and has a ballot of at least `promised`. */
+function isHealthyLeader({ healthy, leading }: Standing, promised: Ballot): boolean {
+  return healthy && leading.round > 0 && compareBallots(leading, promised) >= 0;
+}

@@ -1,0 +1,141 @@
+/**
+ * Phase 1 of Paxos for one ballot: counts the promises, and determines which values the new leader must
+ * propose (*Paxos Made Simple* §2.2, P2c). One phase 1 covers all slots (*Paxos Made Moderately Complex*).
+ *
+ * Phase 1 is complete for a slot once the acceptors that answered for it form a prepare quorum of the
+ * configuration that governs the slot. The leader must then propose the reported entry with the highest
+ * ballot. If no entry is reported, it is free to propose any value.
+ */
+import { type Ballot, compareBallots, sameBallot, ZERO_BALLOT } from "../ballot.ts";
+import { invariant } from "../errors.ts";
+import type { Entry } from "../log/entry.ts";
+import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import { isPrepareQuorum } from "../membership/quorum.ts";
+import type { MessageOf } from "../message.ts";
+import type { ReplicaId } from "../replica-id.ts";
+
+/** What one acceptor has answered so far. */
+interface Answer {
+  /** The highest decided index that the acceptor reported. */
+  decided: Slot;
+  /** The first slot for which the acceptor has not answered; 0 once it has answered for all. */
+  next: Slot;
+  readonly doubtful: Set<Slot>;
+  readonly doubtBound: Ballot;
+}
+
+interface Report {
+  readonly ballot: Ballot;
+  readonly entry: Entry;
+}
+
+export class Proposer {
+  readonly ballot: Ballot;
+  /** The first slot of this phase 1. */
+  readonly from: Slot;
+  private readonly answers = new Map<ReplicaId, Answer>();
+  private readonly reports = new Map<Slot, Report>();
+  private highest: Slot = NO_SLOT;
+
+  constructor(ballot: Ballot, from: Slot) {
+    this.ballot = ballot;
+    this.from = from;
+  }
+
+  /** The next slot to ask `acceptor` about; undefined once it has answered for all slots. */
+  nextFor(acceptor: ReplicaId): Slot | undefined {
+    const answer = this.answers.get(acceptor);
+    if (answer === undefined) return this.from;
+    return answer.next === NO_SLOT ? undefined : answer.next;
+  }
+
+  /** Handles a promise. Returns false for a promise that is repeated, outdated or out of order (PX-5). */
+  onPromise(from: ReplicaId, message: MessageOf<"promise">): boolean {
+    if (!sameBallot(message.ballot, this.ballot)) return false;
+    const { decided, doubtBound } = message;
+    const answer = this.answers.get(from) ?? { decided, next: this.from, doubtful: new Set(), doubtBound };
+    if (answer.next === NO_SLOT || message.from !== answer.next) return false;
+    this.answers.set(from, answer);
+    if (decided > answer.decided) answer.decided = decided;
+    for (const { slot, ballot, entry } of message.entries) this.report(slot, ballot, entry);
+    for (const at of message.doubtful) answer.doubtful.add(at);
+    for (const at of message.doubtful) if (at > this.highest) this.highest = at;
+    answer.next = message.through === NO_SLOT ? NO_SLOT : slotAfter(message.through);
+    return true;
+  }
+
+  private report(at: Slot, ballot: Ballot, entry: Entry): void {
+    const known = this.reports.get(at);
+    const order = known === undefined ? 1 : compareBallots(ballot, known.ballot);
+    if (order === 0) {
+      invariant(
+        known?.entry.checksum === entry.checksum,
+        "PX-6",
+        `two values were accepted in slot ${at} under one ballot`,
+      );
+    }
+    if (order > 0) this.reports.set(at, { ballot, entry });
+    if (at > this.highest) this.highest = at;
+  }
+
+  /**
+   * The highest decided index that an acceptor reported. The proposer must learn everything up to there
+   * before it proposes.
+   */
+  get decided(): Slot {
+    let decided: Slot = NO_SLOT;
+    for (const answer of this.answers.values()) if (answer.decided > decided) decided = answer.decided;
+    return decided;
+  }
+
+  /** The acceptors that reported a decided index of at least `at`, in ascending order. */
+  knowing(at: Slot): ReplicaId[] {
+    const knowing = [...this.answers]
+      .filter(([, answer]) => answer.decided >= at)
+      .map(([replica]) => replica);
+    return knowing.sort((a, b) => a - b);
+  }
+
+  /** The highest slot in which an entry was accepted, or may have been. */
+  get last(): Slot {
+    return this.highest;
+  }
+
+  /**
+   * Whether phase 1 is complete for slot `at`, which `configuration` governs.
+   *
+   * A prepare quorum must have answered for the slot. An acceptor that cannot read its own entry there
+   * normally does not count (PX-14). It does count if another acceptor reports an entry with a ballot at
+   * least as high as any that the unreadable entry can have. The unreadable entry is then the same one or an
+   * older one.
+   */
+  isPreparedAt(at: Slot, configuration: Configuration): boolean {
+    if (at <= this.decided) return false;
+    const reported = this.reports.get(at)?.ballot ?? ZERO_BALLOT;
+    const definite = new Set<ReplicaId>();
+    for (const [replica, answer] of this.answers) {
+      const answered = answer.next === NO_SLOT || at < answer.next;
+      const known = !answer.doubtful.has(at) || compareBallots(reported, answer.doubtBound) >= 0;
+      if (answered && known) definite.add(replica);
+    }
+    return isPrepareQuorum(configuration, definite);
+  }
+
+  /** Whether phase 1 is complete for `first` and all later slots, if `configuration` governs them. */
+  isPreparedFrom(first: Slot, configuration: Configuration): boolean {
+    const clear = [...this.answers].filter(
+      ([, answer]) => answer.next === NO_SLOT && answer.doubtful.size === 0,
+    );
+    const quorum = isPrepareQuorum(configuration, new Set(clear.map(([replica]) => replica)));
+    if (quorum) return first > this.decided;
+    for (let at = first; at <= this.highest; at = slotAfter(at))
+      if (!this.isPreparedAt(at, configuration)) return false;
+    return this.isPreparedAt(slotAfter(Math.max(this.highest, first - 1) as Slot), configuration);
+  }
+
+  /** The entry that the leader must propose in slot `at`; undefined if the slot is free (P2c). */
+  valueAt(at: Slot): Entry | undefined {
+    return this.reports.get(at)?.entry;
+  }
+}

@@ -1,0 +1,28 @@
+/** Tests how long a leader waits before it repeats commands. */
+import { expect, test } from "vitest";
+import type { Slot } from "../log/slot.ts";
+import { replicaId } from "../replica-id.ts";
+import { Peer } from "../replication/peer.ts";
+import { patienceFor } from "./retry-pace.ts";
+
+const slot = (at: number) => at as Slot;
+const MIB = 2 ** 20;
+
+test.each([
+  ["a small command", 100, 3],
+  ["one of 4 MiB", 4 * MIB, 3 * 17],
+])("%s is repeated when it can have been answered", (_, bytes, ticks) => {
+  const peer = new Peer(replicaId(2), slot(1), 0, 1000);
+  peer.sent(slot(2), slot(0), 0);
+  const retryAt = (now: number) => peer.retry(now, 3, slot(1), slot(0), () => bytes);
+  retryAt(ticks - 1);
+  expect(peer.next).toBe(2);
+  retryAt(ticks);
+  expect(peer.next).toBe(1);
+});
+
+test("patience grows with the size, up to a limit", () => {
+  expect([0, MIB / 4 - 1, MIB / 4, MIB, 99 * MIB].map((bytes) => patienceFor(bytes, 3))).toEqual([
+    3, 3, 6, 15, 96,
+  ]);
+});

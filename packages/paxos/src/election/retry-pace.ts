@@ -1,0 +1,41 @@
+/**
+ * How long to wait for an answer before something is sent again. Large messages take longer. If they were
+ * repeated as early as small ones, the copies would fill the links faster than members can answer.
+ */
+
+import type { Context } from "../context.ts";
+import type { ReplicaId } from "../replica-id.ts";
+
+/** A member that takes less than this in `retryTicks` does not keep up, and may have lost the message. */
+const STEADY_BYTES = 2 ** 18;
+/** No message waits longer than this many times `retryTicks`. */
+const FACTOR_MAX = 32;
+
+/** Remembers which answers are on their way, so that a repeated question does not send a large one twice. */
+export class LargeAnswers {
+  private readonly context: Context;
+  private readonly sent = new Map<ReplicaId, { readonly question: string; readonly until: number }>();
+
+  constructor(context: Context) {
+    this.context = context;
+  }
+
+  isOnItsWay(to: ReplicaId, question: string): boolean {
+    const answer = this.sent.get(to);
+    return answer?.question === question && this.context.now < answer.until;
+  }
+
+  /** @param bytes the size of the commands in the answer */
+  note(to: ReplicaId, question: string, bytes: number): void {
+    const { now, options } = this.context;
+    // The other replica asks again after `retryTicks`.
+    const until = now + patienceFor(bytes, options.retryTicks) - options.retryTicks;
+    if (until > now) this.sent.set(to, { question, until });
+    else this.sent.delete(to);
+  }
+}
+
+/** @param bytes the size of the commands that are not answered */
+export function patienceFor(bytes: number, retryTicks: number): number {
+  return retryTicks * Math.min(1 + Math.floor(bytes / STEADY_BYTES), FACTOR_MAX);
+}

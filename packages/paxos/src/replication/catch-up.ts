@@ -1,0 +1,171 @@
+/**
+ * Fetches decided entries that are missing here. A replica that hears of a higher decided index than it can
+ * apply asks a member for the missing entries. It asks the leader first, and has one request under way at a
+ * time.
+ *
+ * This serves replicas that lag, candidates with a short log, repairs of damaged entries (PX-14), and
+ * replicas that the leader cannot reach. It works also while nothing is proposed.
+ */
+
+import type { Context } from "../context.ts";
+import { LargeAnswers } from "../election/retry-pace.ts";
+import { PaxosError } from "../errors.ts";
+import { chainAfter, isIntact } from "../log/checksum.ts";
+import { type Entry, sizeOf } from "../log/entry.ts";
+import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
+import type { MessageOf } from "../message.ts";
+import type { ReplicaId } from "../replica-id.ts";
+import type { Learner } from "./learner.ts";
+
+export class CatchUp {
+  private readonly context: Context;
+  private readonly learner: Learner;
+  /** The last decided index that each member told. */
+  private readonly told = new Map<ReplicaId, Slot>();
+  private outstanding: { readonly from: ReplicaId; readonly since: number } | undefined;
+  /** The applied index at the last tick. A replica asks only if it lags for a whole tick. */
+  private appliedLastTick: Slot = NO_SLOT;
+  /**
+   * The member that got the last request, as long as no useful answer has come. The next request goes to
+   * another member.
+   */
+  private fruitless: ReplicaId | undefined;
+  private readonly answers: LargeAnswers;
+
+  constructor(context: Context, learner: Learner) {
+    this.context = context;
+    this.learner = learner;
+    this.answers = new LargeAnswers(context);
+  }
+
+  note(from: ReplicaId, decided: Slot): void {
+    this.told.set(from, decided);
+  }
+
+  /** Forgets replicas that are not among `members`. */
+  retain(members: readonly ReplicaId[]): void {
+    for (const replica of this.told.keys()) if (!members.includes(replica)) this.told.delete(replica);
+  }
+
+  /** The highest decided index that this replica has heard of, its own included. */
+  get target(): Slot {
+    let target = this.learner.decided;
+    for (const decided of this.told.values()) if (decided > target) target = decided;
+    return target;
+  }
+
+  get isBehind(): boolean {
+    return !this.learner.restoring && this.learner.applied < this.target;
+  }
+
+  /** Asks for missing entries if this replica has lagged since the last tick. Called once a tick. */
+  onTick(leader: ReplicaId | undefined): void {
+    const { applied } = this.learner;
+    const lagLasts = this.isBehind && applied === this.appliedLastTick;
+    this.appliedLastTick = applied;
+    if (lagLasts) this.ask(leader);
+  }
+
+  /** Asks for the first gap at once, unless an earlier request may still be answered. */
+  ask(leader: ReplicaId | undefined): void {
+    const { now, options } = this.context;
+    if (!this.isBehind) return;
+    if (this.outstanding !== undefined && now - this.outstanding.since < options.retryTicks) return;
+    const first = slotAfter(this.learner.applied);
+    const source = this.sourceFor(first, leader);
+    if (source === undefined) return;
+    this.outstanding = { from: source, since: now };
+    this.fruitless = source;
+    this.context.outbox.send(source, { kind: "fetch", from: first, through: this.endOfGap(first) });
+  }
+
+  /**
+   * The member to ask for slot `first`: the leader if it has the slot, unless the last request to it brought
+   * nothing. Otherwise the next member in turn.
+   */
+  private sourceFor(first: Slot, leader: ReplicaId | undefined): ReplicaId | undefined {
+    const sources = [...this.told].filter(([, decided]) => decided >= first).map(([replica]) => replica);
+    sources.sort((a, b) => a - b);
+    if (leader !== undefined && leader !== this.fruitless && sources.includes(leader)) return leader;
+    return sources.find((replica) => replica > (this.fruitless ?? 0)) ?? sources[0];
+  }
+
+  private endOfGap(first: Slot): Slot {
+    let through = first;
+    while (through < this.target && !this.learner.holds(slotAfter(through))) through = slotAfter(through);
+    return through;
+  }
+
+  /** Notes that `from` has answered the request. */
+  onAnswer(from: ReplicaId): void {
+    if (this.outstanding?.from === from) this.outstanding = undefined;
+  }
+
+  /** Notes that a complete image has arrived, so the member that sent it was useful. */
+  onImage(): void {
+    this.fruitless = undefined;
+  }
+
+  /**
+   * The entries of an answer from the first slot that is missing here; empty if the answer has none of use.
+   * @throws PaxosError `KHONSU_LOG_DIVERGED` if the sender's history differs from the one applied here
+   * (PX-13).
+   */
+  missing(message: MessageOf<"learn">): { readonly first: Slot; readonly entries: readonly Entry[] } {
+    const first = slotAfter(this.learner.applied);
+    const skipped = first - message.first;
+    const entries = skipped < 0 ? [] : message.entries.slice(skipped);
+    const intact = message.entries.every((entry, i) => isIntact(entry, slotAfter(message.first, i)));
+    const fits = intact && !this.learner.restoring && first > this.context.log.trimmed;
+    if (!fits || entries.length === 0) return { first, entries: [] };
+    if (message.chain !== 0) this.compareChain(first, entries, message.chain);
+    this.fruitless = undefined;
+    return { first, entries };
+  }
+
+  private compareChain(first: Slot, entries: readonly Entry[], expected: number): void {
+    let chain = this.learner.chain;
+    entries.forEach((entry, i) => {
+      chain = chainAfter(chain, slotAfter(first, i), entry.checksum);
+    });
+    if (chain === expected) return;
+    const last = first + entries.length - 1;
+    throw new PaxosError(
+      "KHONSU_LOG_DIVERGED",
+      `PX-13: the decided log up to slot ${last} has chain checksum ${chain} here and ${expected} at a peer`,
+    );
+  }
+
+  /** Whether an answer to this request may still be on its way to `to`, because it is large. */
+  isAnswering(to: ReplicaId, { from }: MessageOf<"fetch">): boolean {
+    return this.answers.isOnItsWay(to, `${from}`);
+  }
+
+  /**
+   * Answers a fetch with decided entries, as many as one message holds. The entries may lie beyond a gap in
+   * this replica's log. Returns undefined if the first requested entry is not here.
+   */
+  answer(to: ReplicaId, message: MessageOf<"fetch">): MessageOf<"learn"> | undefined {
+    const { log, options } = this.context;
+    const { decided } = this.learner;
+    if (message.from <= decided && log.entryAt(message.from) === undefined) return undefined;
+    const limit = Math.min(message.through, decided, message.from + options.batchEntriesMax - 1) as Slot;
+    let last = slotAfter(message.from, -1);
+    let bytes = 0;
+    while (last < limit) {
+      const entry = log.entryAt(slotAfter(last));
+      if (entry === undefined || (bytes > 0 && bytes + sizeOf(entry) > options.batchBytesMax)) break;
+      last = slotAfter(last);
+      bytes += sizeOf(entry);
+    }
+    this.answers.note(to, `${message.from}`, bytes);
+    const entries = last < message.from ? [] : log.slice(message.from, last);
+    return {
+      kind: "learn",
+      first: message.from,
+      entries,
+      decided,
+      chain: entries.length > 0 ? (log.chainAt(last) ?? 0) : 0,
+    };
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * Forwards proposals to the leader while another replica leads.
+ *
+ * A follower sends its clients' proposals to the leader. It sends them again after a while, and when the
+ * leader changes, until they are decided or time out. Sending a proposal twice is harmless (PX-15). The
+ * number of forwarded proposals is limited.
+ */
+import type { Context } from "../context.ts";
+import { patienceFor } from "../election/retry-pace.ts";
+import type { Refusal } from "../errors.ts";
+import type { Proposal, ProposalId } from "../log/entry.ts";
+import type { ReplicaId } from "../replica-id.ts";
+
+interface Forwarded {
+  readonly proposal: Proposal;
+  /** When the proposal came, among all ticks, because a client waits for it. */
+  readonly since: number;
+  /** The tick when the proposal was last sent; undefined if the current leader has not got it yet. */
+  sentAt: number | undefined;
+}
+
+export class Forwarding {
+  private readonly context: Context;
+  private readonly pending = new Map<string, Forwarded>();
+  /** Whether a proposal may be due, because one was added, the leader changed or time passed. */
+  private dirty = false;
+  /** Whether proposals wait until earlier ones are decided. */
+  private isFullOnWay = false;
+
+  constructor(context: Context) {
+    this.context = context;
+  }
+
+  get size(): number {
+    return this.pending.size;
+  }
+
+  get isFull(): boolean {
+    return this.pending.size >= this.context.options.forwardedMax;
+  }
+
+  add(proposal: Proposal): void {
+    const key = keyOf(proposal);
+    if (this.pending.has(key)) return;
+    this.dirty = true;
+    this.pending.set(key, { proposal, since: this.context.elapsed, sentAt: undefined });
+  }
+
+  /** Removes a proposal that is decided or answered. */
+  settle(proposal: ProposalId): void {
+    if (this.pending.size === 0 || !this.pending.delete(keyOf(proposal))) return;
+    if (this.isFullOnWay) this.dirty = true;
+  }
+
+  /** Removes and returns all proposals, because this replica now leads. */
+  takeAll(): Proposal[] {
+    const proposals = [...this.pending.values()].map(({ proposal }) => proposal);
+    this.pending.clear();
+    return proposals;
+  }
+
+  /** Marks all proposals as not sent, because the leader has changed. */
+  restart(): void {
+    this.dirty = true;
+    for (const forwarded of this.pending.values()) forwarded.sentAt = undefined;
+  }
+
+  /** Makes proposals wait for the next retry, because the leader's queue is full. */
+  postpone(proposals: readonly ProposalId[]): void {
+    for (const proposal of proposals) {
+      const forwarded = this.pending.get(keyOf(proposal));
+      if (forwarded !== undefined) forwarded.sentAt = this.context.now;
+    }
+  }
+
+  /**
+   * Sends the proposals that are due, in batches. Only the bytes of one message are on their way at a time.
+   * Otherwise all large commands that wait would go to each new leader, and keep it too busy to lead.
+   */
+  send(leader: ReplicaId): void {
+    if (this.pending.size === 0 || !this.dirty) return;
+    this.dirty = false;
+    this.isFullOnWay = false;
+    const { batchBytesMax, batchEntriesMax, retryTicks } = this.context.options;
+    let batch: Proposal[] = [];
+    let bytes = 0;
+    let onWay = 0;
+    for (const forwarded of this.pending.values()) {
+      const { proposal, sentAt } = forwarded;
+      this.isFullOnWay = onWay > 0 && onWay + proposal.command.length > batchBytesMax;
+      if (this.isFullOnWay) break;
+      onWay += proposal.command.length;
+      const patience = patienceFor(proposal.command.length, retryTicks);
+      if (sentAt !== undefined && this.context.now - sentAt < patience) continue;
+      if (
+        batch.length >= batchEntriesMax ||
+        (batch.length > 0 && bytes + proposal.command.length > batchBytesMax)
+      ) {
+        this.context.outbox.send(leader, { kind: "forward", proposals: batch });
+        batch = [];
+        bytes = 0;
+      }
+      forwarded.sentAt = this.context.now;
+      batch.push(proposal);
+      bytes += proposal.command.length;
+    }
+    if (batch.length > 0) this.context.outbox.send(leader, { kind: "forward", proposals: batch });
+  }
+
+  /** Refuses the proposals that have waited for `proposalTimeoutTicks`. */
+  expire(refusal: () => Refusal): void {
+    this.dirty = true;
+    for (const [key, { proposal, since }] of this.pending) {
+      if (this.context.elapsed - since < this.context.options.proposalTimeoutTicks) continue;
+      this.pending.delete(key);
+      const { client, sequence } = proposal;
+      this.context.outbox.emit({
+        kind: "proposalRefused",
+        proposal: { client, sequence },
+        refusal: refusal(),
+      });
+    }
+  }
+}
+
+function keyOf({ client, sequence }: ProposalId): string {
+  return `${client}/${sequence}`;
+}
