@@ -5,6 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { ConflictDetail, ErrorCode } from "@khonsu/core";
+import { KhonsuError } from "@khonsu/core/errors";
 import type { DirectoryRefusalCode } from "./directory/command.ts";
 
 export type ClusterErrorCode =
@@ -69,23 +70,15 @@ export interface ClusterErrorOptions {
   readonly transactionId?: TransactionId;
 }
 
-export class ClusterError extends Error {
+export class ClusterError extends KhonsuError<ClusterErrorCode> {
   override readonly name = "ClusterError";
-  readonly code: ClusterErrorCode;
-  /** Whether the same call can succeed later. */
-  readonly retryable: boolean;
   readonly detail: Readonly<Record<string, string | number>>;
-  /** The keys that conflicted, and how. Empty if the error is no conflict. */
-  readonly conflicts: readonly ConflictDetail[];
   /** The transaction whose outcome is in question. */
   readonly transactionId: TransactionId | undefined;
 
   constructor(code: ClusterErrorCode, message: string, options: ClusterErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
-    this.retryable = options.retryable ?? false;
+    super(code, message, options);
     this.detail = options.detail ?? {};
-    this.conflicts = options.conflicts ?? [];
     this.transactionId = options.transactionId;
   }
 }

@@ -2,6 +2,7 @@
  * The errors of this package. Each has a stable `code` to compare, and tells whether the same call can
  * succeed later. `docs/errors.md` says what to do about each.
  */
+import { KhonsuError } from "@khonsu/core/errors";
 export type EtcdErrorCode =
   /** An option has an invalid value. The message names it. */
   | "KHONSU_INVALID_OPTION"
@@ -49,16 +50,11 @@ const RETRYABLE: ReadonlySet<EtcdErrorCode> = new Set([
   "KHONSU_TRANSFER_TARGET_BEHIND",
 ]);
 
-export class EtcdError extends Error {
+export class EtcdError extends KhonsuError<EtcdErrorCode> {
   override readonly name = "EtcdError";
-  readonly code: EtcdErrorCode;
-  /** Whether the same call can succeed later. */
-  readonly retryable: boolean;
 
   constructor(code: EtcdErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.code = code;
-    this.retryable = RETRYABLE.has(code);
+    super(code, message, { cause, retryable: RETRYABLE.has(code) });
   }
 }
 

@@ -1,10 +1,13 @@
 /**
- * The error class of the store. Each error has a stable code, and tells whether running the transaction again
- * can succeed. Compare `code` rather than the class, because two copies of a package have two classes.
- * `docs/errors.md` lists the codes.
+ * The base class of operating errors. Each error has a stable code, and tells whether a retry can succeed.
+ * Compare `code` rather than the class, because two copies of a package have two classes. `docs/errors.md`
+ * lists the codes. This module has no imports, so `@khonsu/core/errors` does not load Arrow.
  */
 
-/** Stable for a whole major version. */
+/** The code of an error from any Khonsu package. */
+export type AnyErrorCode = `KHONSU_${string}`;
+
+/** The codes of the embedded store. They are stable for a whole major version. */
 export type ErrorCode =
   // conflicts with another transaction
   | "KHONSU_WRITE_CONFLICT"
@@ -69,16 +72,16 @@ export interface KhonsuErrorOptions {
   readonly conflicts?: readonly ConflictDetail[];
 }
 
-/** The one error class of the store; `code` says which error it is. */
-export class KhonsuError extends Error {
+/** An operating error. Other packages extend this class with their own codes. */
+export class KhonsuError<Code extends AnyErrorCode = ErrorCode> extends Error {
   override readonly name: string = "KhonsuError";
-  readonly code: ErrorCode;
+  readonly code: Code;
   /** Whether running the transaction again, from its beginning, can succeed. */
   readonly retryable: boolean;
   /** Which keys conflicted and how; empty for an error that is not a conflict. */
   readonly conflicts: readonly ConflictDetail[];
 
-  constructor(code: ErrorCode, message: string, options: KhonsuErrorOptions = {}) {
+  constructor(code: Code, message: string, options: KhonsuErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.retryable = options.retryable ?? false;
@@ -86,8 +89,24 @@ export class KhonsuError extends Error {
   }
 }
 
-/** Whether `error` is a Khonsu error, from any copy of the package, and has `code` if one is given. */
-export function isKhonsuError(error: unknown, code?: ErrorCode): error is KhonsuError {
-  if (!(error instanceof Error) || !("code" in error) || typeof error.code !== "string") return false;
-  return code === undefined ? error.code.startsWith("KHONSU_") : error.code === code;
+/** Whether `error` is a Khonsu error, from any package or copy of one, and has `code` if one is given. */
+export function isKhonsuError(error: unknown, code?: ErrorCode): error is KhonsuError;
+export function isKhonsuError<Code extends AnyErrorCode>(
+  error: unknown,
+  code: Code,
+): error is KhonsuError<Code>;
+export function isKhonsuError(error: unknown, code?: AnyErrorCode): boolean {
+  const actual = codeOf(error);
+  return actual !== undefined && (code === undefined || actual === code);
+}
+
+/** The code of a Khonsu error, or undefined for any other thrown value. */
+export function codeOf(error: unknown): AnyErrorCode | undefined {
+  if (!(error instanceof Error) || !("code" in error) || typeof error.code !== "string") return undefined;
+  return error.code.startsWith("KHONSU_") ? (error.code as AnyErrorCode) : undefined;
+}
+
+/** The message of an error, or the text of any other thrown value. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -8,6 +8,7 @@
 
 export { concatBatches } from "./arrow/concat.ts";
 export {
+  type AnyErrorCode,
   type ConflictDetail,
   type ConflictKind,
   type ErrorCode,

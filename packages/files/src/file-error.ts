@@ -1,4 +1,5 @@
 /** The errors for files, schemas and scripts. Each has a stable code and, if possible, the line. */
+import { KhonsuError } from "@khonsu/core/errors";
 
 export type FileErrorCode =
   /** The file cannot be opened, read or written. */
@@ -10,13 +11,11 @@ export type FileErrorCode =
   /** A script of operations cannot be parsed. */
   | "KHONSU_SCRIPT_INVALID";
 
-export class FileError extends Error {
+export class FileError extends KhonsuError<FileErrorCode> {
   override readonly name = "FileError";
-  readonly code: FileErrorCode;
 
   constructor(code: FileErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? {} : { cause });
-    this.code = code;
+    super(code, message, { cause });
   }
 }
 

@@ -2,7 +2,9 @@
  * Errors of the Flight service. Each has a stable `code` to compare, and the status that gRPC knows it by.
  * `docs/errors.md` says what to do about each.
  */
+
 import { Code } from "@connectrpc/connect";
+import { KhonsuError } from "@khonsu/core/errors";
 
 export type FlightErrorCode =
   /** The request is no Flight message, or says something that cannot be. */
@@ -36,14 +38,12 @@ const STATUS: Readonly<Record<FlightErrorCode, Code>> = {
   KHONSU_TRANSPORT_CLOSED: Code.Unavailable,
 };
 
-export class FlightError extends Error {
+export class FlightError extends KhonsuError<FlightErrorCode> {
   override readonly name = "FlightError";
-  readonly code: FlightErrorCode;
   readonly status: Code;
 
   constructor(code: FlightErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
+    super(code, message, { cause: options.cause });
     this.status = STATUS[code];
   }
 }

@@ -1,4 +1,5 @@
 /** The errors of this package. Errors of the store pass through as they are. */
+import { KhonsuError } from "@khonsu/core/errors";
 
 export type SqlErrorCode =
   /** The statement is no SQL, names a column or a function that there is not, or fails while it runs. */
@@ -18,12 +19,9 @@ export type SqlErrorCode =
   /** The caller has cancelled the statement. */
   | "KHONSU_ABORTED";
 
-export class SqlError extends Error {
+export class SqlError extends KhonsuError<SqlErrorCode> {
   override readonly name = "SqlError";
-  readonly code: SqlErrorCode;
-  /** Whether the same call can succeed later. */
-  readonly retryable: boolean;
-  /** Where in the statement the fault is, in UTF-16 code units. */
+  /** The offset of the error in the statement, in UTF-16 code units. */
   readonly position: number | undefined;
 
   constructor(
@@ -35,9 +33,7 @@ export class SqlError extends Error {
       readonly position?: number | undefined;
     } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
-    this.retryable = options.retryable ?? false;
+    super(code, message, options);
     this.position = options.position;
   }
 }

@@ -2,6 +2,7 @@
  * The errors of this package. Each has a stable `code` to compare, and tells whether the same call can
  * succeed later. `docs/errors.md` says what to do about each.
  */
+import { KhonsuError } from "@khonsu/core/errors";
 
 export type TransportErrorCode =
   /** An option is out of range. The message names it. */
@@ -55,16 +56,11 @@ const RETRYABLE: ReadonlySet<TransportErrorCode> = new Set([
   "KHONSU_CLIENT_TOO_SLOW",
 ]);
 
-export class TransportError extends Error {
+export class TransportError extends KhonsuError<TransportErrorCode> {
   override readonly name = "TransportError";
-  readonly code: TransportErrorCode;
-  /** Whether the same call can succeed later. */
-  readonly retryable: boolean;
 
   constructor(code: TransportErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
-    this.retryable = RETRYABLE.has(code);
+    super(code, message, { cause: options.cause, retryable: RETRYABLE.has(code) });
   }
 }
 

@@ -2,6 +2,7 @@
  * The errors that keep a node from starting or serving. Each has a stable code and a message that names what
  * to correct.
  */
+import { KhonsuError } from "@khonsu/core/errors";
 
 export type NodeErrorCode =
   /**
@@ -16,15 +17,10 @@ export type NodeErrorCode =
   /** The node was stopped or is stopping. */
   | "KHONSU_NODE_STOPPED";
 
-export class NodeError extends Error {
+export class NodeError extends KhonsuError<NodeErrorCode> {
   override readonly name = "NodeError";
-  readonly code: NodeErrorCode;
-  /** Whether the same call can succeed later. */
-  readonly retryable: boolean;
 
   constructor(code: NodeErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.code = code;
-    this.retryable = code === "KHONSU_NODE_NOT_READY";
+    super(code, message, { cause, retryable: code === "KHONSU_NODE_NOT_READY" });
   }
 }
