@@ -5,7 +5,8 @@ import { syncDirectory } from "@khonsu/storage-level";
 
 /** Renames `file` to `path`. Resolves once the new name is durable. Both must be in the same directory. */
 export async function putInPlace(file: string, path: string): Promise<void> {
-  const contents = await open(file, "r+");
+  // The file may be read-only. Only Windows needs write access to flush it.
+  const contents = await open(file, process.platform === "win32" ? "r+" : "r");
   try {
     await contents.sync();
   } finally {

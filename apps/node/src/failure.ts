@@ -1,4 +1,5 @@
 /** The errors of commands, and the text that a failed command prints on standard error. */
+import { printable } from "@khonsu/files/printable";
 import { NEXT_STEPS } from "./next-step.ts";
 
 /** A request of the user that cannot be carried out. The message says what failed and why. */
@@ -18,6 +19,11 @@ export class CommandError extends Error {
  * message already contains is left out.
  */
 export function describeFailure(error: unknown): string {
+  // Messages may quote stored text. Line ends stay, because SQL errors and stacks have several lines.
+  return failureText(error).split("\n").map(printable).join("\n");
+}
+
+function failureText(error: unknown): string {
   const code = codeOf(error);
   if (!(error instanceof Error)) return String(error);
   // The error is unexpected, so its stack is printed for a report.

@@ -30,3 +30,9 @@ test("an error of a library comes with what to do next", () => {
   const page = readFileSync(new URL("../../../docs/errors.md", import.meta.url), "utf8");
   for (const code of Object.keys(NEXT_STEPS)) expect(page).toContain(`\`${code}\``);
 });
+
+test("describeFailure escapes control characters and keeps line ends", () => {
+  expect(describeFailure(new CommandError("Cannot cast '\x1b[31mred'\nLINE 1"))).toBe(
+    "Cannot cast '\\u001b[31mred'\nLINE 1",
+  );
+});

@@ -3,14 +3,16 @@
  * embedded store in this process, one uses separate processes.
  */
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Khonsu, type TransactionContext } from "@khonsu/core";
-import { batchOfRows, type PlainRow, rowsOf } from "@khonsu/files/values";
-import { RecordBatchFileWriter } from "apache-arrow";
+import { readWhole } from "@khonsu/files";
+import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/values";
+import { RecordBatchFileWriter, Schema } from "apache-arrow";
 import fc from "fast-check";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import type { ClientTransactOptions, StoreClient } from "../src/client/store-client.ts";
+import { backUp } from "../src/client/transfer/backup.ts";
 import { exportToDirectory } from "../src/client/transfer/export-directory.ts";
 import { exportToFile } from "../src/client/transfer/export-file.ts";
 import { runImport } from "../src/client/transfer/run-import.ts";
@@ -283,6 +285,31 @@ test("an export has the rows of all keys selected, and comes into place whole", 
     exportToFile(failing(1, "after", "KHONSU_X"), place("none.csv"), { prefix: "p/" }, quiet),
   ).rejects.toThrow();
   expect(readdirSync(directory.path).filter((name) => name.includes("none"))).toEqual([]);
+});
+
+test("an export and a backup keep the permissions of the file that they replace", async () => {
+  await runImport(store, csv("pay.csv", flights(5)), OPTIONS, quiet);
+  const paths = [place("private.csv"), place("private.khonsu")] as const;
+  for (const path of paths) {
+    writeFileSync(path, "");
+    chmodSync(path, 0o600);
+  }
+  await exportToFile(store, paths[0], { prefix: "p/" }, quiet);
+  await backUp(store, paths[1], quiet);
+  for (const path of paths)
+    expect([statSync(path).mode & 0o777, statSync(path).size > 0]).toEqual([0o600, true]);
+});
+
+test("an export has the schema metadata on which all keys agree", async () => {
+  await db.transact((tx) => {
+    for (const day of ["1", "2", "3"]) {
+      const metadata = new Map(Object.entries({ unit: "km", week: day < "3" ? "1" : "2" }));
+      tx.write(`m/${day}`, batchOfRows([{ n: day }], new Schema(parseSchema("n: int8").fields, metadata)));
+    }
+  });
+  expect(await exportToFile(store, place("m.arrow"), { prefix: "m/" }, quiet)).toEqual({ rows: 3, keys: 3 });
+  const { schema, numRows } = await readWhole(place("m.arrow"));
+  expect([numRows, [...schema.metadata]]).toEqual([3, [["unit", "km"]]]);
 });
 
 test("a transaction that is run again does not write rows twice", async () => {

@@ -1,5 +1,6 @@
 /** The errors for files, schemas and scripts. Each has a stable code and, if possible, the line. */
 import { KhonsuError } from "@khonsu/core/errors";
+import { printable } from "./printable.ts";
 
 export type FileErrorCode =
   /** The file cannot be opened, read or written. */
@@ -15,7 +16,8 @@ export class FileError extends KhonsuError<FileErrorCode> {
   override readonly name = "FileError";
 
   constructor(code: FileErrorCode, message: string, cause?: unknown) {
-    super(code, message, { cause });
+    // Messages quote cells and names from files.
+    super(code, printable(message), { cause });
   }
 }
 

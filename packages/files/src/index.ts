@@ -17,6 +17,7 @@ export {
   STDIN_NAME,
 } from "./source/read-input.ts";
 export type { SchemaOwner, TextOptions, TextSource } from "./text/text-options.ts";
+export { createReplacement, writeFile } from "./write-file.ts";
 export {
   type Compression,
   type OutputFormat,
@@ -25,5 +26,4 @@ export {
   print,
   type Terminal,
   writeBatches,
-  writeFile,
 } from "./write-output.ts";

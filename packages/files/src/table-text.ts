@@ -7,9 +7,12 @@ import { DataType, type RecordBatch, type Schema } from "apache-arrow";
 import Table from "cli-table3";
 import colors from "picocolors";
 import stringWidth from "string-width";
+import { printable } from "./printable.ts";
 import { toText } from "./values/plain.ts";
 import { columnReaders } from "./values/rows.ts";
 import { typeText } from "./values/type-text.ts";
+
+export { printable };
 
 export interface TableOptions {
   /** The width of the terminal in columns; 0 if it does not know. Default: no limit. */
@@ -27,7 +30,6 @@ interface Column {
 
 const CELL_WIDTH_MIN = 6;
 const ELLIPSIS = "…";
-const CONTROL = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
 export function tableText(
   batch: RecordBatch,
@@ -44,14 +46,6 @@ export function tableText(
   });
   for (const [i] of rows.entries()) table.push(shown.map(({ cells }) => cells[i]!));
   return `${table.toString()}\n${summary(batch, rows.length, columns.length - shown.length)}\n`;
-}
-
-/** Escapes characters that would control a terminal. */
-export function printable(text: string): string {
-  return text.replace(CONTROL, (character) => {
-    const short = JSON.stringify(character).slice(1, -1);
-    return short === character ? `\\u{${character.codePointAt(0)!.toString(16)}}` : short;
-  });
 }
 
 /** The indexes of the rows to show; undefined stands for omitted rows. */

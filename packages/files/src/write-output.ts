@@ -3,19 +3,18 @@
  * is complete.
  */
 import { once } from "node:events";
-import { open, rename, rm } from "node:fs/promises";
-import { pipeline } from "node:stream/promises";
 import { concatBatches } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
 import { type CsvStyle, csvHeader, csvRows } from "./csv/csv-write.ts";
-import { FileError, reasonOf } from "./file-error.ts";
+import { FileError } from "./file-error.ts";
 import { jsonLines } from "./json/json-write.ts";
 import { type ParquetCompression, parquetBytes } from "./parquet/parquet-write.ts";
 import { delimiterOf, formatOf, wrappingOfName } from "./source/formats.ts";
 import { STANDARD } from "./source/read-input.ts";
 import { wrapped } from "./source/wrap.ts";
 import { schemaText } from "./values/type-text.ts";
+import { writeFile } from "./write-file.ts";
 
 export type OutputFormat = "arrow" | "csv" | "json" | "parquet" | "table";
 export type Compression = "none" | "gzip" | "lz4" | "snappy" | "zstd";
@@ -168,23 +167,5 @@ export async function print(
     }
   } catch (error) {
     if (!(error instanceof Error && "code" in error && error.code === "EPIPE")) throw error;
-  }
-}
-
-/**
- * Writes a file. After an error nothing of it remains.
- * @throws FileError `KHONSU_FILE_FAILED`; the errors of `pieces`
- */
-export async function writeFile(path: string, pieces: AsyncIterable<string | Uint8Array>): Promise<void> {
-  const partial = `${path}.partial`;
-  try {
-    // Opened first: a stream that fails early could create the file after its removal.
-    const file = await open(partial, "w");
-    await pipeline(pieces, file.createWriteStream());
-    await rename(partial, path);
-  } catch (error) {
-    await rm(partial, { force: true });
-    if (!(error instanceof Error && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${reasonOf(error)}`, error);
   }
 }

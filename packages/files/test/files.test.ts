@@ -1,5 +1,14 @@
 /** Files of each format are written and read again. Damaged, truncated and missing files are refused. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
@@ -110,4 +119,25 @@ test("standard output gets a table on a terminal and CSV elsewhere", async () =>
   const table = await output(Object.assign(new PassThrough(), { isTTY: true, columns: 80 }));
   expect(table).toContain("decimal(9, 2)");
   expect(table).toContain("9 rows; 4 columns");
+});
+
+test("a replaced file keeps its permissions, also while it is written and through a symbolic link", async () => {
+  writeFileSync(place("private.csv"), "");
+  chmodSync(place("private.csv"), 0o640);
+  symlinkSync(place("private.csv"), place("link.csv"));
+  const modeOf = (name: string): number => statSync(place(name)).mode & 0o777;
+  async function* batches(): AsyncGenerator<RecordBatch> {
+    expect(modeOf("private.csv.partial")).toBe(0o640);
+    yield* pages;
+  }
+  await writeBatches(place("link.csv"), batches());
+  expect(modeOf("private.csv")).toBe(0o640);
+  expect(await rowsIn(readBatches(place("private.csv"), { schema }))).toEqual(rows);
+});
+
+test("a message escapes the control characters of a cell", async () => {
+  writeFileSync(place("colours.csv"), 'n\n"\x1b[31m\x9b1m\u202ered"\n');
+  await expect(rowsIn(readBatches(place("colours.csv"), { schema: parseSchema("n: int8") }))).rejects.toThrow(
+    String.raw`"\u001b[31m\u{9b}1m\u{202e}red" is no whole number`,
+  );
 });

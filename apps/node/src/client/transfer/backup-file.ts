@@ -4,6 +4,7 @@
  */
 
 import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
 import { type BackupManifest, backupFrames, readBackup as readFrames, verifyBackup } from "@khonsu/cluster";
 import { concatBatches } from "@khonsu/core";
 import { decodeBatches } from "@khonsu/core/values";
@@ -68,6 +69,8 @@ function decode(path: string, value: Uint8Array): RecordBatch {
 
 async function* opened(path: string): AsyncGenerator<Uint8Array> {
   try {
+    // The file is read once for its checksum and again for its entries.
+    if ((await stat(path)).isFIFO()) throw new Error("it is a pipe: save the backup as a file first");
     yield* createReadStream(path) as AsyncIterable<Uint8Array>;
   } catch (error) {
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);

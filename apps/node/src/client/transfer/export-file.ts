@@ -1,14 +1,16 @@
 /** Exports many keys into one file, with all rows from the same snapshot. */
 
-import { createReadStream } from "node:fs";
-import { rename } from "node:fs/promises";
+import { createReadStream, rmSync } from "node:fs";
+import { mkdtemp, rename, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TransactionContext } from "@khonsu/core";
-import { formatOf, print, STANDARD, writeBatches } from "@khonsu/files";
+import { formatOf, print, STANDARD, writeBatches, writeFile } from "@khonsu/files";
+import { commonMetadata } from "@khonsu/files/values";
 import { RecordBatch, Schema } from "apache-arrow";
 import type { ExportFlags } from "../../commands/transfer-flags.ts";
 import type { Phase, Progress } from "../../demo/progress.ts";
+import { atEnd } from "../../ending.ts";
 import { CommandError } from "../../failure.ts";
 import { toScanOptions, withKey } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
@@ -31,26 +33,53 @@ export async function exportToFile(
   // The temporary file has the same ending as the final one, because the ending decides on the format, the
   // separator and the compression.
   const ending = isStandard ? ".arrows" : /(\.\w+)?(\.(gz|zst|zstd))?$/i.exec(path)![0];
-  const place = isStandard
-    ? join(tmpdir(), `khonsu-export-${process.pid}${ending}`)
-    : `${path}.exporting${ending}`;
+  // Standard output, a pipe or a device gets a copy of the finished file, which only this user may read.
+  const isStream = isStandard || (await stat(path).catch(() => undefined))?.isFile() === false;
+  const directory = isStream ? await mkdtemp(join(tmpdir(), "khonsu-export-")) : undefined;
+  const remove = atEnd(() => directory && rmSync(directory, { recursive: true, force: true }));
+  const place = directory === undefined ? `${path}.exporting${ending}` : join(directory, `rows${ending}`);
+  const { delimiter, compression, escapeFormulas: escapesFormulas } = options;
   const phase = progress.begin(`Exporting to ${isStandard ? "standard output" : path}`);
   try {
     return await writeSnapshot(store, {
       path,
       place,
       write: (tx, counts) =>
-        writeBatches(place, batchesOf(tx, options, counts, phase), {
-          format,
-          delimiter: options.delimiter,
-          escapesFormulas: options.escapeFormulas,
-          compression: options.compression,
-        }),
-      finish: () => (isStandard ? print(createReadStream(place)) : rename(place, path)),
+        withCommonMetadata(
+          () => batchesOf(tx, options, counts, phase),
+          (batches) => writeBatches(place, batches, { format, delimiter, escapesFormulas, compression }),
+        ),
+      finish: () => {
+        if (!isStream) return rename(place, path);
+        return isStandard ? print(createReadStream(place)) : writeFile(path, createReadStream(place));
+      },
     });
   } finally {
+    remove();
     phase.end();
   }
+}
+
+/**
+ * Writes the batches with the schema metadata that all of them have. A file's metadata precedes its rows, so
+ * the file is written again if a later key contradicts the first one.
+ */
+async function withCommonMetadata(
+  read: () => AsyncIterable<RecordBatch>,
+  write: (batches: AsyncIterable<RecordBatch>) => Promise<void>,
+): Promise<void> {
+  let common: ReadonlyMap<string, string> | undefined;
+  let isComplete = false;
+  async function* batches(): AsyncGenerator<RecordBatch> {
+    for await (const { schema, data } of read()) {
+      const before = common ?? schema.metadata;
+      common = commonMetadata(before, schema.metadata);
+      if (common !== before) return;
+      yield new RecordBatch(new Schema(schema.fields, new Map(common)), data);
+    }
+    isComplete = true;
+  }
+  while (!isComplete) await write(batches());
 }
 
 async function* batchesOf(
@@ -59,13 +88,12 @@ async function* batchesOf(
   exported: Counts,
   phase: Phase,
 ): AsyncGenerator<RecordBatch> {
+  Object.assign(exported, { keys: 0, rows: 0 });
   for await (const [key, batch] of tx.scan(toScanOptions(options))) {
     exported.keys++;
     exported.rows += batch.numRows;
     phase.update(exported.keys);
-    // A schema's metadata may differ from key to key and does not belong to the whole file.
-    const plain = new RecordBatch(new Schema(batch.schema.fields), batch.data);
-    yield options.withKeys ? withKey(key, plain) : plain;
+    yield options.withKeys ? withKey(key, batch) : batch;
   }
   if (exported.keys === 0)
     throw new CommandError("There is nothing to export: no key is selected", { code: "KHONSU_KEY_ABSENT" });

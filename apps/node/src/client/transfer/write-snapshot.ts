@@ -6,7 +6,7 @@
 
 import { rmSync } from "node:fs";
 import type { TransactionContext } from "@khonsu/core";
-import { FileError } from "@khonsu/files";
+import { createReplacement, FileError } from "@khonsu/files";
 import { atEnd } from "../../ending.ts";
 import { reasonOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
@@ -37,6 +37,8 @@ export async function writeSnapshot(
   const counts = { rows: 0, keys: 0 };
   const remove = atEnd(() => rmSync(place, { force: true }));
   try {
+    // `write` keeps the permissions of this file, and so the final file keeps its own.
+    await (await createReplacement(place, path)).close();
     await store.settled?.();
     await store.transact(
       async (tx) => {
