@@ -77,10 +77,11 @@ export class SqlStatement {
     const { signal } = call;
     return this.#work.write(call, async (snapshot) => {
       const context = { engine, cache, snapshot, signal };
-      const changed = await runChange(context, this.#plan, parameters);
-      if (changed !== undefined) return changed;
-      this.#plan = await planStatement(engine, snapshot, this.#plan.text, signal);
-      return (await runChange(context, this.#plan, parameters))!;
+      for (;;) {
+        const changed = await runChange(context, this.#plan, parameters);
+        if (changed !== undefined) return changed;
+        this.#plan = await planStatement(engine, snapshot, this.#plan.text, signal);
+      }
     });
   }
 

@@ -60,6 +60,9 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
     case Type.Binary:
     case Type.LargeBinary:
       return makeData({ type, ...base, ...byteBuffers(type, values, at) } as Parameters<typeof makeData>[0]);
+    case Type.Utf8View:
+    case Type.BinaryView:
+      return makeData({ type, ...base, ...viewBuffers(type, values, at) } as Parameters<typeof makeData>[0]);
     case Type.List:
     case Type.Map:
       return listColumn(type as List, input, base, at, path);
@@ -123,7 +126,7 @@ function byteBuffers(
   values: readonly Plain[],
   at: Complain,
 ): { data: Uint8Array; valueOffsets: Int32Array | BigInt64Array } {
-  const isText = type.typeId === Type.Utf8 || type.typeId === Type.LargeUtf8;
+  const isText = [Type.Utf8, Type.LargeUtf8, Type.Utf8View].includes(type.typeId);
   const pieces = values.map((value, i) => {
     if (value === null) return Buffer.alloc(0);
     if (typeof value === "object" && !isText) throw at(i, "is not bytes in base64");
@@ -137,6 +140,29 @@ function byteBuffers(
     data: new Uint8Array(Buffer.concat(pieces)),
     valueOffsets: isLarge ? BigInt64Array.from(offsets, BigInt) : offsets,
   };
+}
+
+const VIEW_BYTES = 16;
+const INLINE_BYTES_MAX = 12;
+
+/** A view has the length, and then the value if it is short, or else its first 4 bytes and its position. */
+function viewBuffers(
+  type: DataType,
+  values: readonly Plain[],
+  at: Complain,
+): { views: Uint8Array; variadicBuffers: Uint8Array[] } {
+  const { data, valueOffsets } = byteBuffers(type, values, at);
+  const views = new Uint8Array(values.length * VIEW_BYTES);
+  const words = new Int32Array(views.buffer);
+  for (const row of values.keys()) {
+    const start = Number(valueOffsets[row]);
+    const length = Number(valueOffsets[row + 1]) - start;
+    const isInline = length <= INLINE_BYTES_MAX;
+    words[row * 4] = length;
+    views.set(data.subarray(start, start + (isInline ? length : 4)), row * VIEW_BYTES + 4);
+    if (!isInline) words[row * 4 + 3] = start;
+  }
+  return { views, variadicBuffers: [data] };
 }
 
 function offsetsOf(lengths: readonly number[]): Int32Array {

@@ -25,6 +25,8 @@ const PER_SECOND: Readonly<Record<TimeUnit, bigint>> = {
 const SECONDS_A_DAY = 86_400n;
 const COUNT = /^-?\d+$/;
 const DURATION = /^(-?)PT(\d+)(?:\.(\d{1,9}))?S$/;
+/** An interval without months has a fixed length, at 24 hours to the day. */
+const INTERVAL = /^P0M(-?\d+)DT(-?)([\d.]+)S$/;
 /** Compact forms such as 20240331, 202403310930 and 20240331093000. */
 const COMPACT = /^(\d{8})(?:(\d\d)(\d\d)(\d\d)?)?$/;
 const COMPACT_TIME = /^(\d\d)(\d\d)(\d\d)?$/;
@@ -135,6 +137,9 @@ export function parseTime(text: string, unit: TimeUnit): bigint {
 /** @throws RangeError */
 export function parseDuration(text: string, unit: TimeUnit): bigint {
   if (COUNT.test(text)) return BigInt(text);
+  const [, days, timeSign, time] = text.match(INTERVAL) ?? [];
+  if (days !== undefined)
+    return BigInt(days) * 86_400n * PER_SECOND[unit] + parseDuration(`${timeSign}PT${time}S`, unit);
   const [, sign, seconds, fraction] = text.match(DURATION) ?? [];
   if (seconds === undefined) throw new RangeError("is no duration such as PT1.5S");
   const count = BigInt(seconds) * PER_SECOND[unit] + fractionCount(fraction ?? "", unit);

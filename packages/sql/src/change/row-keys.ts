@@ -39,7 +39,7 @@ export async function hasRowKeys(
   table: PlannedTable,
   value: TableValue,
 ): Promise<boolean> {
-  const column = table.schemaOfRows.fields.findIndex(({ name }) => name === KEY_COLUMN);
+  const column = value.schema.fields.findIndex(({ name }) => name === KEY_COLUMN);
   const rows = value.batches.reduce((sum, { numRows }) => sum + numRows, 0);
   if (column < 0 || rows < ROWS_MIN || table.columns[column]!.isText) return false;
   const lease = await cache.lease(value, table.columns, [column]);

@@ -6,16 +6,16 @@ import { concatBatches } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
 import { fitBatch } from "@khonsu/files/values";
 import { Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Engine } from "../engine/engine.ts";
-import { currentValue, type Inputs, openInputs, selectList } from "../query/inputs.ts";
-import { type Plan, type PlannedTable, pathOf, schemaFor } from "../query/plan.ts";
+import { currentValue, type Inputs, openInputs } from "../query/inputs.ts";
+import { type Plan, pathOf, positionsOf, schemaFor, withAllColumns } from "../query/plan.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
-import { type Column, definitionOf } from "../tables/columns.ts";
+import { definitionOf } from "../tables/columns.ts";
 import type { Lease, TableCache } from "../tables/table-cache.ts";
 import type { Snapshot, TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
-import { tokensOf } from "../text/tokens.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
 import { hasRowKeys, KEY_COLUMN, rowTypeOf } from "./row-keys.ts";
 
@@ -40,24 +40,37 @@ export async function runChange(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<number | undefined> {
+  try {
+    return await attempt(context, plan, parameters);
+  } catch (error) {
+    if (!(error instanceof ColumnNotLoaded)) throw error;
+    return attempt(context, withAllColumns(plan), parameters);
+  }
+}
+
+async function attempt(
+  context: ChangeContext,
+  plan: Plan,
+  parameters: RecordBatch | undefined,
+): Promise<number | undefined> {
   const { engine, cache, snapshot, signal } = context;
   const target = changeable(plan);
   const { table } = target;
-  const needed = [...new Set([...table.needed, ...(isInsert(target) ? [] : mentioned(target))])];
   const inputs = await openInputs(
     cache,
     snapshot,
     plan.tables.filter((each) => each !== table),
   );
-  const value = inputs && (await currentValue(snapshot, table));
-  if (inputs === undefined || value === undefined) {
-    inputs?.release();
-    return undefined;
+  if (inputs === undefined) return undefined;
+  let value: TableValue | undefined;
+  let lease: Lease | undefined;
+  try {
+    value = await currentValue(snapshot, table);
+    lease = value && (await cache.lease(value, table.columns, table.needed));
+  } finally {
+    if (lease === undefined) inputs.release();
   }
-  const lease = await cache.lease(value, table.columns, needed).catch((error) => {
-    inputs.release();
-    throw error;
-  });
+  if (value === undefined || lease === undefined) return undefined;
   const release = () => {
     lease.release();
     inputs.release();
@@ -87,33 +100,19 @@ function changeable({ kind, target }: Plan): Target {
   return target;
 }
 
-/** The columns whose names stand in the statement. The engine does not tell which ones a change needs. */
-function mentioned({ text, table }: Target): readonly number[] {
-  return positions(
-    table,
-    tokensOf(text).map((token) => token.text),
-  );
-}
-
-function positions({ columns }: PlannedTable, names: readonly string[]): readonly number[] {
-  const wanted = new Set(names.map((name) => name.toLowerCase()));
-  return columns.flatMap(({ name }, i) => (wanted.has(name.toLowerCase()) ? [i] : []));
-}
-
-/** A table of the engine that the statement changes. Columns that it does not name are null. */
+/**
+ * A table of the engine that the statement changes. For UPDATE and DELETE it has only the needed columns, so
+ * that any other one is an error and not null (SQ-2).
+ */
 function scratchTable(target: Target, lease: Lease): string {
   const { table } = target;
-  const isRead = !isInsert(target) || table.isRead;
-  const columns: readonly Column[] = table.columns.map((column, i) => ({
-    ...column,
-    isNullable: column.isNullable || (isRead && !lease.columns.has(i)),
-  }));
+  const columns = isInsert(target) ? table.columns : table.needed.map((i) => table.columns[i]!);
   const row = isInsert(target) ? [] : [{ name: ROW, type: "BIGINT", isNullable: true }];
   const path = pathOf(table);
   const create = `${schemaFor(table)}CREATE TABLE ${path} (${[...columns, ...row].map(definitionOf).join(", ")});`;
-  if (!isRead) return create;
-  const position = isInsert(target) ? "" : ", rowid";
-  return `${create}INSERT INTO ${path} SELECT ${selectList(table.columns, lease)}${position} FROM ${lease.source};`;
+  if (!table.isRead) return create;
+  const values = [...table.needed.map((i) => `c${i}`), ...(isInsert(target) ? [] : ["rowid"])];
+  return `${create}INSERT INTO ${path} SELECT ${values.join(", ")} FROM ${lease.source};`;
 }
 
 function isInsert({ kind }: Target): boolean {
@@ -124,7 +123,7 @@ function returning(target: Target): string {
   const { kind, table, text, assigned } = target;
   if (kind === "truncate") return `DELETE FROM ${pathOf(table)} RETURNING ${ROW}`;
   if (isInsert(target)) return `${text} RETURNING *`;
-  const changed = positions(table, assigned).map((i) => quotedName(table.columns[i]!.name));
+  const changed = positionsOf(table.columns, assigned).map((i) => quotedName(table.columns[i]!.name));
   return `${text} RETURNING ${[ROW, ...changed].join(", ")}`;
 }
 
@@ -137,24 +136,26 @@ async function write(
   const { kind, table, assigned } = target;
   const { tx, written } = snapshot;
   const key = table.ref.key!;
-  const schema = table.schemaOfRows;
+  const { schema } = value;
+  // Not read again: under read committed that could give other rows than the statement has seen.
+  const current = () => concatBatches(value.batches);
   if (kind === "insert") tx.append(key, fitted(columnsFrom(rows, 0, schema), schema));
   else if (kind === "upsert") tx.upsert(key, fitted(columnsFrom(rows, 0, schema), schema));
   else {
     const places = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
     const hasKeys = () => hasRowKeys(engine, cache, table, value);
     if (kind === "update") {
-      const named = new Schema(positions(table, assigned).map((i) => schema.fields[i]!));
+      const named = new Schema(positionsOf(table.columns, assigned).map((i) => schema.fields[i]!));
       const changed = changedRows(value.batches, places, fitted(columnsFrom(rows, 1, named), named));
       const keepsKeys = !named.fields.some(({ name }) => name === KEY_COLUMN);
       if (keepsKeys && (await hasKeys())) tx.upsert(key, changed.rows);
-      else tx.write(key, replaceRows((await tx.read(key))!, changed));
+      else tx.write(key, replaceRows(current(), changed));
     } else {
       const type = kind === "delete" ? rowTypeOf(schema) : undefined;
       if (type !== undefined && (await hasKeys())) {
         const table = tx.table(key, type);
         for (const row of type.each([takeRows(value.batches, places)])) await table.delete(row[KEY_COLUMN]);
-      } else tx.write(key, removeRows((await tx.read(key))!, places));
+      } else tx.write(key, removeRows(current(), places));
     }
   }
   written.add(key);

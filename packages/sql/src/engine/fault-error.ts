@@ -1,5 +1,6 @@
 /** Faults of the engine as errors of this package. */
 import { SqlError, type SqlErrorCode } from "../sql-error.ts";
+import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
 import type { Fault } from "./protocol.ts";
 
 /** What users need to hear in other words than the engine's, by its class of error. */
@@ -15,6 +16,7 @@ const CODES: Readonly<Record<string, SqlErrorCode>> = {
 };
 
 export function errorOf({ type, message, position }: Fault): SqlError {
+  if (message.includes(NOT_LOADED)) return new ColumnNotLoaded();
   if (message.startsWith("memory exhausted") || message.startsWith("Max expression depth"))
     return new SqlError("KHONSU_SQL_TOO_LARGE", "The statement is nested too deeply", { position });
   // What follows the first line is advice for those who can change the engine's settings.

@@ -1,6 +1,6 @@
 /** Hands the rows that a statement reads to the engine, and names them as the statement does. */
-import { sameSchema } from "@khonsu/core/values";
-import type { Column } from "../tables/columns.ts";
+import { NOT_LOADED } from "../engine/column-not-loaded.ts";
+import { type Column, columnsOf, sameColumns } from "../tables/columns.ts";
 import type { Lease, TableCache } from "../tables/table-cache.ts";
 import { readValue, type Snapshot, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
@@ -15,10 +15,15 @@ export interface Inputs {
 /** The rows of a planned table; undefined if its columns are no longer those of the plan. */
 export async function currentValue(
   snapshot: Snapshot,
-  { ref, schemaOfRows }: PlannedTable,
+  { ref, columns }: PlannedTable,
 ): Promise<TableValue | undefined> {
   const value = await readValue(snapshot, ref);
-  return value !== undefined && sameSchema(value.schema, schemaOfRows) ? value : undefined;
+  if (value === undefined) return undefined;
+  const current = columnsOf(value.schema);
+  const isAsPlanned =
+    sameColumns(current, columns) &&
+    current.every(({ isNullable }, i) => isNullable === columns[i]!.isNullable);
+  return isAsPlanned ? value : undefined;
 }
 
 /** @returns undefined if a table has changed its columns since the statement was planned */
@@ -52,9 +57,12 @@ export async function openInputs(
   }
 }
 
-/** All columns under their names. Those that the engine does not have are not needed, and are null. */
-export function selectList(columns: readonly Column[], lease: Lease): string {
+/** All columns under their names. Reading one that the engine does not have fails the statement (SQ-1). */
+function selectList(columns: readonly Column[], lease: Lease): string {
   return columns
-    .map(({ name, type }, i) => `${lease.columns.has(i) ? `c${i}` : `NULL::${type}`} AS ${quotedName(name)}`)
+    .map(({ name, type }, i) => {
+      const value = lease.columns.has(i) ? `c${i}` : `error('${NOT_LOADED}')::${type}`;
+      return `${value} AS ${quotedName(name)}`;
+    })
     .join(", ");
 }

@@ -1,11 +1,12 @@
 /** Reads what a query needs from one snapshot, and begins to run it. */
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
+import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Running } from "../engine/engine-host.ts";
 import type { Snapshot } from "../tables/table-value.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { type Inputs, openInputs } from "./inputs.ts";
-import { type Plan, planStatement } from "./plan.ts";
+import { type Plan, planStatement, withAllColumns } from "./plan.ts";
 import { type QueryResult, runQuery } from "./run-query.ts";
 
 export interface SnapshotResult extends QueryResult {
@@ -24,37 +25,53 @@ export interface OpenQuery {
  * @param rowFor the parameters of a plan
  */
 export async function openQuery(
-  { engine, cache }: Running,
+  running: Running,
   work: Work,
   call: SqlCall,
   planned: (snapshot: Snapshot) => Promise<Plan>,
   rowFor: (plan: Plan) => RecordBatch | undefined,
 ): Promise<OpenQuery> {
+  try {
+    return await attempt(running, work, call, planned, rowFor, (plan) => plan);
+  } catch (error) {
+    if (!(error instanceof ColumnNotLoaded)) throw error;
+    return attempt(running, work, call, planned, rowFor, withAllColumns);
+  }
+}
+
+async function attempt(
+  { engine, cache }: Running,
+  work: Work,
+  call: SqlCall,
+  planned: (snapshot: Snapshot) => Promise<Plan>,
+  rowFor: (plan: Plan) => RecordBatch | undefined,
+  widen: (plan: Plan) => Plan,
+): Promise<OpenQuery> {
   const { signal } = call;
   let plan!: Plan;
   let inputs: Inputs | undefined;
   let readAt: CommitTimestamp | undefined;
-  await work.read(call, async (snapshot) => {
-    inputs?.release();
-    inputs = undefined;
-    if (call.transaction === undefined)
-      snapshot.tx.onCommit((timestamp) => {
-        readAt = timestamp;
-      });
-    plan = await planned(snapshot);
-    if (plan.kind !== "query") return;
-    inputs = await openInputs(cache, snapshot, plan.tables);
-    if (inputs !== undefined) return;
-    // A table has other columns than when the statement was prepared.
-    plan = await planStatement(engine, snapshot, plan.text, signal);
-    inputs = (await openInputs(cache, snapshot, plan.tables))!;
-  });
-  if (inputs === undefined) return { plan, result: undefined };
   let row: RecordBatch | undefined;
   try {
+    await work.read(call, async (snapshot) => {
+      inputs?.release();
+      inputs = undefined;
+      if (call.transaction === undefined)
+        snapshot.tx.onCommit((timestamp) => {
+          readAt = timestamp;
+        });
+      plan = widen(await planned(snapshot));
+      while (plan.kind === "query") {
+        inputs = await openInputs(cache, snapshot, plan.tables);
+        if (inputs !== undefined) return;
+        // A table has other columns than when the statement was planned.
+        plan = widen(await planStatement(engine, snapshot, plan.text, signal));
+      }
+    });
+    if (inputs === undefined) return { plan, result: undefined };
     row = rowFor(plan);
   } catch (error) {
-    inputs.release();
+    inputs?.release();
     throw error;
   }
   const result = await runQuery(engine, plan.text, inputs, row, signal);

@@ -13,6 +13,7 @@ import { readValue, type Snapshot } from "../tables/table-value.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
 import { checkStatement, checkText, isShowTables } from "../text/check-statement.ts";
 import { quotedName } from "../text/quote.ts";
+import { readsUnnamedColumns } from "../text/target-use.ts";
 import { nameAt, type Token, tokensOf } from "../text/tokens.ts";
 import { similarRef } from "./similar-ref.ts";
 
@@ -21,8 +22,9 @@ export interface PlannedTable extends TableName {
   readonly ref: TableRef;
   readonly schemaOfRows: Schema;
   readonly columns: readonly Column[];
-  /** The positions of the columns that the statement reads. */
+  /** The positions of the columns to load. If the statement reads another one, it runs again with all. */
   readonly needed: readonly number[];
+  /** Whether the statement can read rows of the table. */
   readonly isRead: boolean;
 }
 
@@ -61,13 +63,21 @@ export async function planStatement(
     );
     if (!("missing" in answer)) {
       const { kind, scans } = answer;
-      const tables = found.map((table) => withScans(table, scans));
+      const parameters = schemaFrom(answer.parameters);
+      // The plan is made with null for each parameter, which removes the expressions around them.
+      const isPlanComplete = target === undefined && parameters.fields.length === 0;
+      const names = isPlanComplete ? [] : tokens.map((token) => token.text);
+      const tables = found.map((table) =>
+        target !== undefined && isSame(table, nameIn(target.parts))
+          ? asTarget(table, target, tokens)
+          : withScans(table, scans, names),
+      );
       const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
       return {
         text,
         kind,
         schema: schemaFrom(answer.schema),
-        parameters: schemaFrom(answer.parameters),
+        parameters,
         tables,
         target: targetTable && { ...target!, table: targetTable },
       };
@@ -133,26 +143,55 @@ function missingName(
   tokens: readonly Token[],
   { position, name }: MissingTable,
 ): readonly string[] | undefined {
+  const isMeant = (parts: readonly string[]) => [parts[0], parts.at(-1), parts.join(".")].includes(name);
   const at = tokens.findIndex(({ start }) => position !== undefined && start >= position);
-  const { parts } = nameAt(tokens, at);
-  if (parts.length > 0) return parts;
-  for (let index = 0; index < tokens.length; ) {
+  const { parts: atPosition } = nameAt(tokens, at);
+  if (isMeant(atPosition)) return atPosition;
+  // The position is missing, or too low because the engine has counted a Unicode space as one byte.
+  for (let index = Math.max(at, 0); index < tokens.length; ) {
     const { next, parts } = nameAt(tokens, index);
-    if ([parts[0], parts.at(-1), parts.join(".")].includes(name)) return parts;
+    if (isMeant(parts)) return parts;
     index = Math.max(next, index + 1);
   }
-  return undefined;
+  return atPosition.length > 0 ? atPosition : undefined;
 }
 
-function withScans(table: Found, scans: readonly Scan[]): PlannedTable {
+/** The plan with every column of every table, for a statement that has read more than was planned. */
+export function withAllColumns(plan: Plan): Plan {
+  const tables = plan.tables.map((table) => (table === plan.target?.table ? table : whole(table)));
+  return { ...plan, tables };
+}
+
+function whole(table: Found): PlannedTable {
+  return { ...table, needed: [...table.columns.keys()], isRead: true };
+}
+
+/** The positions of the columns with these names, in any case. */
+export function positionsOf(columns: readonly Column[], names: readonly string[]): readonly number[] {
+  const wanted = new Set(names.map((name) => name.toLowerCase()));
+  return columns.flatMap(({ name }, i) => (wanted.has(name.toLowerCase()) ? [i] : []));
+}
+
+/** The target is copied before the statement runs, so a missing column could not fail on use (SQ-2). */
+function asTarget(table: Found, { kind, nameIndex }: ChangeTarget, tokens: readonly Token[]): PlannedTable {
+  const columns = table.columns.map(({ name }) => name);
+  if (readsUnnamedColumns(tokens, nameIndex, columns)) return whole(table);
+  if (kind === "insert" || kind === "upsert") return { ...table, needed: [], isRead: false };
+  const names = tokens.map((token) => token.text);
+  return { ...table, needed: positionsOf(table.columns, names), isRead: true };
+}
+
+/** @param names columns with these names are needed even if no scan lists them */
+function withScans(table: Found, scans: readonly Scan[], names: readonly string[]): PlannedTable {
   const own = scans.filter((scan) => isSame(scan, table));
   const wanted = own.flatMap((scan) => scan.columns);
   // A struct of which only a part is needed is named with that part.
   const matches = (each: string, name: string) => each === name || each.startsWith(`${name}.`);
   // The engine tells a name with a line break as two names.
   const isClear = wanted.every((each) => table.columns.some(({ name }) => matches(each, name)));
+  const named = new Set(positionsOf(table.columns, names));
   const needed = table.columns.flatMap(({ name }, i) =>
-    !isClear || wanted.some((each) => matches(each, name)) ? [i] : [],
+    !isClear || named.has(i) || wanted.some((each) => matches(each, name)) ? [i] : [],
   );
-  return { ...table, needed, isRead: own.length > 0 };
+  return { ...table, needed, isRead: true };
 }

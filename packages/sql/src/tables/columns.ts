@@ -25,6 +25,16 @@ export function columnsOf(schema: Schema): readonly Column[] {
   });
 }
 
+/** Whether statements see the same names and types. The Arrow encodings may differ. */
+export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every(
+      ({ name, type, isText }, i) => name === b[i]!.name && type === b[i]!.type && isText === b[i]!.isText,
+    )
+  );
+}
+
 export function definitionOf({
   name,
   type,

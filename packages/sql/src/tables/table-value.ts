@@ -1,5 +1,5 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
-import type { TransactionContext } from "@khonsu/core";
+import type { CommitTimestamp, MaybePromise, TransactionContext } from "@khonsu/core";
 import { sameSchema, toRecordBatch } from "@khonsu/core/values";
 import { batchOfRows, type PlainRow, parseSchema } from "@khonsu/files/values";
 import {
@@ -14,6 +14,7 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
+import { columnsOf, sameColumns } from "./columns.ts";
 import { nameOf, type TableRef } from "./names.ts";
 
 /** The column that holds the key of each row in a table of several keys. */
@@ -37,10 +38,24 @@ export async function readValue(snapshot: Snapshot, ref: TableRef): Promise<Tabl
   return ref.prefix === undefined ? readKey(snapshot, ref.key) : readPrefix(snapshot, ref.prefix);
 }
 
-async function readKey({ tx, written }: Snapshot, key: string): Promise<TableValue | undefined> {
-  const table = await tx.readTable(key);
+/**
+ * A value with its version, which identifies it in the cache. Under read committed a commit can come between
+ * two reads: the value is then read last, so that a write is certified against it, and has no version (SQ-3).
+ */
+async function versioned<T>(
+  { tx, written }: Snapshot,
+  key: string,
+  read: () => MaybePromise<T>,
+): Promise<readonly [value: T, version: CommitTimestamp | undefined]> {
+  if (written.has(key)) return [await read(), undefined];
+  const version = await tx.version(key);
+  const value = await read();
+  return version === (await tx.version(key)) ? [value, version] : [await read(), undefined];
+}
+
+async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | undefined> {
+  const [table, version] = await versioned(snapshot, key, () => snapshot.tx.readTable(key));
   if (table === undefined) return undefined;
-  const version = written.has(key) ? undefined : await tx.version(key);
   // The store may have another copy of apache-arrow.
   const batches = (table.batches.length === 0 ? [table] : table.batches).map(toRecordBatch);
   return {
@@ -50,12 +65,20 @@ async function readKey({ tx, written }: Snapshot, key: string): Promise<TableVal
   };
 }
 
-async function readPrefix({ tx, written }: Snapshot, prefix: string): Promise<TableValue | undefined> {
-  const found: (readonly [key: string, batch: RecordBatch])[] = [];
-  for await (const entry of tx.scan({ prefix })) found.push([entry[0], toRecordBatch(entry[1])]);
+async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValue | undefined> {
+  const { tx } = snapshot;
+  const keys: string[] = [];
+  for await (const [key] of tx.scan({ prefix })) keys.push(key);
+  const values = await Promise.all(keys.map((key) => versioned(snapshot, key, () => tx.read(key))));
+  const found = values.flatMap(([batch, version], i) =>
+    batch === undefined ? [] : [[keys[i]!, toRecordBatch(batch), version] as const],
+  );
   const [first] = found;
   if (first === undefined) return undefined;
-  const other = found.find(([, batch]) => !sameSchema(first[1].schema, batch.schema));
+  const columns = columnsOf(first[1].schema);
+  const other = found.find(
+    ([, { schema }]) => !sameSchema(first[1].schema, schema) && !sameColumns(columns, columnsOf(schema)),
+  );
   if (other !== undefined) {
     const why = `${JSON.stringify(first[0])} and ${JSON.stringify(other[0])} have different columns`;
     throw new SqlError(
@@ -63,10 +86,8 @@ async function readPrefix({ tx, written }: Snapshot, prefix: string): Promise<Ta
       `Cannot read all keys that begin with ${JSON.stringify(prefix)} as one table: ${why}`,
     );
   }
-  const isCommitted = found.every(([key]) => !written.has(key));
-  const versions = isCommitted
-    ? await Promise.all(found.map(async ([key]) => [key, await tx.version(key)]))
-    : undefined;
+  const isCommitted = found.every(([, , version]) => version !== undefined);
+  const versions = isCommitted ? found.map(([key, , version]) => [key, version]) : undefined;
   const batches = found.map(([key, batch]) => withKey(key, batch));
   return { schema: batches[0]!.schema, batches, identity: versions && JSON.stringify(versions) };
 }
@@ -79,7 +100,8 @@ async function readList({ tx }: Snapshot): Promise<TableValue> {
   return { schema: LIST_SCHEMA, batches: [batchOfRows(tables, LIST_SCHEMA)], identity: undefined };
 }
 
-const KEY_TYPE = new Dictionary(new Utf8(), new Int32());
+/** A schema refuses two dictionaries with one id, and those of stored batches are numbered from 0. */
+const KEY_TYPE = new Dictionary(new Utf8(), new Int32(), 2 ** 31 - 1);
 
 /** The batch with a first column that has the key in each row. */
 function withKey(key: string, batch: RecordBatch): RecordBatch {

@@ -9,6 +9,8 @@ export interface ChangeTarget {
   readonly kind: "insert" | "upsert" | "update" | "delete" | "truncate";
   /** The parts of its name. */
   readonly parts: readonly string[];
+  /** The index of the first token of its name. */
+  readonly nameIndex: number;
   /** The columns that UPDATE gives new values. */
   readonly assigned: readonly string[];
   /** The statement for the engine, without what this package does itself. Positions are the same. */
@@ -36,6 +38,7 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
   return {
     kind: isUpsert ? "upsert" : kind,
     parts: nameAt(tokens, at).parts,
+    nameIndex: at,
     assigned: kind === "update" ? assignedNames(tokens, afterSet(tokens, top, first)) : [],
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
     extra: isResolved && !isUpsert ? "INSERT OR IGNORE" : extraOf(top),

@@ -12,7 +12,8 @@ export interface Token {
   readonly end: number;
 }
 
-const BLANK = /\s/;
+/** The engine also skips the spaces of Unicode, which text copied from a page often contains. */
+const BLANK = /[\s\u200b-\u200f\u2060]/;
 const WORD_START = /[\p{L}_\u0080-\uffff]/u;
 const WORD = /[\p{L}\p{N}_$\u0080-\uffff]/u;
 const DIGIT = /[0-9]/;
@@ -77,7 +78,7 @@ function dollar(sql: string, start: number): Token {
 
 function endOfRun(sql: string, from: number, allowed: RegExp): number {
   let end = from;
-  while (end < sql.length && allowed.test(sql[end]!)) end++;
+  while (end < sql.length && allowed.test(sql[end]!) && !BLANK.test(sql[end]!)) end++;
   return end;
 }
 

@@ -9,7 +9,7 @@ import {
   type RecordBatch,
   type Time,
   type Timestamp,
-  type TimeUnit,
+  TimeUnit,
   Type,
   Vector,
 } from "apache-arrow";
@@ -53,12 +53,15 @@ function boundValue(data: Data, value: unknown, row: number): Value {
       });
     }
     case Type.Time:
+      if ((type as Time).unit === TimeUnit.NANOSECOND)
+        return duckdb.create_time_ns({ nanos: data.values[row] });
       return duckdb.create_time({ micros: rawMicros(data, (type as Time).unit, row) });
     case Type.Timestamp: {
-      const micros = rawMicros(data, (type as Timestamp).unit, row);
-      return (type as Timestamp).timezone
-        ? duckdb.create_timestamp_tz({ micros })
-        : duckdb.create_timestamp({ micros });
+      const { timezone, unit } = type as Timestamp;
+      if (!timezone && unit === TimeUnit.NANOSECOND)
+        return duckdb.create_timestamp_ns({ nanos: data.values[row] });
+      const micros = rawMicros(data, unit, row);
+      return timezone ? duckdb.create_timestamp_tz({ micros }) : duckdb.create_timestamp({ micros });
     }
     default:
       throw invalid(`A parameter cannot have the type ${type}`);

@@ -1,7 +1,8 @@
 /** Which columns of which tables a statement needs, as the plan of the engine tells. */
-import duckdb from "@duckdb/node-bindings";
+import duckdb, { type Connection } from "@duckdb/node-bindings";
 import { isSymbol, isWord, nameAt, tokensOf } from "../../text/tokens.ts";
 import type { Scan } from "../protocol.ts";
+import { EngineFault, faultOf } from "./fault.ts";
 import { readText } from "./read-text.ts";
 import type { Workplace } from "./workplaces.ts";
 
@@ -14,7 +15,7 @@ interface PlanNode {
   };
 }
 
-/** @param parameters their number; the plan does not depend on their values */
+/** @param parameters their number. Each is null here, so the scans can lack columns used beside one. */
 export async function scansOf(
   { connection, catalog }: Workplace,
   text: string,
@@ -22,9 +23,7 @@ export async function scansOf(
 ): Promise<readonly Scan[]> {
   // It needs no column, and the engine does not explain it.
   if (isWord(tokensOf(text)[0], "truncate")) return [];
-  const prepared = await duckdb.prepare(connection, `EXPLAIN (FORMAT json) ${explained(text)}`);
-  for (let i = 1; i <= parameters; i++) duckdb.bind_null(prepared, i);
-  const plans = await readText(await duckdb.execute_prepared(prepared), 1);
+  const plans = await explain(connection, text, parameters);
   const scans: Scan[] = [];
   const visit = ({ children, extra_info: { Table: table, Projections: columns } }: PlanNode) => {
     const [database, schema, name] = nameAt(tokensOf(listOf(table).join("\n")), 0).parts;
@@ -33,6 +32,22 @@ export async function scansOf(
   };
   for (const plan of plans) for (const node of JSON.parse(plan) as readonly PlanNode[]) visit(node);
   return scans;
+}
+
+/** The engine stops binding at a parameter whose type is unknown, so some faults only show here. */
+async function explain(connection: Connection, text: string, parameters: number): Promise<readonly string[]> {
+  const query = `EXPLAIN (FORMAT json) ${explained(text)}`;
+  try {
+    const prepared = await duckdb.prepare(connection, query);
+    for (let i = 1; i <= parameters; i++) duckdb.bind_null(prepared, i);
+    return await readText(await duckdb.execute_prepared(prepared), 1);
+  } catch (error) {
+    const fault = faultOf(error, query);
+    if (fault.position === undefined) throw error;
+    // Both texts have the same end.
+    const before = text.slice(0, Math.max(0, fault.position - query.length + text.length));
+    throw new EngineFault({ ...fault, position: Buffer.byteLength(before) });
+  }
 }
 
 /** The statement that EXPLAIN is for; any other statement as it is. */
