@@ -5,10 +5,13 @@
  *
  * The exports are for storages and transports, as `@khonsu/core/values`.
  */
+
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
 export { checkRows } from "./arrow/check-rows.ts";
+export { gatherRows } from "./arrow/concat.ts";
 export type { KeyValue } from "./arrow/key-value.ts";
+export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
 export { assertSchemaFits } from "./arrow/schema.ts";

@@ -19,6 +19,8 @@ export type FlightErrorCode =
   | "KHONSU_OVERLOADED"
   /** The client has not shown who it is. */
   | "KHONSU_UNAUTHENTICATED"
+  /** The client may only read. */
+  | "KHONSU_PERMISSION_DENIED"
   /** The call was cancelled, by the client or by the end of the connection. */
   | "KHONSU_ABORTED"
   /** The call took longer than the client allows. */
@@ -33,6 +35,7 @@ const STATUS: Readonly<Record<FlightErrorCode, Code>> = {
   KHONSU_FRAME_TOO_LARGE: Code.ResourceExhausted,
   KHONSU_OVERLOADED: Code.ResourceExhausted,
   KHONSU_UNAUTHENTICATED: Code.Unauthenticated,
+  KHONSU_PERMISSION_DENIED: Code.PermissionDenied,
   KHONSU_ABORTED: Code.Canceled,
   KHONSU_TIMEOUT: Code.DeadlineExceeded,
   KHONSU_TRANSPORT_CLOSED: Code.Unavailable,

@@ -5,12 +5,14 @@
  */
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Code } from "@connectrpc/connect";
+import { codeOf } from "@khonsu/core/errors";
 import type { Decompress } from "@khonsu/core/values";
 import { FlightError, unsupported } from "./flight-error.ts";
 import type { FlightSource } from "./flight-source.ts";
 import { GrpcCall } from "./grpc/grpc-call.ts";
+import { ReceivedBytes } from "./grpc/received-bytes.ts";
 import { toStatus } from "./grpc/status.ts";
-import { type Authenticate, admitAnybody } from "./service/credentials.ts";
+import { type Authenticate, admitAnybody, type MayWrite } from "./service/credentials.ts";
 import { FlightService } from "./service/flight-service.ts";
 import type { Product } from "./sql/catalog/sql-info.ts";
 import type { OnConnection } from "./sql/holdings.ts";
@@ -35,6 +37,13 @@ export interface FlightServerOptions {
   readonly onConnection?: OnConnection | undefined;
   /** Decides who may call. Default: everybody. */
   readonly authenticate?: Authenticate | undefined;
+  /** Decides which of the admitted clients may change data. Default: all. */
+  readonly mayWrite?: MayWrite | undefined;
+  /**
+   * The most bytes that all open calls together may have received, for a source that keeps the rows of a
+   * write in memory. A call that is alone may receive more. Default: no limit.
+   */
+  readonly receivedBytesMax?: number | undefined;
   /** The largest message of a client, in bytes; each batch is one. Default 64 MiB. */
   readonly messageBytesMax?: number | undefined;
   /**
@@ -80,11 +89,13 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
     source: options.source,
     sql: database && new SqlFlights({ database, product, bytesMax, onConnection }),
     authenticate: options.authenticate ?? admitAnybody,
+    mayWrite: options.mayWrite ?? (() => true),
     messageBytesMax: options.messageBytesMax ?? 64 * MIB,
     batchBytesMax: options.batchBytesMax ?? 2 * MIB,
     decompress: options.decompress ?? refuseCompressed,
   });
   const { callsMax = 1024 } = options;
+  const received = new ReceivedBytes(options.receivedBytesMax ?? Number.POSITIVE_INFINITY);
   let calls = 0;
   const serve = async (method: (call: GrpcCall) => Promise<void>, call: GrpcCall) => {
     if (calls >= callsMax)
@@ -103,15 +114,20 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
       const method = methods.get(path);
       if (method === undefined || !request.headers["content-type"]?.startsWith("application/grpc"))
         return false;
-      const call = new GrpcCall(request, response, shutdown);
-      serve(method, call).then(
-        () => call.end(),
-        (error: unknown) => {
-          // What a call throws after it was cancelled follows from that.
-          const reason = call.signal.aborted ? call.signal.reason : error;
-          call.end(toStatus(reason, path, { statusOf, onFailure }));
-        },
-      );
+      const account = received.open();
+      const call = new GrpcCall(request, response, { shutdown, onBytes: account.add });
+      const fail = (error: unknown) => {
+        // An error after the call was cancelled follows from that, unless it is about a commit.
+        const isCaused = call.signal.aborted && codeOf(error) !== "KHONSU_IN_DOUBT";
+        call.end(toStatus(isCaused ? call.signal.reason : error, path, { statusOf, onFailure }));
+      };
+      // gRPC has the server end a call at its deadline, also if the source ignores the signal.
+      call.signal.addEventListener("abort", () => {
+        if (codeOf(call.signal.reason) === "KHONSU_TIMEOUT") setImmediate(fail);
+      });
+      serve(method, call)
+        .then(() => call.end(), fail)
+        .finally(account.close);
       return true;
     },
   };

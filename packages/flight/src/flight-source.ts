@@ -30,6 +30,11 @@ export interface Rows {
 /** Rows of a client. `batches` throws if the client goes before it has sent all of them. */
 export interface SentRows extends Rows {
   readonly batches: AsyncIterable<RecordBatch>;
+  /**
+   * Makes `batches` throw `tooLarge()` once the client has sent more than `bytesMax`, including dictionaries
+   * and metadata. A source that keeps the rows in memory calls it first. The server always provides it.
+   */
+  limitTo?(bytesMax: number, tooLarge: () => Error): void;
 }
 
 export interface FlightCall {
@@ -37,6 +42,13 @@ export interface FlightCall {
   readonly signal: AbortSignal;
   /** With the client's headers, and its socket. */
   readonly request: Http2ServerRequest;
+  /**
+   * Checks the client's credentials again, and that it may write. An action that changes data calls it before
+   * it commits. The server always provides it.
+   *
+   * @throws FlightError `KHONSU_UNAUTHENTICATED`, `KHONSU_PERMISSION_DENIED`
+   */
+  authorizeWrite?(): Promise<void>;
 }
 
 /** A request for something that is no flight, such as `compact`. */

@@ -15,7 +15,7 @@ export type {
   Rows,
   SentRows,
 } from "./flight-source.ts";
-export type { Authenticate, Credentials } from "./service/credentials.ts";
+export type { Authenticate, Credentials, MayWrite } from "./service/credentials.ts";
 export type { Product } from "./sql/catalog/sql-info.ts";
 export type { OnConnection } from "./sql/holdings.ts";
 export type {

@@ -40,6 +40,8 @@ export type TransportErrorCode =
   | "KHONSU_FRAME_TOO_LARGE"
   /** The client gave no token, or an unknown or expired one. Nothing was done. */
   | "KHONSU_UNAUTHENTICATED"
+  /** The token is read-only, or the request's host or origin is not allowed. Nothing was done. */
+  | "KHONSU_PERMISSION_DENIED"
   /** The file of tokens cannot be used. The message says where and why. */
   | "KHONSU_TOKENS_INVALID"
   /** The address belongs to another cluster than the one the client is connected to. */

@@ -277,9 +277,9 @@ describe("where clients must show a certificate", () => {
     ]);
     const peer = new X509Certificate((await signedBy(peers)).certificate);
     const client = new X509Certificate((await signedBy(clients)).certificate);
-    expect([isSignedBy(peer, ofPeers!), isSignedBy(peer, ofClients!)]).toEqual([true, false]);
-    expect([isSignedBy(client, ofPeers!), isSignedBy(client, ofClients!)]).toEqual([false, true]);
-    expect(isSignedBy(peer, [])).toBe(false);
+    expect([isSignedBy([peer], ofPeers!), isSignedBy([peer], ofClients!)]).toEqual([true, false]);
+    expect([isSignedBy([client], ofPeers!), isSignedBy([client], ofClients!)]).toEqual([false, true]);
+    expect(isSignedBy([peer], [])).toBe(false);
   });
 
   test("a certificate without its key, or with that of another, is refused before anybody is called", async () => {

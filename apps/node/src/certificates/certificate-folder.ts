@@ -24,6 +24,7 @@ export interface Written {
   /** The name of the certificate's files, without their endings. */
   readonly file: string;
   readonly until: Date;
+  readonly hasIssuerName: boolean;
 }
 
 export const AUTHORITIES: Readonly<Record<Kind, string>> = {
@@ -61,7 +62,8 @@ export async function writeCertificates(
     const file = fileOf(holder);
     const issued = await issue(authorities[holder.kind], { name: file, hosts: holder.hosts, days });
     await writePair(folder, file, issued);
-    written.push({ holder, file, until: described(issued.certificate).until });
+    const { hasIssuerName, until } = described(issued.certificate);
+    written.push({ holder, file, until, hasIssuerName });
   }
   return written;
 }

@@ -40,8 +40,10 @@ const HEAD_START_MS = 3_600_000;
 
 export async function issueAuthority(name: string, days: number): Promise<Issued> {
   const keys = await newKeys();
+  const { subject, ...rest } = common(name, days);
   const certificate = await X509CertificateGenerator.createSelfSigned({
-    ...common(name, days),
+    ...rest,
+    name: subject,
     keys,
     extensions: [
       new BasicConstraintsExtension(true, 0, true),
@@ -84,7 +86,7 @@ export async function issue(authority: Issued, { days, hosts, name }: Subject): 
   const certificate = await X509CertificateGenerator.create({
     ...rest,
     notAfter: new Date(Math.min(notAfter.getTime(), latest)),
-    issuer: issuer.subject,
+    issuer: issuer.subjectName,
     publicKey: keys.publicKey,
     signingKey,
     extensions,
@@ -92,18 +94,29 @@ export async function issue(authority: Issued, { days, hosts, name }: Subject): 
   return { certificate: pemOf(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** The expiry date of a certificate and the hosts that it names. */
-export function described(certificate: string): { readonly until: Date; readonly hosts: readonly string[] } {
+export interface Description {
+  readonly until: Date;
+  readonly hosts: readonly string[];
+  /** False for a certificate from a CA with an empty name, as earlier releases made them. */
+  readonly hasIssuerName: boolean;
+}
+
+export function described(certificate: string): Description {
   const parsed = new X509Certificate(certificate);
   const names = parsed.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];
-  return { until: parsed.notAfter, hosts: names.map(({ value }) => value) };
+  return {
+    until: parsed.notAfter,
+    hosts: names.map(({ value }) => value),
+    hasIssuerName: parsed.issuer !== "",
+  };
 }
 
 function common(name: string, days: number) {
   const now = Date.now();
   return {
-    subject: name,
-    serialNumber: randomBytes(16).toString("hex"),
+    subject: [{ CN: [name] }],
+    // Strict verifiers want a positive number without leading zeros.
+    serialNumber: `40${randomBytes(16).toString("hex")}`,
     notBefore: new Date(now - HEAD_START_MS),
     notAfter: new Date(now + days * DAY_MS),
     signingAlgorithm: ALGORITHM,

@@ -67,6 +67,11 @@ async function certificates(folder: string, flags: CertificateFlags): Promise<vo
   });
   const { configurationText } = await import("../certificates/configuration-text.ts");
   process.stdout.write(configurationText(folder, written));
+  if (written.some(({ hasIssuerName }) => !hasIssuerName)) {
+    process.stderr.write(
+      `khonsu: the CA in ${folder} has an empty name, so curl, Java and Python refuse its certificates. Make new CAs in another folder; docs/deploy/certificates.md shows how to switch without downtime\n`,
+    );
+  }
 }
 
 function isSame(a: Holder, b: Holder): boolean {

@@ -12,6 +12,8 @@ export interface FlightAccessOptions {
   readonly access: HttpAccess;
   /** The largest message and the largest transaction, in bytes. */
   readonly messageBytes: number;
+  /** The most bytes of all calls in memory at a time. */
+  readonly bytesTotalMax: number;
   readonly onFailure: (what: string, error: unknown) => void;
   /** Takes what has to be closed with the node. */
   readonly defer: (close: () => Promise<void>) => void;
@@ -34,6 +36,8 @@ export function flightAccess(options: FlightAccessOptions): (streams: StreamRout
     ingestBytesMax: messageBytes,
     onConnection: keepOpenWhile,
     authenticate: authenticateBy(access),
+    mayWrite: (token) => access.authenticator?.authenticate(token)?.isReadOnly !== true,
+    receivedBytesMax: options.bytesTotalMax,
     messageBytesMax: messageBytes,
     statusOf,
     onFailure,

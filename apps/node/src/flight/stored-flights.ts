@@ -34,7 +34,7 @@ export class StoredFlights implements FlightSource {
       {
         type: "delete",
         description: "Deletes the key that the body names, as text",
-        run: (body) => this.#delete(textOf(body)),
+        run: (body, call) => this.#delete(textOf(body), call),
       },
     ];
   }
@@ -67,35 +67,33 @@ export class StoredFlights implements FlightSource {
       yield flightOf(key, new Table([batch]));
   }
 
-  async write(
-    descriptor: Descriptor,
-    { schema, batches }: SentRows,
-    { signal }: FlightCall,
-  ): Promise<undefined> {
+  async write(descriptor: Descriptor, sent: SentRows, call: FlightCall): Promise<undefined> {
     const { key, mode, keyColumn } = targetOf(descriptor);
     const gathered: RecordBatch[] = [];
-    let bytes = 0;
-    for await (const batch of batches) {
-      bytes += batch.data.byteLength;
-      if (bytes > this.#options.transactionBytesMax) throw this.#tooLarge(key);
-      gathered.push(batch);
-    }
-    const rows = new Table(schema, gathered);
+    sent.limitTo?.(this.#options.transactionBytesMax, () => this.#tooLarge(key));
+    for await (const batch of sent.batches) gathered.push(batch);
+    const rows = new Table(sent.schema, gathered);
     await this.#options.session().transact(
-      (tx) => {
+      async (tx) => {
+        await call.authorizeWrite?.();
         if (mode === "write") tx.write(key, rows);
         else if (mode === "append") tx.append(key, rows);
         else tx.upsert(key, rows, { keyColumn });
       },
-      { signal },
+      { signal: call.signal },
     );
   }
 
-  async *#delete(key: string): AsyncGenerator<never, void, undefined> {
-    await this.#options.session().transact(async (tx) => {
-      if (!(await tx.has(key))) throw unknown(key);
-      tx.delete(key);
-    });
+  async *#delete(key: string, call: FlightCall): AsyncGenerator<never, void, undefined> {
+    await this.#options.session().transact(
+      async (tx) => {
+        const isPresent = await tx.has(key);
+        await call.authorizeWrite?.();
+        if (!isPresent) throw unknown(key);
+        tx.delete(key);
+      },
+      { signal: call.signal },
+    );
   }
 
   #table(key: string): Promise<Table | undefined> {

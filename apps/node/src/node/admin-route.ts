@@ -1,13 +1,12 @@
 /**
  * `POST /admin/directory` changes the cluster's members and shards, for `khonsu members` and `khonsu shards`.
- * The body is JSON. Everybody with a client's credentials may use it. It accepts only the type
- * `application/json`. A web page of another origin cannot send that without the node's permission, which the
- * node never gives.
+ * The body is JSON. Every client that may write may use it. It accepts only the type `application/json`. A web
+ * page of another origin cannot send that without the node's permission, which the node never gives.
  */
 import { ClusterError, type ClusterMember, REPLICAS_MAX, SHARDS_MAX } from "@khonsu/cluster";
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";
 import { z } from "zod";
-import { BEARER_CHALLENGE, type HttpAccess, unauthenticated } from "./http-access.ts";
+import { BEARER_CHALLENGE, type HttpAccess, isReadOnly, unauthenticated } from "./http-access.ts";
 import type { HttpRoute } from "./http-routes.ts";
 
 export const ADMIN_PATH = "/admin/directory";
@@ -75,6 +74,9 @@ async function serve(
     return;
   }
   const body = await bodyOf(request);
+  // The token may have been withdrawn while the body arrived.
+  const lateRefusal = refusalOf(request, access);
+  if (lateRefusal !== undefined) return respond(response, ...lateRefusal);
   const command = body === undefined ? undefined : parse(body);
   if (command === undefined) {
     respond(response, 400, {
@@ -108,6 +110,8 @@ function refusalOf(
     return refuse(415, "KHONSU_INVALID_OPTION", "The body is to be application/json");
   const reason = unauthenticated(request, access);
   if (reason !== undefined) return refuse(401, "KHONSU_UNAUTHENTICATED", reason);
+  if (isReadOnly(request, access))
+    return refuse(403, "KHONSU_PERMISSION_DENIED", "Cannot change the cluster: the token is read-only");
   return undefined;
 }
 
@@ -117,10 +121,10 @@ async function bodyOf(request: NodeRequest): Promise<string | undefined> {
   let length = 0;
   for await (const piece of request as AsyncIterable<Buffer>) {
     length += piece.length;
-    if (length > BODY_BYTES_MAX) return undefined;
-    pieces.push(piece);
+    // Leaving the loop would close the connection before the refusal is sent.
+    if (length <= BODY_BYTES_MAX) pieces.push(piece);
   }
-  return Buffer.concat(pieces).toString();
+  return length > BODY_BYTES_MAX ? undefined : Buffer.concat(pieces).toString();
 }
 
 function parse(body: string): AdminCommand | undefined {

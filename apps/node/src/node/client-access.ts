@@ -4,10 +4,16 @@
  */
 import { ClusterError, type ClusterMember, type DirectoryState } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
-import { type ClientRoutes, clientRoutes, type Description, TokenFile } from "@khonsu/transport-connect";
+import {
+  type ClientRoutes,
+  clientRoutes,
+  DEFAULT_CLIENT_LIMITS,
+  type Description,
+  TokenFile,
+} from "@khonsu/transport-connect";
 import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
-import { type Room, withinRoom } from "./room.ts";
+import { memoryLimit, type Room, withinRoom } from "./room.ts";
 import type { Telemetry } from "./telemetry.ts";
 
 /** @throws TransportError `KHONSU_INVALID_OPTION` */
@@ -20,6 +26,8 @@ export function clientAccess(
   room: Room,
 ): ClientRoutes {
   const { browserOrigins, limits, tls } = config;
+  const bytesMax = requestBytesMax(config);
+  const { heldBytesMax, questionBytesTotalMax, replyBytesMax } = DEFAULT_CLIENT_LIMITS;
   return clientRoutes({
     shards: meter.shards(node.router),
     coordinator: meter.coordinator(withinRoom(node.coordinators, room)),
@@ -34,11 +42,23 @@ export function clientAccess(
       questionsMax: limits.requestsInFlight,
       // This is less than the listener's limit, which also counts the frame around a question.
       questionBytesMax: limits.messageBytes - 64 * 1024,
+      requestBytesTotalMax: bytesMax,
+      questionBytesTotalMax: Math.min(questionBytesTotalMax, bytesMax),
+      replyBytesMax: Math.min(replyBytesMax, bytesMax),
+      heldBytesMax: Math.min(heldBytesMax, bytesMax),
     },
     isServing,
     onFailure: (what, err) =>
       log.error({ what, err }, "a client's question failed in a way that should not be"),
   });
+}
+
+/**
+ * The most bytes of clients' requests and responses in memory, for each protocol. Decoding and encoding take
+ * several times as much, so it is a small share of the node's memory.
+ */
+export function requestBytesMax({ limits }: NodeConfig): number {
+  return Math.max(2 * limits.messageBytes, Math.min(2 ** 30, Math.floor(memoryLimit() / 32)));
 }
 
 /** @throws ClusterError `KHONSU_UNAVAILABLE` while this node does not know its cluster */

@@ -33,6 +33,11 @@ export function unauthenticated(
   return "There is no bearer token, or it is unknown or has expired";
 }
 
+/** Whether the request has a bearer token that may only read. */
+export function isReadOnly(request: NodeRequest, { authenticator }: HttpAccess): boolean {
+  return authenticator?.authenticate(tokenOf(request.headers.authorization, false))?.isReadOnly === true;
+}
+
 /** The case of the scheme's letters does not matter (RFC 9110, section 11.1). */
 function tokenOf(authorization: string | undefined, takesPassword: boolean): string | undefined {
   const [, scheme, credentials] = authorization?.match(/^([a-z]+) +(\S+) *$/i) ?? [];

@@ -16,6 +16,9 @@ import type { NodeStatus } from "./node-status.ts";
  */
 export type HttpRoute = (path: string, request: NodeRequest, response: NodeResponse) => boolean;
 
+export const REPORT_PATHS = ["/status.json", "/cluster.json", "/metrics"] as const;
+type ReportPath = (typeof REPORT_PATHS)[number];
+
 export interface HttpRoutesOptions {
   readonly status: () => NodeStatus;
   readonly report: () => Promise<ClusterReport>;
@@ -46,13 +49,13 @@ export function httpRoutes(
 
 function ownRoute({ metrics, report, status }: HttpRoutesOptions): HttpRoute {
   const json = "application/json";
-  const answers: Readonly<Record<string, readonly [type: string, text: () => Promise<string>]>> = {
+  const answers: Readonly<Record<ReportPath, readonly [type: string, text: () => Promise<string>]>> = {
     "/status.json": [json, async () => `${JSON.stringify(status())}\n`],
     "/cluster.json": [json, async () => `${JSON.stringify(await report())}\n`],
     "/metrics": [metrics.contentType, () => metrics.text()],
   };
   return (path, _request, response) => {
-    const [type, text] = Object.hasOwn(answers, path) ? answers[path]! : [];
+    const [type, text] = Object.hasOwn(answers, path) ? answers[path as ReportPath] : [];
     if (type === undefined || text === undefined) return false;
     text().then(
       (body) => respond(response, 200, type, body),

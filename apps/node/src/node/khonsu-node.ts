@@ -31,8 +31,8 @@ import {
 } from "@khonsu/transport-connect";
 import { flightAccess } from "../flight/flight-access.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
-import { adminRoute } from "./admin-route.ts";
-import { authenticatorOf, clientAccess } from "./client-access.ts";
+import { ADMIN_PATH, adminRoute } from "./admin-route.ts";
+import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
 import { Closers } from "./closers.ts";
 import { readSecret } from "./config/cluster-secret.ts";
 import { NodeError } from "./config/errors.ts";
@@ -42,7 +42,7 @@ import { seedsOf } from "./config/seeds.ts";
 import { hostGroups } from "./consensus/host-groups.ts";
 import type { HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeNode } from "./describe-node.ts";
-import { type HttpRoute, httpRoutes } from "./http-routes.ts";
+import { type HttpRoute, httpRoutes, REPORT_PATHS } from "./http-routes.ts";
 import { introductionTo } from "./introduction.ts";
 import { createLogger } from "./logger.ts";
 import type { NodeStatus } from "./node-status.ts";
@@ -53,6 +53,7 @@ import { RecordFile } from "./record-file.ts";
 import { Room, withinRoom } from "./room.ts";
 import type { RunningNode } from "./running-node.ts";
 import { SecretRenewal } from "./secret-renewal.ts";
+import { HostCheck } from "./security/host-check.ts";
 import { limited } from "./size-limit.ts";
 import { Telemetry } from "./telemetry.ts";
 import { TlsRenewal } from "./tls-renewal.ts";
@@ -125,6 +126,11 @@ export class KhonsuNode implements RunningNode {
 
   get address(): string {
     return this.#address;
+  }
+
+  /** The paths that the node serves, without further pages. A test checks the access rules of each. */
+  get paths(): readonly string[] {
+    return [...(this.#server?.paths ?? []), ...REPORT_PATHS, ADMIN_PATH];
   }
 
   /** Opens the parts and starts to take part in the cluster. */
@@ -375,6 +381,7 @@ export class KhonsuNode implements RunningNode {
       session: () => this.session(),
       access,
       messageBytes: limits.messageBytes,
+      bytesTotalMax: requestBytesMax(this.#config),
       defer: (close) => this.#closers.defer(close),
       onFailure: (what, err) =>
         log.error({ what, err }, "a call of Flight failed in a way that should not be"),
@@ -399,6 +406,7 @@ export class KhonsuNode implements RunningNode {
         flights(streams);
       },
       http,
+      screen: new HostCheck({ config: this.#config, access, log, now: systemRuntime.now }).screen,
       onFailure: (what, err) => log.warn({ what, err }, "a request could not be answered"),
     });
     const { address, problem } = ownAddress(this.#config, this.#server.port);

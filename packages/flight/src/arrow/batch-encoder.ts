@@ -3,8 +3,25 @@
  * them out; here its messages are collected instead of being copied into a stream.
  */
 import { batchForIpc } from "@khonsu/core";
-import { assertSchemaFits, emptyBatch, ownSchema, retypeBatch, toRecordBatch } from "@khonsu/core/values";
-import { Message, type RecordBatch, RecordBatchStreamWriter, type Schema } from "apache-arrow";
+import {
+  assertSchemaFits,
+  emptyBatch,
+  gatherRows,
+  ownSchema,
+  retypeBatch,
+  toRecordBatch,
+  wholeRanges,
+} from "@khonsu/core/values";
+import {
+  type Data,
+  Field,
+  Message,
+  makeData,
+  RecordBatch,
+  RecordBatchStreamWriter,
+  Schema,
+  Struct,
+} from "apache-arrow";
 
 /** A message: the flatbuffer without marker and length, and the pieces of its body in order. */
 export interface ArrowMessage {
@@ -35,16 +52,16 @@ export function schemaBytes(schema: Schema): Uint8Array {
 
 export class BatchEncoder {
   readonly #model: RecordBatch;
-  readonly #bytesMax: number;
-  readonly #writer = new MessageCollector();
+  readonly #writer: MessageCollector;
 
   /**
    * @param schema of all batches, which the client has been told
    * @param bytesMax the size above which a batch is sent in several messages. A single row may be larger.
+   * @param takesDeltas whether the client accepts a large dictionary in several messages
    */
-  constructor(schema: Schema, bytesMax: number) {
+  constructor(schema: Schema, bytesMax: number, takesDeltas = true) {
     this.#model = emptyBatch(ownSchema(schema));
-    this.#bytesMax = bytesMax;
+    this.#writer = new MessageCollector(bytesMax, takesDeltas);
   }
 
   /**
@@ -54,26 +71,23 @@ export class BatchEncoder {
    */
   *encode(batch: RecordBatch): Generator<ArrowMessage, void, undefined> {
     assertSchemaFits(this.#model.schema, batch.schema, "the flight");
-    if (batch.numRows > 0) yield* this.#cut(retypeBatch(toRecordBatch(batch), this.#model));
-  }
-
-  *#cut(batch: RecordBatch): Generator<ArrowMessage, void, undefined> {
-    const whole = batchForIpc(batch);
-    const bytes = this.#writer.bytesOf(whole);
-    const rows = batch.numRows;
-    if (bytes <= this.#bytesMax || rows === 1) {
-      yield* this.#writer.collect(whole);
-      return;
-    }
-    const share = Math.floor((rows * this.#bytesMax) / bytes);
-    const step = share >= ROWS_STEP ? share - (share % ROWS_STEP) : Math.max(1, Math.min(share, rows - 1));
-    for (let from = 0; from < rows; from += step) yield* this.#cut(whole.slice(from, from + step));
+    if (batch.numRows === 0) return;
+    for (const piece of this.#writer.cut(retypeBatch(toRecordBatch(batch), this.#model)))
+      yield* this.#writer.collect(piece);
   }
 }
 
 /** apache-arrow's writer, which passes each message to these methods. */
 class MessageCollector extends RecordBatchStreamWriter {
+  readonly #bytesMax: number;
+  readonly #takesDeltas: boolean;
   #messages: { header: Uint8Array; body: ArrayBufferView[]; bodyBytes: number }[] = [];
+
+  constructor(bytesMax: number, takesDeltas: boolean) {
+    super();
+    this.#bytesMax = bytesMax;
+    this.#takesDeltas = takesDeltas;
+  }
 
   collect(batch: RecordBatch): ArrowMessage[] {
     this.#messages = [];
@@ -81,8 +95,39 @@ class MessageCollector extends RecordBatchStreamWriter {
     return this.#messages;
   }
 
-  bytesOf(batch: RecordBatch): number {
+  /** The rows in pieces that fit a message. */
+  *cut(batch: RecordBatch): Generator<RecordBatch, void, undefined> {
+    const whole = batchForIpc(batch);
+    const bytes = this.#bytesOf(whole);
+    const rows = batch.numRows;
+    if (bytes <= this.#bytesMax || rows <= 1) {
+      yield whole;
+      return;
+    }
+    const share = Math.floor((rows * this.#bytesMax) / bytes);
+    const step = share >= ROWS_STEP ? share - (share % ROWS_STEP) : Math.max(1, Math.min(share, rows - 1));
+    for (let from = 0; from < rows; from += step) {
+      const slice = whole.slice(from, from + step);
+      // A slice of views keeps all data buffers of its column, so only a copy is smaller.
+      const keepsBuffers = from === 0 && this.#bytesOf(batchForIpc(slice)) > this.#bytesMax;
+      yield* this.cut(keepsBuffers ? gatherRows(slice, [slice], wholeRanges([slice.data])) : slice);
+    }
+  }
+
+  #bytesOf(batch: RecordBatch): number {
     return super._assembleRecordBatch(batch).byteLength;
+  }
+
+  protected override _writeDictionaryBatch(dictionary: Data, id: number, isDelta = false): this {
+    const field = new Field("values", dictionary.type, true);
+    const data = makeData({ type: new Struct([field]), length: dictionary.length, children: [dictionary] });
+    const values = new RecordBatch(new Schema([field]), data);
+    // Readers accept no deltas for a dictionary that contains another one.
+    if (!this.#takesDeltas || values.schema.dictionaries.size > 0 || this.#bytesOf(values) <= this.#bytesMax)
+      return super._writeDictionaryBatch(dictionary, id, isDelta);
+    for (const [index, piece] of [...this.cut(values)].entries())
+      super._writeDictionaryBatch(piece.data.children[0]!, id, isDelta || index > 0);
+    return this;
   }
 
   protected override _assembleRecordBatch(

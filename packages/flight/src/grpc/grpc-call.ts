@@ -23,8 +23,27 @@ const GONE = "The client has gone or cancelled the call";
 /** Why the signal of a call is aborted that has ended by itself. Nobody looks at it, so that one will do. */
 const OVER = new FlightError("KHONSU_ABORTED", "The call is over");
 
+/** The time between two checks of the credentials of an open call, in milliseconds. */
+const RECHECK_MS = 1000;
+
+/** The checks of a client whose call is open. They throw if it is refused. */
+export interface Permission {
+  check(): Promise<unknown>;
+  checkWrite(): Promise<void>;
+}
+
+export interface GrpcCallOptions {
+  /** Aborted when the server stops. */
+  readonly shutdown: AbortSignal | undefined;
+  /** Receives the size of each piece that arrives. It may throw to refuse the call. */
+  readonly onBytes: (bytes: number) => void;
+}
+
 export class GrpcCall {
   readonly request: Http2ServerRequest;
+  readonly #onBytes: GrpcCallOptions["onBytes"];
+  #permission: Permission | undefined;
+  #recheck: NodeJS.Timeout | undefined;
   readonly #response: Http2ServerResponse;
   readonly #abort = new AbortController();
   readonly #headers: Record<string, string> = {
@@ -34,8 +53,9 @@ export class GrpcCall {
   readonly #forget: () => void;
   #isEnded = false;
 
-  /** @param shutdown is aborted when the server stops */
-  constructor(request: Http2ServerRequest, response: Http2ServerResponse, shutdown?: AbortSignal) {
+  constructor(request: Http2ServerRequest, response: Http2ServerResponse, options: GrpcCallOptions) {
+    const { onBytes, shutdown } = options;
+    this.#onBytes = onBytes;
     this.request = request;
     this.#response = response;
     const { stream } = response;
@@ -43,10 +63,15 @@ export class GrpcCall {
     for (const emitter of [request, response, stream]) emitter.on("error", () => {});
     const stop = () => this.#cancel("KHONSU_TRANSPORT_CLOSED", messageOf(shutdown?.reason));
     const timeout = timeoutOf(request.headers["grpc-timeout"]);
-    const late = () => this.#cancel("KHONSU_TIMEOUT", `The call took longer than ${timeout} ms`);
+    const late = () =>
+      this.#cancel(
+        "KHONSU_TIMEOUT",
+        `The call took longer than ${timeout} ms; a write may still take effect`,
+      );
     const timer = timeout === undefined ? undefined : setTimeout(late, timeout);
     this.#forget = () => {
       clearTimeout(timer);
+      clearInterval(this.#recheck);
       shutdown?.removeEventListener("abort", stop);
     };
     stream.once("close", () => {
@@ -62,6 +87,18 @@ export class GrpcCall {
     return this.#abort.signal;
   }
 
+  /** Checks the client for each message from now on, and regularly while the call is silent or busy. */
+  permit(permission: Permission): void {
+    this.#permission = permission;
+    if (this.signal.aborted || this.#isEnded) return;
+    const check = () => permission.check().catch((error: unknown) => this.#abortWith(error));
+    this.#recheck = setInterval(check, RECHECK_MS).unref();
+  }
+
+  async authorizeWrite(): Promise<void> {
+    await this.#permission?.checkWrite();
+  }
+
   /** Sets a header of the response, before its first message. */
   setHeader(name: string, value: string): void {
     this.#headers[name] = value;
@@ -71,8 +108,28 @@ export class GrpcCall {
    * The messages of the client. If the client goes before it has ended its stream, this throws: half a
    * request never looks like a whole one.
    */
-  messages(bytesMax: number): AsyncGenerator<Uint8Array, void, undefined> {
-    return readMessages(wholeStream(this.#response.stream), bytesMax);
+  async *messages(bytesMax: number): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const message of readMessages(this.#chunks(), bytesMax)) {
+      await this.#permission?.check();
+      yield message;
+    }
+    await this.#permission?.check();
+  }
+
+  /** @throws FlightError `KHONSU_ABORTED` if the client cancels; the reason of `signal` */
+  async *#chunks(): AsyncGenerator<Uint8Array, void, undefined> {
+    const { stream } = this.#response;
+    // The answer is still to be sent on the stream when the caller stops reading.
+    const chunks = stream.iterator({ destroyOnReturn: false });
+    for (;;) {
+      const { done, value } = await untilAborted(chunks.next(), this.signal);
+      if (done) break;
+      this.#onBytes(value.length);
+      yield value;
+    }
+    // A client on Node that cancels ends its stream as if it were whole, and cancels it at the same moment.
+    await new Promise((resolve) => setImmediate(resolve));
+    if (stream.closed) throw new FlightError("KHONSU_ABORTED", GONE);
   }
 
   /**
@@ -81,8 +138,19 @@ export class GrpcCall {
    * @throws the reason of `signal` if the call is over
    */
   async send(message: readonly ArrayBufferView[]): Promise<void> {
+    await this.#permission?.check();
     this.signal.throwIfAborted();
+    this.sendResult(message);
+    if (this.#response.stream.writableLength > WAITING_BYTES) await this.#drained();
+  }
+
+  /**
+   * Sends the result of work that is done, even if `signal` is aborted by now. An error in its place would
+   * report a committed write as refused.
+   */
+  sendResult(message: readonly ArrayBufferView[]): void {
     const { stream } = this.#response;
+    if (this.#isEnded || !stream.writable) return;
     this.#begin();
     let length = 0;
     for (const piece of message) length += piece.byteLength;
@@ -92,7 +160,6 @@ export class GrpcCall {
     stream.write(prefix);
     for (const piece of message) if (piece.byteLength > 0) stream.write(piece);
     stream.uncork();
-    if (stream.writableLength > WAITING_BYTES) await this.#drained();
   }
 
   /** Ends the call with a status. Does nothing if it is over. */
@@ -138,18 +205,22 @@ export class GrpcCall {
   }
 
   #cancel(code: "KHONSU_ABORTED" | "KHONSU_TIMEOUT" | "KHONSU_TRANSPORT_CLOSED", why: string): void {
+    this.#abortWith(new FlightError(code, why));
+  }
+
+  #abortWith(reason: unknown): void {
     this.#forget();
-    if (!this.signal.aborted) this.#abort.abort(new FlightError(code, why));
+    if (!this.signal.aborted) this.#abort.abort(reason);
   }
 }
 
-/** @throws FlightError `KHONSU_ABORTED` if the client cancels */
-async function* wholeStream(stream: ServerHttp2Stream): AsyncGenerator<Uint8Array, void, undefined> {
-  // The answer is still to be sent on the stream when the caller stops reading.
-  yield* stream.iterator({ destroyOnReturn: false });
-  // A client on Node that cancels ends its stream as if it were whole, and cancels it in the same breath.
-  await new Promise((resolve) => setImmediate(resolve));
-  if (stream.closed) throw new FlightError("KHONSU_ABORTED", GONE);
+function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onAbort = () => reject(signal.reason);
+    if (signal.aborted) onAbort();
+    else signal.addEventListener("abort", onAbort, { once: true });
+    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
+  });
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Reads the header `authorization`, and admits clients. */
+/** Reads the credentials in the headers of a call, and admits clients. */
 import type { Http2ServerRequest } from "node:http2";
 import { FlightError } from "../flight-error.ts";
 
@@ -8,7 +8,7 @@ export type Credentials =
   | { readonly name: string; readonly password: string; readonly token?: undefined };
 
 /**
- * Decides who may call.
+ * Decides who may call. It is asked again for each message of an open call, and once a second.
  *
  * @param credentials undefined if the client shows none
  * @returns the token that the client is to show with its next calls; undefined if it is refused
@@ -18,10 +18,20 @@ export type Authenticate = (
   request: Http2ServerRequest,
 ) => string | undefined | Promise<string | undefined>;
 
+/** Whether the client with this token, which `Authenticate` has returned, may change data. */
+export type MayWrite = (token: string, request: Http2ServerRequest) => boolean | Promise<boolean>;
+
 /** What clients get as a token where none is needed. Some do not go on without one. */
 const NO_TOKEN = "anybody";
 
 export const admitAnybody: Authenticate = () => NO_TOKEN;
+
+/** After a handshake by message, clients send the token in a binary header, which gRPC encodes as base64. */
+export function credentialsIn({ headers }: Http2ServerRequest): Credentials | undefined {
+  const binary = headers["auth-token-bin"];
+  const token = typeof binary === "string" ? Buffer.from(binary, "base64").toString() : "";
+  return credentialsOf(headers.authorization) ?? (token === "" ? undefined : { token });
+}
 
 /** Some clients leave out the padding of base64. The case of the scheme's letters does not matter. */
 export function credentialsOf(authorization: string | undefined): Credentials | undefined {

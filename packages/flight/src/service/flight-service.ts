@@ -6,11 +6,11 @@ import type { Decompress } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { BatchEncoder, schemaBytes, schemaMessage } from "../arrow/batch-encoder.ts";
 import { encodeFlightData } from "../arrow/flight-data.ts";
-import { invalid, unsupported } from "../flight-error.ts";
+import { FlightError, invalid, unsupported } from "../flight-error.ts";
 import type { FlightAction, FlightCall, FlightSource, Rows, SentRows } from "../flight-source.ts";
 import * as pb from "../gen/arrow/flight/protocol/flight_pb.ts";
 import type { GrpcCall } from "../grpc/grpc-call.ts";
-import { type Authenticate, admit, credentialsOf } from "./credentials.ts";
+import { type Authenticate, admit, credentialsIn, credentialsOf, type MayWrite } from "./credentials.ts";
 import { toDescriptor, toFlightInfo } from "./flight-messages.ts";
 import { openStream } from "./sent-stream.ts";
 
@@ -28,6 +28,7 @@ export interface FlightServiceOptions {
   readonly source: FlightSource | undefined;
   readonly sql?: CommandFlights | undefined;
   readonly authenticate: Authenticate;
+  readonly mayWrite: MayWrite;
   readonly messageBytesMax: number;
   readonly batchBytesMax: number;
   readonly decompress: Decompress;
@@ -49,7 +50,7 @@ export class FlightService {
     const admitted =
       (method: Method): Method =>
       async (call) => {
-        await admit(options.authenticate, credentialsOf(call.request.headers.authorization), call.request);
+        await this.#admit(call);
         await method(call);
       };
     const methods: Readonly<Record<keyof typeof pb.FlightService.method, Method>> = {
@@ -70,6 +71,19 @@ export class FlightService {
         return [`/${parent.typeName}/${wire}`, method];
       }),
     );
+  }
+
+  async #admit(call: GrpcCall): Promise<void> {
+    const { authenticate, mayWrite } = this.#options;
+    const { request } = call;
+    const credentials = credentialsIn(request);
+    const check = () => admit(authenticate, credentials, request);
+    const checkWrite = async () => {
+      if (await mayWrite(await check(), request)) return;
+      throw new FlightError("KHONSU_PERMISSION_DENIED", "Cannot write: the client's token is read-only");
+    };
+    await check();
+    call.permit({ check, checkWrite });
   }
 
   /** The token goes back in a header, which all clients look at. */
@@ -97,12 +111,12 @@ export class FlightService {
   }
 
   async #getFlightInfo(call: GrpcCall): Promise<void> {
-    await answer(call, pb.FlightInfoSchema, await this.#infoOf(call));
+    sendResult(call, pb.FlightInfoSchema, await this.#infoOf(call));
   }
 
   /** A flight is always complete at once. */
   async #pollFlightInfo(call: GrpcCall): Promise<void> {
-    await answer(call, pb.PollInfoSchema, { info: await this.#infoOf(call), progress: 1 });
+    sendResult(call, pb.PollInfoSchema, { info: await this.#infoOf(call), progress: 1 });
   }
 
   async #infoOf(call: GrpcCall): Promise<pb.FlightInfo> {
@@ -127,7 +141,9 @@ export class FlightService {
   }
 
   async #send(call: GrpcCall, { schema, batches }: Rows): Promise<void> {
-    const encoder = new BatchEncoder(schema, this.#options.batchBytesMax);
+    // Java's client takes a delta of a dictionary for the whole one, and has no limit for a message.
+    const takesDeltas = !/\bgrpc-java/.test(call.request.headers["user-agent"] ?? "");
+    const encoder = new BatchEncoder(schema, this.#options.batchBytesMax, takesDeltas);
     await call.send(encodeFlightData(schemaMessage(schema)));
     for await (const batch of batches)
       for (const message of encoder.encode(batch)) await call.send(encodeFlightData(message));
@@ -137,10 +153,13 @@ export class FlightService {
     const { decompress, messageBytesMax, source, sql } = this.#options;
     const stream = await openStream(call.messages(messageBytesMax), decompress);
     const descriptor = toDescriptor(stream.descriptor);
-    const metadata = sql?.takes(descriptor.command)
+    const isSql = sql?.takes(descriptor.command) === true;
+    // Flight SQL also sends the parameters of a query by DoPut.
+    if (!isSql) await call.authorizeWrite();
+    const metadata = isSql
       ? await sql.write(descriptor.command!, stream.hasRows ? await stream.rows() : undefined, call)
       : await writable(source)(descriptor, await stream.rows(), call);
-    if (metadata !== undefined) await answer(call, pb.PutResultSchema, { appMetadata: metadata });
+    if (metadata !== undefined) sendResult(call, pb.PutResultSchema, { appMetadata: metadata });
   }
 
   async #doExchange(call: GrpcCall): Promise<void> {
@@ -156,7 +175,13 @@ export class FlightService {
     const action = this.#actions().find((each) => each.type === type);
     if (action === undefined)
       throw unsupported(`there is no action ${JSON.stringify(type.slice(0, 100))}; ListActions names all`);
-    for await (const result of action.run(body, call)) await answer(call, pb.ResultSchema, { body: result });
+    let isFirst = true;
+    for await (const result of action.run(body, call)) {
+      // The first result may report a change that is already made.
+      if (isFirst) sendResult(call, pb.ResultSchema, { body: result });
+      else await answer(call, pb.ResultSchema, { body: result });
+      isFirst = false;
+    }
   }
 
   async #listActions(call: GrpcCall): Promise<void> {
@@ -203,4 +228,12 @@ async function answer<D extends DescMessage>(
   message: Parameters<typeof create<D>>[1],
 ): Promise<void> {
   await call.send([toBinary(schema, create(schema, message))]);
+}
+
+function sendResult<D extends DescMessage>(
+  call: GrpcCall,
+  schema: D,
+  message: Parameters<typeof create<D>>[1],
+): void {
+  call.sendResult([toBinary(schema, create(schema, message))]);
 }

@@ -1,5 +1,5 @@
 /** The stream of a client's DoPut or DoExchange: its descriptor, then rows if there are any. */
-import { type Decompress, readMessages } from "@khonsu/core/values";
+import { type Decompress, readMessages, type StreamMessage } from "@khonsu/core/values";
 import { arrowMessages, decodeFlightData } from "../arrow/flight-data.ts";
 import { invalid, messageOf } from "../flight-error.ts";
 import type { SentRows } from "../flight-source.ts";
@@ -29,12 +29,33 @@ export async function openStream(
     descriptor: first.flightDescriptor,
     hasRows: first.dataHeader.length > 0,
     rows: async () => {
+      const size = new StreamSize();
       const { schema, batches } = await described(
-        readMessages(arrowMessages(withFirst(first, messages), decompress)),
+        readMessages(size.count(arrowMessages(withFirst(first, messages), decompress))),
       );
-      return { schema, batches: whole(batches) };
+      return { schema, batches: whole(batches), limitTo: size.limitTo };
     },
   };
+}
+
+/** Counts messages, because the size of a batch leaves out its dictionaries, which may come without one. */
+class StreamSize {
+  #bytesMax = Number.POSITIVE_INFINITY;
+  #tooLarge: (() => Error) | undefined;
+
+  readonly limitTo = (bytesMax: number, tooLarge: () => Error): void => {
+    this.#bytesMax = bytesMax;
+    this.#tooLarge = tooLarge;
+  };
+
+  async *count(messages: AsyncIterable<StreamMessage>): AsyncGenerator<StreamMessage, void, undefined> {
+    let bytes = 0;
+    for await (const message of messages) {
+      bytes += message.metadata.length + message.body.length;
+      if (this.#tooLarge !== undefined && bytes > this.#bytesMax) throw this.#tooLarge();
+      yield message;
+    }
+  }
 }
 
 async function* withFirst(

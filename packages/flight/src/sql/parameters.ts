@@ -12,28 +12,16 @@ export const NO_COLUMNS = new Schema([]);
  * @returns undefined if there are no columns, which is how clients send no parameters
  * @throws FlightError `KHONSU_FRAME_TOO_LARGE`
  */
-export async function parametersOf(
-  { schema, batches }: SentRows,
-  bytesMax: number,
-): Promise<RecordBatch | undefined> {
+export async function parametersOf(rows: SentRows, bytesMax: number): Promise<RecordBatch | undefined> {
+  const { schema } = rows;
   const all: RecordBatch[] = [];
-  for await (const batch of withinBytes(batches, bytesMax)) all.push(batch);
+  for await (const batch of withinBytes(rows, bytesMax)) all.push(batch);
   return schema.fields.length === 0 ? undefined : toRecordBatch(new Table(schema, all));
 }
 
-/** @throws FlightError `KHONSU_FRAME_TOO_LARGE` once the batches together are larger */
-export async function* withinBytes(
-  batches: AsyncIterable<RecordBatch>,
-  bytesMax: number,
-): AsyncGenerator<RecordBatch, void, undefined> {
-  let bytes = 0;
-  for await (const batch of batches) {
-    bytes += batch.data.byteLength;
-    if (bytes > bytesMax)
-      throw new FlightError(
-        "KHONSU_FRAME_TOO_LARGE",
-        `Cannot take more than ${bytesMax} bytes of rows at a time: send them in parts, which append to the table`,
-      );
-    yield batch;
-  }
+/** The batches, which throw FlightError `KHONSU_FRAME_TOO_LARGE` once the client has sent more bytes. */
+export function withinBytes(rows: SentRows, bytesMax: number): AsyncIterable<RecordBatch> {
+  const message = `Cannot take more than ${bytesMax} bytes of rows at a time: send them in parts, which append to the table`;
+  rows.limitTo?.(bytesMax, () => new FlightError("KHONSU_FRAME_TOO_LARGE", message));
+  return rows.batches;
 }

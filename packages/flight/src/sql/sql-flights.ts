@@ -83,7 +83,9 @@ export class SqlFlights implements CommandFlights {
       const statement = await this.#prepare(command, call);
       if (isEmpty) return updated(0);
       return updated(
-        await this.#within(command.transactionId, call, (sqlCall) => change(statement, parameters, sqlCall)),
+        await this.#within(command.transactionId, call, (sqlCall) =>
+          change(statement, parameters, sqlCall, call),
+        ),
       );
     }
     if (isMessage(command, pb.CommandPreparedStatementQuerySchema)) {
@@ -98,7 +100,7 @@ export class SqlFlights implements CommandFlights {
       const { prepared, within } = this.#prepared(command.preparedStatementHandle, call);
       const given = parameters ?? prepared.parameters;
       if (isEmpty) return updated(0);
-      return updated(await within((sqlCall) => change(prepared.statement, given, sqlCall)));
+      return updated(await within((sqlCall) => change(prepared.statement, given, sqlCall, call)));
     }
     throw invalid(`a DoPut is not for ${command.$typeName}`);
   }
@@ -134,7 +136,7 @@ export class SqlFlights implements CommandFlights {
   ): Promise<{ readonly flight: Flight; readonly result?: OpenResult }> {
     const descriptor = { command };
     if (statement.kind === "change") {
-      const rows = await within((sqlCall) => change(statement, parameters, sqlCall));
+      const rows = await within((sqlCall) => change(statement, parameters, sqlCall, call));
       return { flight: { descriptor, schema: NO_COLUMNS, tickets: [], rows } };
     }
     const result = await within(({ transaction }) =>
@@ -161,7 +163,8 @@ export class SqlFlights implements CommandFlights {
   ): Promise<number> {
     if (rows === undefined) throw invalid("rows to be stored need a schema, also if there are none");
     const target = ingestTarget(command);
-    const batches = withinBytes(rows.batches, this.#bytesMax);
+    await call.authorizeWrite?.();
+    const batches = withinBytes(rows, this.#bytesMax);
     const session = await this.#sessions.for(call);
     return this.#within(command.transactionId, call, (sqlCall) =>
       session.ingest(target, rows.schema, batches, sqlCall),
@@ -195,7 +198,9 @@ async function change(
   statement: SqlStatement,
   parameters: RecordBatch | undefined,
   call: SqlCall,
+  client: FlightCall,
 ): Promise<number> {
+  await client.authorizeWrite?.();
   const count = await statement.change(parameters, call);
   await call.transaction?.validate?.();
   return count;

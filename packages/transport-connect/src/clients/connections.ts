@@ -24,6 +24,7 @@ export interface ConnectionsOptions {
 /** Errors that another address would give as well. */
 const FATAL: ReadonlySet<string> = new Set([
   "KHONSU_UNAUTHENTICATED",
+  "KHONSU_PERMISSION_DENIED",
   "KHONSU_PROTOCOL_VERSION",
   "KHONSU_TLS_INVALID",
 ]);

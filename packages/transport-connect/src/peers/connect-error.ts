@@ -23,6 +23,7 @@ const STATUS: Record<TransportErrorCode, Code> = {
   KHONSU_FRAME_MALFORMED: Code.InvalidArgument,
   KHONSU_FRAME_TOO_LARGE: Code.ResourceExhausted,
   KHONSU_UNAUTHENTICATED: Code.Unauthenticated,
+  KHONSU_PERMISSION_DENIED: Code.PermissionDenied,
   KHONSU_TOKENS_INVALID: Code.Internal,
   KHONSU_CLUSTER_MISMATCH: Code.FailedPrecondition,
   KHONSU_CLIENT_TOO_SLOW: Code.Unavailable,

@@ -6,6 +6,7 @@ import type { Http2ServerResponse, ServerHttp2Stream } from "node:http2";
 import type { ConnectError } from "@connectrpc/connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 import { messageOf, TransportError } from "../errors.ts";
+import { timeoutOf } from "../server/deadline.ts";
 import type { StreamCall } from "../server/stream-routes.ts";
 import { toConnectError } from "./connect-error.ts";
 import { MessageReader } from "./message-reader.ts";
@@ -34,11 +35,15 @@ export class ServerStream implements PeerStream {
     const broken = (reason: string): void => this.#over(unreachable(reason));
     const onAbort = (): void => broken(messageOf(signal.reason));
     signal.addEventListener("abort", onAbort, { once: true });
+    const timeoutMs = timeoutOf(request);
+    const timer =
+      timeoutMs === undefined ? undefined : setTimeout(() => this.#over(late(timeoutMs)), timeoutMs);
     this.#stream.on("data", (chunk: Buffer) => this.#receive(chunk));
     this.#stream.on("drain", () => this.handlers.onDrain());
     this.#stream.on("end", () => this.#over(undefined));
     this.#stream.on("error", (error) => broken(error.message));
     this.#stream.on("close", () => {
+      clearTimeout(timer);
       signal.removeEventListener("abort", onAbort);
       broken("it was closed");
     });
@@ -83,6 +88,10 @@ export class ServerStream implements PeerStream {
     this.#reader.stop();
     this.handlers.onEnd(error);
   }
+}
+
+function late(timeoutMs: number): TransportError {
+  return new TransportError("KHONSU_PEER_TIMEOUT", `The stream has reached its deadline of ${timeoutMs} ms`);
 }
 
 function unreachable(reason: string, cause?: unknown): TransportError {

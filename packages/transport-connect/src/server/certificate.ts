@@ -4,7 +4,7 @@
  * names, because two authorities may have the same name. If in doubt, the certificate belongs to neither.
  */
 import { X509Certificate } from "node:crypto";
-import type { TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import type { TlsIdentity } from "./tls.ts";
 
 export interface CertifiedAs {
@@ -28,9 +28,9 @@ export function certifier({ clientAuthority, peerAuthority }: TlsIdentity): (soc
   const peers = certificatesIn(peerAuthority);
   const clients = certificatesIn(clientAuthority);
   return (socket) => {
-    const leaf = socket.authorized ? socket.getPeerX509Certificate() : undefined;
-    if (leaf === undefined) return;
-    const certified = { isPeer: isSignedBy(leaf, peers), isClient: isSignedBy(leaf, clients) };
+    if (!socket.authorized) return;
+    const chain = chainOf(socket);
+    const certified = { isPeer: isSignedBy(chain, peers), isClient: isSignedBy(chain, clients) };
     (socket as { [CERTIFIED]?: CertifiedAs })[CERTIFIED] = certified;
   };
 }
@@ -39,16 +39,30 @@ export function certifiedAs(socket: object): CertifiedAs {
   return (socket as { readonly [CERTIFIED]?: CertifiedAs })[CERTIFIED] ?? NEITHER;
 }
 
-/** Whether a chain of signatures leads from `leaf` to one of `authorities`. */
-export function isSignedBy(leaf: X509Certificate, authorities: readonly X509Certificate[]): boolean {
-  let current = leaf;
-  for (let length = 0; length < CHAIN_MAX; length++) {
-    const { fingerprint256, issuerCertificate: next } = current;
-    if (authorities.some((authority) => authority.fingerprint256 === fingerprint256)) return true;
+/**
+ * The certificate of the other side, followed by its issuers. `getPeerX509Certificate` does not return the
+ * issuers on every version of Node.
+ */
+function chainOf(socket: TLSSocket): X509Certificate[] {
+  const chain: X509Certificate[] = [];
+  let current: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
+  while (current?.raw !== undefined && chain.length < CHAIN_MAX) {
+    chain.push(new X509Certificate(current.raw));
+    current = current.issuerCertificate === current ? undefined : current.issuerCertificate;
+  }
+  return chain;
+}
+
+/** Whether signatures lead from the first certificate of `chain` to one of `authorities`. */
+export function isSignedBy(
+  chain: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+): boolean {
+  for (const [index, current] of chain.entries()) {
+    if (authorities.some((authority) => authority.fingerprint256 === current.fingerprint256)) return true;
     if (authorities.some((authority) => isIssued(current, authority))) return true;
-    if (next === undefined || !next.ca || next.fingerprint256 === fingerprint256) return false;
-    if (!isIssued(current, next)) return false;
-    current = next;
+    const next = chain[index + 1];
+    if (next === undefined || !next.ca || !isIssued(current, next)) return false;
   }
   return false;
 }

@@ -19,8 +19,12 @@ import {
   universalRequestFromNodeRequest,
   universalResponseToNodeResponse,
 } from "@connectrpc/connect-node";
+import { refusal, toConnectError } from "../clients/server/client-error.ts";
+import type { TransportError } from "../errors.ts";
 import { correctAuthority } from "./authority.ts";
 import { connectionKey, connectionOf, type NodeRequest } from "./connection-info.ts";
+import { bodyUntil, timeoutOf } from "./deadline.ts";
+import { messageBytesKey } from "./limits.ts";
 import { StreamRoutes } from "./stream-routes.ts";
 
 export type NodeResponse = ServerResponse | Http2ServerResponse;
@@ -30,6 +34,8 @@ export interface ConnectHandlerOptions {
   readonly routes: (router: ConnectRouter, streams: StreamRoutes) => void;
   /** Serves requests that are no calls. Returns whether it has taken the request. */
   readonly http: (request: NodeRequest, response: NodeResponse) => boolean;
+  /** Returns an error for a request that no route may see. */
+  readonly screen: (request: NodeRequest) => TransportError | undefined;
   readonly messageBytesMax: number;
   /** Aborted when the server stops, together with the signals of all handlers. */
   readonly shutdownSignal: AbortSignal;
@@ -43,9 +49,18 @@ export interface ConnectHandlerOptions {
  */
 const NEVER = 0xffff_ffff;
 
+/** How long a client may continue to send a request that is already answered, in milliseconds. */
+const LINGER_MS = 2000;
+
 type Handle = ConnectRouter["handlers"][number];
 
-export function connectHandler(options: ConnectHandlerOptions): NodeHandler {
+export interface ConnectHandler {
+  readonly handle: NodeHandler;
+  /** The paths of all calls and streams. */
+  readonly paths: readonly string[];
+}
+
+export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
   const { messageBytesMax, shutdownSignal } = options;
   const router = createConnectRouter({
     acceptCompression: [compressionGzip, compressionBrotli],
@@ -53,17 +68,19 @@ export function connectHandler(options: ConnectHandlerOptions): NodeHandler {
     // A misspelt field would be left out in silence, and a condition with it.
     jsonOptions: { ignoreUnknownFields: false },
     readMaxBytes: messageBytesMax,
-    writeMaxBytes: messageBytesMax,
+    // There is no `writeMaxBytes`: Connect checks it after the handler, which may have committed by then.
     shutdownSignal,
   });
   const streams = new StreamRoutes();
   options.routes(router, streams);
   const handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
 
-  return (request, response) => {
+  const handle: NodeHandler = (request, response) => {
     const path = request.url?.split("?", 1)[0] ?? "";
     const handler = handlers.get(path);
     try {
+      const refused = options.screen(request);
+      if (refused !== undefined) return refuse(request, response, refused);
       if (serveStream(streams, path, request, response, shutdownSignal)) return;
       if (handler !== undefined) call(handler, request, response, options);
       else if (!options.http(request, response)) answer(response, 404, "not found");
@@ -73,6 +90,16 @@ export function connectHandler(options: ConnectHandlerOptions): NodeHandler {
       answer(response, handler === undefined ? 500 : 400, handler === undefined ? "failed" : "bad request");
     }
   };
+  return { handle, paths: [...new Set([...handlers.keys(), ...streams.paths])] };
+}
+
+/** Answers in the protocol of the request, without reading its body. */
+function refuse(request: NodeRequest, response: NodeResponse, error: TransportError): void {
+  const status = toConnectError(error, () => {});
+  request.resume();
+  respond(request, response, refusal(status, request.headers["content-type"] ?? null)).catch(() =>
+    response.destroy(),
+  );
 }
 
 /** @returns whether the request is a gRPC call that is served without Connect */
@@ -100,19 +127,36 @@ function call(
   response: NodeResponse,
   options: ConnectHandlerOptions,
 ): void {
-  const values = createContextValues().set(connectionKey, connectionOf(request));
+  const values = createContextValues()
+    .set(connectionKey, connectionOf(request))
+    .set(messageBytesKey, options.messageBytesMax);
   correctAuthority(request);
   const universal = universalRequestFromNodeRequest(request, response, undefined, values);
-  handler(universal)
-    .then((answered) =>
-      response instanceof Http2ServerResponse && answered.header?.has("grpc-status")
-        ? answerTrailersOnly(response, answered)
-        : universalResponseToNodeResponse(answered, response),
-    )
+  const body = bodyUntil(universal.body as AsyncIterable<Uint8Array>, timeoutOf(request));
+  handler({ ...universal, body })
+    .then((answered) => respond(request, response, answered))
     .catch((error: unknown) => {
       if (!isClientGone(response, error)) options.onFailure(handler.requestPath, error);
       response.destroy();
     });
+}
+
+async function respond(
+  request: NodeRequest,
+  response: NodeResponse,
+  answered: UniversalServerResponse,
+): Promise<void> {
+  if (response instanceof Http2ServerResponse && answered.header?.has("grpc-status"))
+    answerTrailersOnly(response, answered);
+  else await universalResponseToNodeResponse(answered, response);
+  if (!request.complete) setTimeout(abandon, LINGER_MS, request).unref();
+}
+
+/** Ends a request whose client has not finished it, although the response is complete. */
+function abandon(request: NodeRequest): void {
+  if (request.complete) return;
+  if (request instanceof Http2ServerRequest) request.stream.close();
+  else request.destroy();
 }
 
 /**

@@ -1,10 +1,11 @@
 /** The limits of a listener. They keep each client to its share of memory, connections and time. */
+import { type ContextKey, createContextKey } from "@connectrpc/connect";
 import { TransportError } from "../errors.ts";
 
 export interface ServerLimits {
   /**
-   * The largest message in either direction after decompression, in bytes. A service may set a lower limit.
-   * Default 8 MiB.
+   * The largest message of a request after decompression, in bytes. It also limits the values that one
+   * `Transact` returns. Default 8 MiB.
    */
   readonly messageBytesMax: number;
   /** The most connections at a time. Further ones are refused with a reason. Default 1024. */
@@ -52,6 +53,11 @@ export const DEFAULT_SERVER_LIMITS: ServerLimits = Object.freeze({
   streamWindowBytes: MIB,
   connectionWindowBytes: 8 * MIB,
   connectionMemoryBytes: 64 * MIB,
+});
+
+/** The `messageBytesMax` of the listener that has received a request. */
+export const messageBytesKey: ContextKey<number> = createContextKey(DEFAULT_SERVER_LIMITS.messageBytesMax, {
+  description: "the largest message",
 });
 
 /** A window of HTTP/2 has 31 bits. */

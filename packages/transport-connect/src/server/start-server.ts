@@ -30,6 +30,11 @@ export interface ServerOptions {
    * found" for all.
    */
   readonly http?: (request: NodeRequest, response: NodeResponse) => boolean;
+  /**
+   * Sees every request before its route, for example to check its host and origin. The error that it returns
+   * is sent in the protocol of the request. Default: all requests pass.
+   */
+  readonly screen?: (request: NodeRequest) => TransportError | undefined;
   readonly limits?: Partial<ServerLimits>;
   /** Receives requests that could not be answered, for a log. Default: no call. */
   readonly onFailure?: (what: string, error: unknown) => void;
@@ -38,6 +43,8 @@ export interface ServerOptions {
 export interface RunningServer {
   readonly host: string;
   readonly port: number;
+  /** The paths of all calls and streams that `routes` has registered. */
+  readonly paths?: readonly string[];
   /** The number of open connections. */
   readonly connections: number;
   /**
@@ -69,14 +76,23 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const shutdown = new AbortController();
   const { messageBytesMax } = limits;
   const shutdownSignal = shutdown.signal;
-  const handler = connectHandler({ routes, http, messageBytesMax, shutdownSignal, onFailure });
-  const listener = new Listener(handler, limits, tls);
+  const { screen = () => undefined } = options;
+  const { handle, paths } = connectHandler({
+    routes,
+    http,
+    screen,
+    messageBytesMax,
+    shutdownSignal,
+    onFailure,
+  });
+  const listener = new Listener(handle, limits, tls);
   const address = await listen(listener, host, port);
 
   let stopped: Promise<void> | undefined;
   return {
     host: address.address,
     port: address.port,
+    paths,
     get connections() {
       return listener.connections;
     },

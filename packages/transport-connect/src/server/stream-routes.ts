@@ -29,6 +29,10 @@ export class StreamRoutes {
     this.#handlers.set(path, handler);
   }
 
+  get paths(): readonly string[] {
+    return [...this.#handlers.keys()];
+  }
+
   get(path: string): StreamHandler | undefined {
     return this.#handlers.get(path);
   }

@@ -2,6 +2,7 @@
  * Certificates and keys of a listener and of those who dial it. They are PEM texts, read from files once.
  * Errors name the file.
  */
+import { constants } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { messageOf, TransportError } from "../errors.ts";
@@ -65,7 +66,8 @@ export function secureContextOf(identity: TlsIdentity): SecureContextOptions {
     cert: certificate,
     key,
     minVersion: "TLSv1.2",
-    ...(authorities.length > 0 && { ca: authorities }),
+    // A resumed session has no chain of certificates, and would outlive a CA that was withdrawn.
+    ...(authorities.length > 0 && { ca: authorities, secureOptions: constants.SSL_OP_NO_TICKET }),
   };
 }
 

@@ -226,6 +226,17 @@ export const configSchema = z
       .describe(
         'Origins of pages in browsers that may call this node, such as "https://app.example", or "*".',
       ),
+    allowedHosts: z
+      .array(
+        z
+          .string()
+          .regex(/^(\*|(\*\.)?[\w.-]+(:\d{1,5})?)$/, 'expected a host name, such as "db.example.com"'),
+      )
+      .max(256)
+      .optional()
+      .describe(
+        'Further host names under which clients reach this node, such as "db.example.com", "*.example.com" or "*".',
+      ),
     limits: z
       .strictObject({
         messageBytes: z

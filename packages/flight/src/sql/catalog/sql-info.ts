@@ -115,7 +115,8 @@ const INFOS: Readonly<
   SQL_SUPPORTED_GRAMMAR: set(0, 1),
   SQL_ANSI92_SUPPORTED_LEVEL: set(0),
   SQL_SUPPORTS_INTEGRITY_ENHANCEMENT_FACILITY: no,
-  SQL_OUTER_JOINS_SUPPORT_LEVEL: { number: 2 },
+  // JDBC reads this as a set of levels: limited and full outer joins.
+  SQL_OUTER_JOINS_SUPPORT_LEVEL: set(1, 2),
   SQL_SCHEMA_TERM: { text: "schema" },
   SQL_PROCEDURE_TERM: { text: "" },
   SQL_CATALOG_TERM: { text: "" },
@@ -149,7 +150,8 @@ const INFOS: Readonly<
   SQL_MAX_TABLE_NAME_LENGTH: unlimited,
   SQL_MAX_TABLES_IN_SELECT: unlimited,
   SQL_MAX_USERNAME_LENGTH: unlimited,
-  // JDBC wants a number of 64 bits, unlike the specification.
+  // JDBC wants a number of 64 bits, unlike the specification. 4 is serializable there; JDBC passes it on
+  // unchanged, and its own constant 4 means repeatable read.
   SQL_DEFAULT_TRANSACTION_ISOLATION: { long: 4n },
   SQL_TRANSACTIONS_SUPPORTED: yes,
   SQL_SUPPORTED_TRANSACTIONS_ISOLATION_LEVELS: set(2, 3, 4),

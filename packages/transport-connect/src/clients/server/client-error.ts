@@ -11,6 +11,7 @@ import {
   errorToJsonBytes,
 } from "@connectrpc/connect/protocol-connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
+import { codeOf } from "@khonsu/core/errors";
 import { FailureSchema } from "../../gen/khonsu/client/v1/failure_pb.ts";
 import { toFailure } from "../failure.ts";
 
@@ -33,6 +34,7 @@ const STATUS: Readonly<Record<string, Code>> = {
   KHONSU_STORAGE_FULL: Code.ResourceExhausted,
   KHONSU_FRAME_TOO_LARGE: Code.ResourceExhausted,
   KHONSU_UNAUTHENTICATED: Code.Unauthenticated,
+  KHONSU_PERMISSION_DENIED: Code.PermissionDenied,
   KHONSU_IN_DOUBT: Code.Unknown,
   KHONSU_OUTCOME_EXPIRED: Code.Unknown,
   KHONSU_WATCH_TOO_OLD: Code.OutOfRange,
@@ -48,8 +50,10 @@ const STATUS: Readonly<Record<string, Code>> = {
 /** The status of an error. Codes that are not listed concern the caller's arguments. */
 export function toConnectError(error: unknown, onInternal: (error: unknown) => void): ConnectError {
   if (error instanceof ConnectError) return error;
-  // The cause says why a stream ended: from a node that stops, the client goes on to another one.
-  if (error instanceof Error && error.cause instanceof ConnectError) return error.cause;
+  // The cause says why a stream ended: from a node that stops, the client goes on to another one. It must
+  // not hide that a commit may have taken effect (CL-10).
+  const isInDoubt = codeOf(error) === "KHONSU_IN_DOUBT";
+  if (!isInDoubt && error instanceof Error && error.cause instanceof ConnectError) return error.cause;
   // The client has gone, for example by leaving the page. This is no fault.
   if (error instanceof Error && error.name === "AbortError")
     return new ConnectError("The call was aborted", Code.Canceled);

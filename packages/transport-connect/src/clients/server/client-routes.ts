@@ -38,15 +38,24 @@ export interface ClientLimits extends QuestionLimits, DeskLimits, StreamLimits {
   readonly openStreamsMax: number;
   /** The most requests of all clients at a time, including sessions and streams. Default 4,096. */
   readonly requestsMax: number;
+  /**
+   * The most bytes of all requests and responses in memory at a time, outside sessions. A call that is alone
+   * may have more. Default 256 MiB.
+   */
+  readonly requestBytesTotalMax?: number;
+  /** The most bytes of large responses that wait to be fetched in pieces. Default 256 MiB. */
+  readonly heldBytesMax?: number;
 }
 
-export const DEFAULT_CLIENT_LIMITS: ClientLimits = Object.freeze({
+export const DEFAULT_CLIENT_LIMITS: Required<ClientLimits> = Object.freeze({
   ...DEFAULT_QUESTION_LIMITS,
   ...DEFAULT_DESK_LIMITS,
   ...DEFAULT_STREAM_LIMITS,
   operationsMax: 10_000,
   openStreamsMax: 1024,
   requestsMax: 4096,
+  requestBytesTotalMax: 256 * 1024 * 1024,
+  heldBytesMax: 256 * 1024 * 1024,
 });
 
 export interface ClientRoutesOptions {
@@ -89,13 +98,13 @@ export function clientRoutes(options: ClientRoutesOptions): ClientRoutes {
     leaderOf = () => undefined,
     onFailure = () => {},
   } = options;
-  const limits = resolveLimits(DEFAULT_CLIENT_LIMITS, options.limits);
+  const limits = resolveLimits<Required<ClientLimits>>(DEFAULT_CLIENT_LIMITS, options.limits);
   const { placement } = shards;
   const gate = new QuestionGate(placement, limits);
-  const held = new HeldAnswers({ runtime });
+  const held = new HeldAnswers({ runtime, bytesMax: limits.heldBytesMax });
   const smallBytes = Math.min(2 ** 20, limits.replyBytesMax / 4);
   const desk = new QuestionDesk({ shards, coordinator, gate, limits, held, smallBytes, onFailure });
-  const requests = new RequestCount(limits.requestsMax);
+  const requests = new RequestCount(limits.requestsMax, limits.requestBytesTotalMax);
   const guard: GuardOptions = { authenticator, needsCertificate, origins, requests };
   const leaders = new LeaderBoard({ placement, leaderOf, describe, runtime });
   const common = { clock, runtime, authenticator, onFailure };

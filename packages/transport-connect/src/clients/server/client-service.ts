@@ -28,8 +28,10 @@ import {
 } from "../protocol.ts";
 import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
 import { toConnectError } from "./client-error.ts";
+import { type Authenticator, admissionKey, assertStillAdmitted, type Principal } from "./principal.ts";
 import { PullQueue } from "./pull-queue.ts";
 import type { OnReply, QuestionDesk } from "./question-desk.ts";
+import { type CallMemory, memoryKey } from "./request-memory.ts";
 
 /** What a node tells clients about the cluster. */
 export interface Description {
@@ -64,6 +66,7 @@ export const DEFAULT_STREAM_LIMITS: StreamLimits = Object.freeze({
 
 export interface ClientServiceOptions {
   readonly desk: QuestionDesk;
+  readonly authenticator: Authenticator;
   readonly placement: KeyPlacement;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
@@ -128,9 +131,11 @@ async function* serveExchange(
 ): AsyncGenerator<ExchangeResponse, void, undefined> {
   const queue = new PullQueue<ReplyItem>({ frameBytes: FRAME_BYTES, endOfTurn });
   context.signal.addEventListener("abort", () => queue.end(context.signal.reason));
-  answerAll(questions, options, queue);
+  const principal = () => assertStillAdmitted(options.authenticator, context.values.get(admissionKey));
+  answerAll(questions, options, queue, principal, context.values.get(memoryKey));
   try {
     for await (const items of queue.frames()) {
+      principal();
       yield create(ExchangeResponseSchema, { replies: items.flatMap(toReply) });
     }
   } catch (error) {
@@ -143,9 +148,11 @@ function answerAll(
   questions: readonly Question[],
   { desk, limits }: ClientServiceOptions,
   queue: PullQueue<ReplyItem>,
+  principal: () => Principal,
+  memory: CallMemory,
 ): void {
   const { replyBytesMax } = limits;
-  const seat = desk.seat(() => replyBytesMax - queue.bytes);
+  const seat = desk.seat(() => replyBytesMax - queue.bytes, principal);
   let left = questions.length;
   if (left === 0) queue.end();
   const onReply: OnReply = (reply, bytes, isLast) => {
@@ -153,6 +160,11 @@ function answerAll(
     if (queue.bytes > replyBytesMax) {
       const message = `Cannot serve the client: more than ${replyBytesMax} bytes of replies wait for it`;
       queue.end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
+    }
+    try {
+      memory.hold("response", queue.bytes);
+    } catch (error) {
+      queue.end(error);
     }
     if (isLast && --left === 0) queue.end();
   };

@@ -15,10 +15,12 @@ import {
   type Admission,
   type Authenticator,
   admissionKey,
+  assertStillAdmitted,
   unauthenticated,
   uncertified,
 } from "./principal.ts";
 import type { RequestCount } from "./request-count.ts";
+import { memoryKey } from "./request-memory.ts";
 
 export interface GuardOptions {
   readonly authenticator: Authenticator;
@@ -78,7 +80,8 @@ function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean
       const isClient = request.contextValues?.get(connectionKey).isClient === true;
       const admission = admit(options, isClient, request.header.get("authorization"));
       request.contextValues?.set(admissionKey, admission);
-      return withOrigin(await requests.run(request, () => handler(request)), origin);
+      const body = checkedBody(request, options.authenticator, admission);
+      return withOrigin(await requests.run(request, () => handler({ ...request, body })), origin);
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       return withOrigin(
@@ -98,6 +101,25 @@ function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean
     service: handler.service,
     method: handler.method,
   });
+}
+
+/** Counts the bytes of a request as they arrive, and checks its token again with each piece. */
+async function* checkedBody(
+  { body, contextValues }: UniversalServerRequest,
+  authenticator: Authenticator,
+  admission: Admission,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let bytes = 0;
+  for await (const chunk of body as AsyncIterable<Uint8Array>) {
+    bytes += chunk.length;
+    try {
+      assertStillAdmitted(authenticator, admission);
+      contextValues?.get(memoryKey).hold("request", bytes);
+    } catch (error) {
+      throw toConnectError(error, () => {});
+    }
+    yield chunk;
+  }
 }
 
 function allowedOrigin({ header }: UniversalServerRequest, origins: readonly string[]): string | undefined {

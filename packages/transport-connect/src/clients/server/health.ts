@@ -21,6 +21,9 @@ export interface HealthOptions {
 /** How soon a Watch stream reports a change, in milliseconds. */
 const LOOK_MS = 500;
 
+/** A request holds only the name of a service, and anybody may send one. */
+const REQUEST_BYTES_MAX = 16 * 1024;
+
 export function registerHealth(router: ConnectRouter, options: HealthOptions): void {
   const { services, isServing, runtime, streamsMax } = options;
   const known = new Set(["", ...services]);
@@ -38,19 +41,24 @@ export function registerHealth(router: ConnectRouter, options: HealthOptions): v
         if (status !== last) yield create(HealthCheckResponseSchema, { status });
         last = status;
       }
+      if (ConnectError.from(signal.reason).code === Code.DeadlineExceeded) throw signal.reason;
     } finally {
       streams--;
     }
   }
-  router.service(Health, {
-    check: ({ service }) => {
-      const status = statusOf(service);
-      if (status === Status.SERVICE_UNKNOWN)
-        throw new ConnectError(`there is no service ${service}`, Code.NotFound);
-      return create(HealthCheckResponseSchema, { status });
+  router.service(
+    Health,
+    {
+      check: ({ service }) => {
+        const status = statusOf(service);
+        if (status === Status.SERVICE_UNKNOWN)
+          throw new ConnectError(`there is no service ${service}`, Code.NotFound);
+        return create(HealthCheckResponseSchema, { status });
+      },
+      watch: ({ service }, { signal }) => watch(service, signal),
     },
-    watch: ({ service }, { signal }) => watch(service, signal),
-  });
+    { readMaxBytes: REQUEST_BYTES_MAX },
+  );
 }
 
 /** Resolves after the time, or when the signal is aborted. */

@@ -34,7 +34,14 @@ import {
   toStep,
   toTimestamp,
 } from "./operations.ts";
-import { type Authenticator, admissionKey, assertStillAdmitted } from "./principal.ts";
+import {
+  type Authenticator,
+  admissionKey,
+  assertMayWrite,
+  assertStillAdmitted,
+  type Principal,
+} from "./principal.ts";
+import { ResponseSize } from "./response-size.ts";
 
 export interface KhonsuServiceOptions {
   readonly shards: ShardAccess;
@@ -61,19 +68,18 @@ export function registerKhonsuService(router: ConnectRouter, options: KhonsuServ
   const streams = new OpenStreams(options.streamsMax);
   const toError = (what: string) => (error: unknown) =>
     toConnectError(error, (inner) => options.onFailure(what, inner));
-  // The signal ends a call at its deadline, and once its client has gone.
   const call =
-    <I, O>(what: string, run: (request: I, signal: AbortSignal) => Promise<O>) =>
-    (request: I, { signal }: HandlerContext): Promise<O> =>
-      run(request, signal).catch((error: unknown) => {
+    <I, O>(what: string, run: (request: I, context: HandlerContext) => Promise<O>) =>
+    (request: I, context: HandlerContext): Promise<O> =>
+      run(request, context).catch((error: unknown) => {
         throw toError(what)(error);
       });
   const implementation: ServiceImpl<typeof pb.KhonsuService> = {
-    get: call("Get", (request, signal) => calls.get(request, signal)),
-    put: call("Put", (request, signal) => calls.put(request, signal)),
-    delete: call("Delete", (request, signal) => calls.delete(request, signal)),
-    transact: call("Transact", (request, signal) => calls.transact(request, signal)),
-    outcome: call("Outcome", (request) => calls.outcome(request)),
+    get: call("Get", (request, context) => calls.get(request, context)),
+    put: call("Put", (request, context) => calls.put(request, context)),
+    delete: call("Delete", (request, context) => calls.delete(request, context)),
+    transact: call("Transact", (request, context) => calls.transact(request, context)),
+    outcome: call("Outcome", (request, context) => calls.outcome(request, context)),
     scan: (request, context) => streams.run(calls.scan(request, context), toError("Scan")),
     watch: (request, context) => streams.run(calls.watch(request, context), toError("Watch")),
   };
@@ -87,58 +93,69 @@ class Calls {
     this.#options = options;
   }
 
-  get({ available, key }: pb.GetRequest, signal: AbortSignal): Promise<pb.GetResponse> {
+  get({ available, key }: pb.GetRequest, context: HandlerContext): Promise<pb.GetResponse> {
+    // The signal ends a call at its deadline, and once its client has gone.
+    const { signal } = context;
     return this.#session().transact(
       async (tx) => {
         const response = await readKey(tx, key);
+        new ResponseSize(context).add(response.rows);
         return Object.assign(response, ageOf(tx));
       },
       { readOnly: true, signal, ...(available !== undefined && nearby(available)) },
     );
   }
 
-  async put({ expect, key, rows }: pb.PutRequest, signal: AbortSignal): Promise<pb.PutResponse> {
+  async put({ expect, key, rows }: pb.PutRequest, context: HandlerContext): Promise<pb.PutResponse> {
+    assertMayWrite(this.#principal(context));
     const batch = decodeForeign(rows);
-    const timestamp = await this.#commit((tx) => tx.write(key, batch, expectationOf(expect)), { signal });
+    const timestamp = await this.#commit((tx) => tx.write(key, batch, expectationOf(expect)), context);
     return create(pb.PutResponseSchema, { timestamp });
   }
 
-  async delete({ key, expect }: pb.DeleteRequest, signal: AbortSignal): Promise<pb.DeleteResponse> {
-    const timestamp = await this.#commit((tx) => tx.delete(key, expectationOf(expect)), { signal });
+  async delete({ key, expect }: pb.DeleteRequest, context: HandlerContext): Promise<pb.DeleteResponse> {
+    const timestamp = await this.#commit((tx) => tx.delete(key, expectationOf(expect)), context);
     return create(pb.DeleteResponseSchema, { timestamp });
   }
 
-  async transact(request: pb.TransactRequest, signal: AbortSignal): Promise<pb.TransactResponse> {
+  async transact(request: pb.TransactRequest, context: HandlerContext): Promise<pb.TransactResponse> {
     const { operations, isolation, onConflict, keyColumn, retriesMax } = request;
     const { operationsMax } = this.#options;
     if (operations.length < 1 || operations.length > operationsMax) {
       throw malformed(`a transaction has 1 to ${operationsMax} operations, this has ${operations.length}`);
     }
+    const isWrite = operations.some(
+      ({ operation }) => operation.case !== "get" && operation.case !== "expect",
+    );
     const steps = operations.map(({ operation }) => toStep(operation));
     const gets: pb.GetResponse[] = [];
+    const size = new ResponseSize(context);
     const timestamp = await this.#commit(
       async (tx) => {
         gets.length = 0;
+        size.reset();
         for (const step of steps) {
           const got = await step(tx);
-          if (got !== undefined) gets.push(got);
+          if (got === undefined) continue;
+          size.addWithinLimit(got.rows);
+          gets.push(got);
         }
       },
+      context,
+      isWrite,
       {
         isolation: nameOf(ISOLATION, isolation, "an isolation level"),
         onConflict: nameOf(ON_CONFLICT, onConflict, "a resolution"),
         keyColumn,
         maxRetries: retriesMax,
-        signal,
       },
-    );
-    const isWrite = operations.some(
-      ({ operation }) => operation.case !== "get" && operation.case !== "expect",
     );
     return create(pb.TransactResponseSchema, { gets, ...(isWrite && { timestamp }) });
   }
 
-  async outcome({ transactionId }: pb.OutcomeRequest): Promise<pb.OutcomeResponse> {
+  async outcome({ transactionId }: pb.OutcomeRequest, context: HandlerContext): Promise<pb.OutcomeResponse> {
+    // The request aborts a transaction that is not decided yet.
+    assertMayWrite(this.#principal(context));
     const id = parseOutcomeId(transactionId, this.#options.shards.placement);
     const { outcome, timestamp } = await outcomeOf(this.#options.coordinator, id);
     const response = create(pb.OutcomeResponseSchema, { outcome: OUTCOME[outcome] });
@@ -155,9 +172,14 @@ class Calls {
     if (available === undefined) session.observe(this.#options.clock.next());
     const kind = available === undefined ? ({ consistency: "snapshot" } as const) : nearby(available);
     using tx = session.begin({ readOnly: true, ...kind });
+    const size = new ResponseSize(context);
     for await (const [key, batch] of tx.scan({ ...selection, reverse, ...(limit > 0 && { limit }) })) {
-      assertStillAdmitted(this.#options.authenticator, context.values.get(admissionKey));
-      yield create(pb.ScanResponseSchema, { key, rows: encodeBatches([batch]), ...ageOf(tx) });
+      context.signal.throwIfAborted();
+      this.#principal(context);
+      const rows = encodeBatches([batch]);
+      size.reset();
+      size.add(rows);
+      yield create(pb.ScanResponseSchema, { key, rows, ...ageOf(tx) });
     }
   }
 
@@ -174,11 +196,19 @@ class Calls {
     if (watch.position === undefined) await watch.started;
     const position = mapped(watch.position ?? {}, BigInt);
     yield create(pb.WatchResponseSchema, { position });
+    const size = new ResponseSize(context);
     for await (const { shard, timestamp, changes } of watch) {
-      assertStillAdmitted(this.#options.authenticator, context.values.get(admissionKey));
+      this.#principal(context);
       const fields = { shard, timestamp: BigInt(timestamp), changes: changes.map(fromChange) };
+      for (const { rows } of fields.changes) size.add(rows);
       yield create(pb.WatchResponseSchema, fields);
+      size.reset();
     }
+  }
+
+  /** @throws TransportError `KHONSU_UNAUTHENTICATED` if the token was withdrawn during the call */
+  #principal({ values }: HandlerContext): Principal {
+    return assertStillAdmitted(this.#options.authenticator, values.get(admissionKey));
   }
 
   #session(): ClusterSession {
@@ -188,17 +218,21 @@ class Calls {
   /** @returns the commit timestamp */
   #commit(
     body: (tx: ClusterTransaction) => void | Promise<void>,
-    options: ClusterTransactOptions,
+    context: HandlerContext,
+    isWrite = true,
+    options: ClusterTransactOptions = {},
   ): Promise<bigint> {
     let committed = 0n;
     const noting = async (tx: ClusterTransaction) => {
       await body(tx);
+      const principal = this.#principal(context);
+      if (isWrite) assertMayWrite(principal);
       tx.onCommit((timestamp) => {
         committed = BigInt(timestamp);
       });
     };
     return this.#session()
-      .transact(noting, options)
+      .transact(noting, { ...options, signal: context.signal })
       .then(() => committed);
   }
 }

@@ -6,6 +6,8 @@ export interface Principal {
   readonly name: string;
   /** Milliseconds since 1970; undefined if the token never expires. */
   readonly expiresAt: number | undefined;
+  /** Whether the client may only read. Default: false. */
+  readonly isReadOnly?: boolean | undefined;
 }
 
 export interface Authenticator {
@@ -33,9 +35,21 @@ export const admissionKey: ContextKey<Admission> = createContextKey(ANYBODY, {
 /** Admits all clients, for clusters on a trusted network. */
 export const allowAnybody: Authenticator = { authenticate: () => ANYBODY.principal };
 
-/** @throws TransportError `KHONSU_UNAUTHENTICATED` if the token is not valid any more */
-export function assertStillAdmitted(authenticator: Authenticator, { token }: Admission): void {
-  if (authenticator.authenticate(token) === undefined) throw unauthenticated(true);
+/**
+ * @returns the owner of the token at this moment
+ * @throws TransportError `KHONSU_UNAUTHENTICATED` if the token is not valid any more
+ */
+export function assertStillAdmitted(authenticator: Authenticator, { token }: Admission): Principal {
+  const principal = authenticator.authenticate(token);
+  if (principal === undefined) throw unauthenticated(true);
+  return principal;
+}
+
+/** CL-11. @throws TransportError `KHONSU_PERMISSION_DENIED` if the client may only read */
+export function assertMayWrite({ isReadOnly, name }: Principal): void {
+  if (isReadOnly !== true) return;
+  const message = `Cannot write: the token of ${JSON.stringify(name)} is read-only`;
+  throw new TransportError("KHONSU_PERMISSION_DENIED", message);
 }
 
 export function uncertified(): TransportError {

@@ -5,6 +5,7 @@
 import {
   ClusterError,
   type CommitCoordinator,
+  type CoordinatorRequest,
   decodeCoordinatorRequest,
   decodeShardRequest,
   encodeCommitResult,
@@ -17,6 +18,7 @@ import type { HeldAnswers } from "../../wire/held-answers.ts";
 import { toFailure } from "../failure.ts";
 import { PART_BYTES } from "../protocol.ts";
 import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
+import { assertMayWrite, type Principal } from "./principal.ts";
 import type { QuestionGate } from "./question-gate.ts";
 
 export interface DeskLimits {
@@ -61,7 +63,7 @@ const PATIENCE_MAX_MS = 15_000;
 const FAILURE_BYTES = 256;
 
 type Count = { questions: number; waits: number };
-type Account = Count & { readonly room: () => number };
+type Account = Count & { readonly room: () => number; readonly principal: (() => Principal) | undefined };
 
 /** Receives a reply, or one part of an answer. `isLast` is true once for each question. */
 export type OnReply = (reply: ReplyItem, bytes: number, isLast: boolean) => void;
@@ -86,9 +88,10 @@ export class QuestionDesk {
    * Opens the account of one client.
    *
    * @param room the size of the answers that can wait for the client, at the moment
+   * @param principal the owner of the client's token, at the moment. Default: the client may write
    */
-  seat(room: () => number): Seat {
-    return new Seat(this, room);
+  seat(room: () => number, principal?: () => Principal): Seat {
+    return new Seat(this, { questions: 0, waits: 0, room, principal });
   }
 
   /** @internal Never throws. */
@@ -110,6 +113,7 @@ export class QuestionDesk {
     const { coordinator, gate } = this.#options;
     const asked = decodeCoordinatorRequest(body);
     gate.checkCoordinatorRequest(asked);
+    if (mine.principal !== undefined && isWrite(asked)) assertMayWrite(mine.principal());
     this.#enter("questions", body.length, mine);
     const ask = () =>
       asked.kind === "commit"
@@ -205,9 +209,9 @@ export class Seat {
   readonly #desk: QuestionDesk;
   readonly #mine: Account;
 
-  constructor(desk: QuestionDesk, room: () => number) {
+  constructor(desk: QuestionDesk, account: Account) {
     this.#desk = desk;
-    this.#mine = { questions: 0, waits: 0, room };
+    this.#mine = account;
   }
 
   answer(question: ReceivedQuestion, onReply: OnReply): void {
@@ -228,6 +232,11 @@ function reply(number: number, bytes: Uint8Array, onReply: OnReply): void {
   }
   const last = at === 0 ? bytes : bytes.subarray(at);
   onReply({ kind: "answer", number, body: last }, last.length, true);
+}
+
+/** A recovery counts as a write, because it aborts a transaction that is not decided yet. */
+function isWrite(request: CoordinatorRequest): boolean {
+  return request.kind === "recover" || [...request.requests.values()].some(({ writes }) => writes.length > 0);
 }
 
 function isWait({ kind }: ShardRequest): boolean {

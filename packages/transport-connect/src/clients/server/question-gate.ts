@@ -130,6 +130,8 @@ export class QuestionGate {
     const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
     atMost("keys", keys.length + rowCount(rows), readKeysMax);
     atMost("ranges", ranges.length, readRangesMax);
+    // Each repetition would be another copy of the value in the answer.
+    if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
     this.#checkKeys(
       shard,
       edition,

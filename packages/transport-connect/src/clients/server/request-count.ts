@@ -4,13 +4,17 @@
  */
 import type { UniversalServerRequest, UniversalServerResponse } from "@connectrpc/connect/protocol";
 import { TransportError } from "../../errors.ts";
+import { memoryKey, RequestMemory } from "./request-memory.ts";
 
 export class RequestCount {
   readonly #most: number;
+  readonly #memory: RequestMemory;
   #count = 0;
 
-  constructor(most: number) {
+  /** @param bytesMax the most bytes of the requests that `run` serves, and of their responses */
+  constructor(most: number, bytesMax: number) {
     this.#most = most;
+    this.#memory = new RequestMemory(bytesMax);
   }
 
   get underWay(): number {
@@ -38,7 +42,10 @@ export class RequestCount {
     handle: () => Promise<UniversalServerResponse>,
   ): Promise<UniversalServerResponse> {
     const end = this.enter();
+    const memory = this.#memory.open();
+    request.contextValues?.set(memoryKey, memory);
     const leave = () => {
+      memory.release();
       request.signal.removeEventListener("abort", leave);
       end();
     };

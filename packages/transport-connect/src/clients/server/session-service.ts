@@ -3,6 +3,7 @@
  * and the leaders of shards. A client without a valid token is refused before its first message, and the
  * token is checked again with every frame (CL-6).
  */
+import { Code, ConnectError } from "@connectrpc/connect";
 import type { HybridClock } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
@@ -19,7 +20,7 @@ import { toConnectError } from "./client-error.ts";
 import type { StreamLimits } from "./client-service.ts";
 import { admit, type GuardOptions } from "./guard.ts";
 import type { LeaderBoard } from "./leader-board.ts";
-import { type Admission, assertStillAdmitted } from "./principal.ts";
+import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
 import type { QuestionDesk, Seat } from "./question-desk.ts";
 import { Silence } from "./silence.ts";
 
@@ -42,7 +43,10 @@ const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 export function serveSessions(streams: StreamRoutes, options: SessionServiceOptions): void {
   const { guard, limits, onFailure } = options;
   const bytesMax = Math.max(limits.questionBytesMax, FRAME_BYTES) + FRAME_OVERHEAD_BYTES;
-  const toStatus = (error: unknown) => toConnectError(error, (inner) => onFailure("Session", inner));
+  const toStatus = (error: TransportError) =>
+    error.code === "KHONSU_PEER_TIMEOUT"
+      ? new ConnectError(error.message, Code.DeadlineExceeded)
+      : toConnectError(error, (inner) => onFailure("Session", inner));
   streams.handle(SESSION_PATH, (call) => {
     const stream = new ServerStream(call, bytesMax, toStatus);
     try {
@@ -60,6 +64,8 @@ class Session {
   readonly #options: SessionServiceOptions;
   readonly #stream: ServerStream;
   readonly #admission: Admission;
+  /** The owner of the token when the last frame arrived. */
+  #principal: Principal;
   readonly #seat: Seat;
   readonly #replies: SendQueue<ReplyItem>;
   readonly #silence: Silence;
@@ -76,7 +82,11 @@ class Session {
     this.#options = options;
     this.#stream = stream;
     this.#admission = admission;
-    this.#seat = desk.seat(() => limits.replyBytesMax - this.#replies.bytes);
+    this.#principal = admission.principal;
+    this.#seat = desk.seat(
+      () => limits.replyBytesMax - this.#replies.bytes,
+      () => this.#principal,
+    );
     this.#replies = new SendQueue({
       frameBytes: FRAME_BYTES,
       departure: new NodeDeparture(),
@@ -99,7 +109,7 @@ class Session {
 
   #onFrame(message: Uint8Array): void {
     const { clock, guard, limits } = this.#options;
-    assertStillAdmitted(guard.authenticator, this.#admission);
+    this.#principal = assertStillAdmitted(guard.authenticator, this.#admission);
     const questions = readRequest(message);
     if (questions.length === 0) this.#put({ kind: "clock", milliseconds: clock.milliseconds() }, CLOCK_BYTES);
     this.#underWay += questions.length;

@@ -16,7 +16,7 @@ export interface TokenFileOptions {
   /**
    * A JSON file: `{ "tokens": [{ "name": "loader", "token": "…", "expires": "2027-01-01T00:00:00Z" }] }`. A
    * token has at least 16 characters. To keep it out of the file, give `sha256` instead, its digest in
-   * hexadecimal.
+   * hexadecimal. With `"readOnly": true` the client cannot write.
    */
   readonly path: string;
   /** Milliseconds since 1970. Default: the clock of the machine. */
@@ -111,7 +111,7 @@ function readTokens(path: string): Entry[] {
 
 function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry {
   if (!isObject(entry)) throw wrong("is no object");
-  const { name, token, sha256, expires, ...rest } = entry;
+  const { name, token, sha256, expires, readOnly = false, ...rest } = entry;
   const unknown = Object.keys(rest)[0];
   if (unknown !== undefined) throw wrong(`has a field ${JSON.stringify(unknown)}, which means nothing`);
   if (typeof name !== "string" || name === "") throw wrong('needs a "name"');
@@ -119,7 +119,9 @@ function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry 
     expires === undefined ? undefined : typeof expires === "string" ? Date.parse(expires) : Number.NaN;
   if (Number.isNaN(expiresAt))
     throw wrong('has an "expires" that is no date, such as "2027-01-01T00:00:00Z"');
-  return { principal: { name, expiresAt }, digest: toDigest(token, sha256, wrong) };
+  if (typeof readOnly !== "boolean") throw wrong('has a "readOnly" that is neither true nor false');
+  const principal = { name, expiresAt, ...(readOnly && { isReadOnly: true }) };
+  return { principal, digest: toDigest(token, sha256, wrong) };
 }
 
 function toDigest(token: unknown, sha256: unknown, wrong: (why: string) => TransportError): Uint8Array {

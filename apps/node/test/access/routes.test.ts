@@ -1,0 +1,320 @@
+/**
+ * CL-6, CL-11, CL-12: the access rules and limits of every route of a node, in every protocol that it speaks.
+ * A route that is missing from the table fails the test.
+ */
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  create,
+  type DescMessage,
+  type DescMethod,
+  type MessageInitShape,
+  toBinary,
+  toJsonString,
+} from "@bufbuild/protobuf";
+import { encodeCoordinatorRequest } from "@khonsu/cluster";
+import { encodeBatches } from "@khonsu/core/values";
+import { tableFromArrays } from "apache-arrow";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import {
+  BasicAuthSchema,
+  FlightService,
+} from "../../../../packages/flight/src/gen/arrow/flight/protocol/flight_pb.ts";
+import { pathOf, toFlightData } from "../../../../packages/flight/test/flight-data.ts";
+import { Health } from "../../../../packages/transport-connect/src/gen/grpc/health/v1/health_pb.ts";
+import { ServerReflection } from "../../../../packages/transport-connect/src/gen/grpc/reflection/v1/reflection_pb.ts";
+import { ServerReflection as AlphaReflection } from "../../../../packages/transport-connect/src/gen/grpc/reflection/v1alpha/reflection_pb.ts";
+import { ClientService } from "../../../../packages/transport-connect/src/gen/khonsu/client/v1/client_pb.ts";
+import { KhonsuService } from "../../../../packages/transport-connect/src/gen/khonsu/client/v1/khonsu_pb.ts";
+import { PeerService } from "../../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
+import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import type { NodeConfigInput } from "../../src/node/config/schema.ts";
+import type { KhonsuNode } from "../../src/node/khonsu-node.ts";
+import { startNode } from "../../src/node/start-node.ts";
+import { statusPage } from "../../src/page/serve-page.ts";
+import { CALM } from "../node/calm.ts";
+import { freePorts } from "../node/free-ports.ts";
+import { openCall, type Protocol, type RawCall } from "./raw-call.ts";
+
+interface Route {
+  readonly path: string;
+  /** Who may use it: a client that may read, one that may write, anybody, or another node. */
+  readonly needs: "read" | "write" | "nothing" | "peer";
+  readonly protocols: readonly Protocol[];
+  readonly isStream: boolean;
+  readonly method?: "GET";
+  readonly body: (protocol: Protocol) => Uint8Array;
+  /** The status of a call that is allowed. Default: OK. */
+  readonly served?: string;
+}
+
+const ALL: readonly Protocol[] = ["json", "connect", "grpc", "grpc-web"];
+const table = tableFromArrays({ n: [1] });
+const rows = encodeBatches(table.batches);
+const MESSAGE_BYTES = 2 ** 20;
+
+function call<I extends DescMessage>(
+  method: DescMethod & { readonly input: I },
+  needs: Route["needs"],
+  init: MessageInitShape<I> | undefined,
+  more: Partial<Route> = {},
+): Route {
+  const input: DescMessage = method.input;
+  const message = create(input, init);
+  return {
+    path: `/${method.parent.typeName}/${method.name}`,
+    needs,
+    protocols: method.methodKind === "bidi_streaming" ? ALL.slice(1) : ALL,
+    isStream: method.methodKind !== "unary",
+    body: (protocol) =>
+      protocol === "json" ? Buffer.from(toJsonString(input, message)) : toBinary(input, message),
+    ...more,
+  };
+}
+
+function page(path: string): Route {
+  return {
+    path,
+    needs: "read",
+    protocols: ["http"],
+    isStream: false,
+    method: "GET",
+    body: () => Buffer.of(),
+  };
+}
+
+const GRPC = { protocols: ["grpc"] } as const;
+const khonsu = KhonsuService.method;
+const flight = FlightService.method;
+const recovery = encodeCoordinatorRequest({
+  kind: "recover",
+  id: { birth: 1, random: 1, home: 0 },
+  participants: [],
+});
+const login = toBinary(BasicAuthSchema, create(BasicAuthSchema));
+const [schemaMessage] = toFlightData(table, pathOf("written"));
+
+const ROUTES: readonly Route[] = [
+  call(khonsu.get, "read", { key: "a" }),
+  call(khonsu.put, "write", { key: "b", rows }),
+  call(khonsu.delete, "write", { key: "c" }),
+  call(khonsu.transact, "write", {
+    operations: [{ operation: { case: "append", value: { key: "d", rows } } }],
+  }),
+  call(khonsu.transact, "read", { operations: [{ operation: { case: "get", value: { key: "a" } } }] }),
+  call(khonsu.scan, "read", { selection: { key: "a" } }),
+  call(khonsu.watch, "read", {}),
+  call(khonsu.outcome, "write", { transactionId: "1.1.0" }),
+  call(ClientService.method.describe, "read", { versionMin: 1, versionMax: 1 }),
+  // A refused write is a reply on these two streams; `read-only.test.ts` checks it.
+  call(ClientService.method.exchange, "read", {
+    questions: [{ number: 1, question: { case: "coordinator", value: recovery } }],
+  }),
+  call(ClientService.method.session, "read", undefined, GRPC),
+  call(ServerReflection.method.serverReflectionInfo, "read", {
+    messageRequest: { case: "listServices", value: "" },
+  }),
+  call(AlphaReflection.method.serverReflectionInfo, "read", {
+    messageRequest: { case: "listServices", value: "" },
+  }),
+  call(Health.method.check, "nothing", {}),
+  call(Health.method.watch, "nothing", {}),
+  call(PeerService.method.link, "peer", undefined, GRPC),
+  call(PeerService.method.bulk, "peer", undefined, GRPC),
+  call(flight.handshake, "read", { payload: login }, GRPC),
+  call(flight.listFlights, "read", {}, GRPC),
+  call(flight.getFlightInfo, "read", pathOf("a"), GRPC),
+  call(flight.pollFlightInfo, "read", pathOf("a"), GRPC),
+  call(flight.getSchema, "read", pathOf("a"), GRPC),
+  call(flight.doGet, "read", { ticket: Buffer.from("a") }, GRPC),
+  call(flight.doPut, "write", schemaMessage, GRPC),
+  call(flight.doExchange, "read", schemaMessage, { ...GRPC, served: "Unimplemented" }),
+  call(flight.doAction, "write", { type: "delete", body: Buffer.from("e") }, { ...GRPC, served: "NotFound" }),
+  call(flight.listActions, "read", {}, GRPC),
+  ...["/", "/page/main.js", "/status.json", "/cluster.json", "/metrics"].map(page),
+  {
+    path: "/admin/directory",
+    needs: "write",
+    protocols: ["http"],
+    isStream: false,
+    body: () => Buffer.from(JSON.stringify({ kind: "update", node: 1, weight: 1 })),
+  },
+];
+
+const TOKENS = { writer: "w".repeat(20), reader: "r".repeat(20), leaver: "l".repeat(20) };
+const directory = new TemporaryDirectory("khonsu-routes-");
+const tokens = join(directory.path, "tokens.json");
+const as = (token: string) => ({ authorization: `Bearer ${token}` });
+let guarded: KhonsuNode;
+let open: KhonsuNode;
+
+function writeTokens(...names: readonly (keyof typeof TOKENS)[]): void {
+  const all = names.map((name) => ({ name, token: TOKENS[name], readOnly: name === "reader" }));
+  writeFileSync(`${tokens}.new`, JSON.stringify({ tokens: all }));
+  renameSync(`${tokens}.new`, tokens);
+}
+
+async function start(cluster: string, port: number, settings: Partial<NodeConfigInput>): Promise<KhonsuNode> {
+  const found = [{ node: 1, address: `127.0.0.1:${port}` }];
+  const limits = { messageBytes: MESSAGE_BYTES };
+  const config = {
+    ...CALM,
+    node: 1,
+    cluster,
+    data: join(directory.path, cluster),
+    found,
+    limits,
+    ...settings,
+  };
+  const node = await startNode({ ...config, log: { level: "silent" } }, { pages: [statusPage()] });
+  await node.ready();
+  await node.transact((tx) => tx.write("a", table));
+  return node as KhonsuNode;
+}
+
+beforeAll(async () => {
+  writeTokens("writer", "reader", "leaver");
+  const [first, second] = await freePorts(2);
+  [guarded, open] = await Promise.all([
+    start("guarded", first!, { tokens, pages: "clients" }),
+    start("open", second!, { allowedHosts: ["db.example"], browserOrigins: ["https://app.example"] }),
+  ]);
+});
+afterAll(async () => {
+  await Promise.all([guarded, open].map((node) => node.stop({ force: true })));
+  directory[Symbol.dispose]();
+});
+
+interface Trial {
+  readonly node: KhonsuNode;
+  readonly headers: (protocol: Protocol) => Readonly<Record<string, string>>;
+  /** Undefined leaves the route out. */
+  readonly expected: (route: Route) => string | undefined;
+  /** Runs after all headers are sent, and before any body is. */
+  readonly meanwhile?: () => Promise<unknown>;
+  /** Default: sends the route's message. */
+  readonly send?: (call: RawCall, message: Uint8Array) => void;
+}
+
+/** Calls all routes at once, and compares their outcomes. */
+async function tryAll({ expected, headers, meanwhile, node, send }: Trial): Promise<void> {
+  const calls = ROUTES.flatMap((route, index) => {
+    const status = expected(route);
+    if (status === undefined) return [];
+    return route.protocols.map((protocol) => {
+      const call = openCall({ ...route, address: node.address, protocol, headers: headers(protocol) });
+      return { name: `${index} ${route.path} ${protocol}`, status, call, message: route.body(protocol) };
+    });
+  });
+  await meanwhile?.();
+  for (const { call, message } of calls) send === undefined ? call.send(message) : send(call, message);
+  // A session begins with a message, whatever comes afterwards.
+  const outcomes = calls.map(
+    async ({ call, name, status }) => `${name}: ${await call.outcome(status === "OK")}`,
+  );
+  expect(await Promise.all(outcomes)).toEqual(calls.map(({ name, status }) => `${name}: ${status}`));
+}
+
+/** Other tests have the handshake between nodes. */
+const served = (route: Route) => (route.needs === "peer" ? undefined : (route.served ?? "OK"));
+const unauthenticated = (route: Route) =>
+  route.needs === "read" || route.needs === "write" ? "Unauthenticated" : served(route);
+/** Pages have no body, and these methods answer before they read one. */
+const readsBody = ({ method, path }: Route) => method !== "GET" && !path.endsWith("/DoExchange");
+
+test("the table has every route of a node", () => {
+  const pages = ["/", "/page/main.js"];
+  expect(new Set(ROUTES.map(({ path }) => path))).toEqual(new Set([...guarded.paths, ...pages]));
+});
+
+test("a valid token is served", () =>
+  tryAll({ node: guarded, headers: () => as(TOKENS.writer), expected: served }));
+
+test("no token is refused", () => tryAll({ node: guarded, headers: () => ({}), expected: unauthenticated }));
+
+test("a wrong token is refused", () =>
+  tryAll({ node: guarded, headers: () => as("x".repeat(20)), expected: unauthenticated }));
+
+test("a read-only token reads and does not write", () =>
+  tryAll({
+    node: guarded,
+    headers: () => as(TOKENS.reader),
+    expected: (route) => (route.needs === "write" ? "PermissionDenied" : served(route)),
+  }));
+
+test("a token that is withdrawn while calls are open is refused in them, and in new ones", async () => {
+  const headers = () => as(TOKENS.leaver);
+  const status = async () =>
+    (await fetch(`http://${guarded.address}/status.json`, { headers: headers() })).status;
+  await tryAll({
+    node: guarded,
+    headers,
+    expected: (route) =>
+      readsBody(route) && !route.path.endsWith("/Handshake") ? unauthenticated(route) : undefined,
+    meanwhile: async () => {
+      expect(await status()).toBe(200);
+      writeTokens("writer", "reader");
+      await vi.waitFor(async () => expect(await status()).toBe(401), { timeout: 30_000 });
+    },
+  });
+  await tryAll({ node: guarded, headers, expected: unauthenticated });
+});
+
+test.each([
+  [{ host: "page.example:80", origin: "http://page.example" }],
+  [
+    {
+      host: "localhost.page.example",
+      origin: "http://localhost.page.example",
+      "sec-fetch-site": "same-origin",
+    },
+  ],
+  [{ origin: "https://page.example" }],
+  [{ origin: "null" }],
+])("a page of another site is refused: %j", (headers) =>
+  tryAll({ node: open, headers: () => headers, expected: () => "PermissionDenied" }),
+);
+
+test("a foreign host is refused without an origin, except between nodes", () =>
+  tryAll({
+    node: open,
+    headers: () => ({ host: "page.example" }),
+    expected: ({ needs }) => (needs === "peer" ? undefined : "PermissionDenied"),
+  }));
+
+test.each([[{ host: "DB.example:443" }], [{ host: "service:50052" }], [{ origin: "https://app.example" }]])(
+  "the node's own names and allowed origins are served: %j",
+  (headers) => tryAll({ node: open, headers: () => headers, expected: served }),
+);
+
+test("a client with a token is served under any name", () =>
+  tryAll({
+    node: guarded,
+    headers: () => ({ ...as(TOKENS.writer), host: "proxy.example" }),
+    expected: served,
+  }));
+
+test("an oversized request is refused", () => {
+  const large = Buffer.alloc(5 * MESSAGE_BYTES, " ");
+  return tryAll({
+    node: open,
+    headers: () => ({}),
+    expected: (route) =>
+      readsBody(route)
+        ? route.protocols[0] === "http"
+          ? "InvalidArgument"
+          : "ResourceExhausted"
+        : undefined,
+    send: (call) => call.send(large),
+  });
+});
+
+test("a call whose client is silent ends at its deadline", () =>
+  tryAll({
+    node: open,
+    headers: (protocol) =>
+      protocol.startsWith("grpc") ? { "grpc-timeout": "50m" } : { "connect-timeout-ms": "50" },
+    // Plain HTTP has no deadlines.
+    expected: (route) => (readsBody(route) && route.protocols[0] !== "http" ? "DeadlineExceeded" : undefined),
+    send: () => {},
+  }));
