@@ -9,8 +9,11 @@
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
 export { checkRows } from "./arrow/check-rows.ts";
-export { gatherRows } from "./arrow/concat.ts";
+export { concatWidening, doAllValuesFit, gatherRows, withUsedValues } from "./arrow/concat.ts";
+export { hasDictionaries, indexCapacity } from "./arrow/index-types.ts";
 export type { KeyValue } from "./arrow/key-value.ts";
+export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";
+export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
@@ -38,6 +41,7 @@ export {
   chunksAddedTo,
   chunksOf,
   fromChunks,
+  hasRoomFor,
   mergeToBatch,
   rowCount,
   type StoredValue,

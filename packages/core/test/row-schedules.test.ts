@@ -6,8 +6,8 @@
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
+import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, rowType } from "../src/index.ts";
-import { Random } from "./arrow/random.ts";
 import {
   apply,
   isRead,

@@ -3,8 +3,10 @@
  * dictionary ids and in the names of list items. The result has the schema object of the first batch.
  */
 import { type Data, makeData, RecordBatch, type Schema, Struct } from "apache-arrow";
-import type { DictionaryPolicy } from "./dictionary-plan.ts";
+import { KhonsuError } from "../errors.ts";
+import { type DictionaryPolicy, planDictionaries, reducesSome } from "./dictionary-plan.ts";
 import { gatherColumns } from "./gather.ts";
+import { declaredSchema, hasDictionaries, haveSameIndexTypes, withFields } from "./index-types.ts";
 import type { RowRange } from "./ranges.ts";
 import { wholeRanges } from "./ranges.ts";
 
@@ -21,6 +23,20 @@ export type Model = Pick<RecordBatch, "schema" | "metadata">;
  *   of their type
  */
 export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
+  const combined = concatWidening(batches);
+  const { schema } = batches[0]!;
+  if (!hasDictionaries(schema) || haveSameIndexTypes(schema, combined.schema)) return combined;
+  throw new KhonsuError(
+    "KHONSU_UNSUPPORTED_TYPE",
+    `Cannot combine dictionaries: their values do not fit ${schema}; they need ${combined.schema}`,
+  );
+}
+
+/**
+ * As `concatBatches`, but a dictionary gets wider indices if its used values need them (AV-24). The batches
+ * may differ in their index types.
+ */
+export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
   const [first] = batches;
   if (first === undefined) throw new TypeError("Cannot concatenate no batches");
   const filled = batches.filter((batch) => batch.numRows > 0);
@@ -29,7 +45,8 @@ export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
 }
 
 /**
- * The rows of the ranges, in order, as a new batch with the schema and metadata of `model`.
+ * The rows of the ranges, in order, as a new batch with the schema and metadata of `model`. Dictionaries
+ * get wider indices if they need them.
  *
  * @param batches the sources that the ranges count; each has rows
  */
@@ -40,7 +57,30 @@ export function gatherRows(
   dictionaries: DictionaryPolicy = "keep",
 ): RecordBatch {
   const columns = model.schema.fields.map((_, i) => batches.map((batch) => batch.data.children[i]!));
-  return batchOf(model, model.schema, gatherColumns(model.schema.fields, columns, ranges, dictionaries));
+  const gathered = gatherColumns(model.schema.fields, columns, ranges, dictionaries);
+  return batchOf(model, withFields(model.schema, gathered.fields), gathered.columns);
+}
+
+/**
+ * The same rows without the dictionary values that they do not use, in the declared index types or the
+ * smallest wider ones. Ordered dictionaries keep all values.
+ */
+export function withUsedValues(batch: RecordBatch): RecordBatch {
+  if (!hasDictionaries(batch.schema)) return batch;
+  const model = { schema: declaredSchema(batch.schema), metadata: batch.metadata };
+  return gatherRows(model, batch.numRows === 0 ? [] : [batch], wholeRanges([batch.data]), "used");
+}
+
+/** The batch itself, unless it has widened dictionaries: then as `withUsedValues`. */
+export function narrowed(batch: RecordBatch): RecordBatch {
+  return declaredSchema(batch.schema) === batch.schema ? batch : withUsedValues(batch);
+}
+
+/** Whether all dictionary values of the batches, used or not, fit the index types of the first. */
+export function doAllValuesFit(batches: readonly RecordBatch[]): boolean {
+  const types = batches[0]!.schema.fields.map(({ type }) => type);
+  const columns = types.map((_, i) => batches.map(({ data }) => data.children[i]!));
+  return !reducesSome(planDictionaries(types, columns, "keep"));
 }
 
 /**

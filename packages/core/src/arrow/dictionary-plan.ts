@@ -5,16 +5,26 @@
  *
  * - If all sources share one dictionary, it is kept, and so are the indices.
  * - Otherwise the values of the first dictionary come first, and new values of the others follow. Lists and
- *   structs cannot be compared, and all count as new.
+ *   structs are not compared, and all count as new.
+ * - If that is too much for the index type, or the sources have other index types, only the values that the
+ *   rows use are kept (`used-dictionaries.ts`).
  */
-import { type Data, type DataType, type Dictionary, type Int, Type, type Vector } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
+import { type Data, type DataType, type Dictionary, Type, type Vector } from "apache-arrow";
+import { indexCapacity, isSameIndexType } from "./index-types.ts";
 import { dictionaryKeys, isKeyType, type KeyValue } from "./key-value.ts";
 import { childTypes, someType } from "./layout.ts";
 import { pushRange, type RowRange } from "./ranges.ts";
+import { UsedValues } from "./used-dictionaries.ts";
+import { identityOfKey } from "./value-identity.ts";
 
-/** Whether a dictionary that all sources share is kept, or copied into new buffers. */
-export type DictionaryPolicy = "keep" | "rebuild";
+/**
+ * Whether a dictionary that all sources share is kept, or copied into new buffers, or whether dictionaries
+ * are always reduced to their used values.
+ */
+export type DictionaryPolicy = "keep" | "rebuild" | "used";
+
+/** The ordered dictionaries that a result must have, by id. */
+export type OrderedDictionaries = ReadonlyMap<number, Vector>;
 
 export interface DictionaryPlan {
   readonly policy: DictionaryPolicy;
@@ -28,11 +38,12 @@ export interface DictionaryPlan {
 }
 
 /** By dictionary id. */
-export type DictionaryPlans = ReadonlyMap<number, DictionaryPlan>;
+export type DictionaryPlans = ReadonlyMap<number, DictionaryPlan | UsedValues>;
 
 interface Group {
   readonly type: Dictionary;
   readonly dictionaries: Set<Vector>;
+  hasOtherIndexTypes: boolean;
 }
 
 const NO_PLANS: DictionaryPlans = new Map();
@@ -40,17 +51,22 @@ const NO_PLANS: DictionaryPlans = new Map();
 /**
  * @param types the types of the result's columns
  * @param columns for each type its sources
- * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a dictionary does not fit its type of index
  */
 export function planDictionaries(
   types: readonly DataType[],
   columns: readonly (readonly Data[])[],
   policy: DictionaryPolicy,
+  ordered?: OrderedDictionaries,
 ): DictionaryPlans {
   if (!types.some((type) => someType(type, isDictionary))) return NO_PLANS;
   const groups = new Map<number, Group>();
   for (const [i, type] of types.entries()) collect(type, columns[i]!, groups);
-  return new Map(Array.from(groups, ([id, group]) => [id, planGroup(group, policy)]));
+  return new Map(
+    Array.from(groups, ([id, group]) => [
+      id,
+      planGroup(group, policy) ?? new UsedValues(group.type, group.dictionaries, ordered?.get(id)),
+    ]),
+  );
 }
 
 function isDictionary(type: DataType): type is Dictionary {
@@ -59,9 +75,14 @@ function isDictionary(type: DataType): type is Dictionary {
 
 function collect(type: DataType, sources: readonly Data[], groups: Map<number, Group>): void {
   if (isDictionary(type)) {
-    const group = groups.get(type.id) ?? { type, dictionaries: new Set() };
+    const group = groups.get(type.id) ?? { type, dictionaries: new Set(), hasOtherIndexTypes: false };
     groups.set(type.id, group);
-    for (const source of sources) group.dictionaries.add(source.dictionary!);
+    for (const source of sources) {
+      // The child of empty lists may have no dictionary.
+      if (source.dictionary !== undefined) group.dictionaries.add(source.dictionary);
+      group.hasOtherIndexTypes ||= !isSameIndexType(type.indices, (source.type as Dictionary).indices);
+    }
+    group.hasOtherIndexTypes ||= someType(type.dictionary, isDictionary) && needsInnerPlan(type, group);
   }
   for (const [i, child] of childTypes(type).entries()) {
     collect(
@@ -72,7 +93,21 @@ function collect(type: DataType, sources: readonly Data[], groups: Map<number, G
   }
 }
 
-function planGroup({ type, dictionaries }: Group, policy: DictionaryPolicy): DictionaryPlan {
+/** Whether dictionaries within the values of a dictionary have to be reduced, which may change its type. */
+function needsInnerPlan(type: Dictionary, { dictionaries }: Group): boolean {
+  const pieces = [...dictionaries].flatMap(({ data }) => data);
+  return reducesSome(planDictionaries([type.dictionary], [pieces], "keep"));
+}
+
+/** Whether some dictionary is reduced to its used values. */
+export function reducesSome(plans: DictionaryPlans): boolean {
+  return [...plans.values()].some((plan) => plan instanceof UsedValues);
+}
+
+/** Undefined if only the used values can be kept. */
+function planGroup(group: Group, policy: DictionaryPolicy): DictionaryPlan | undefined {
+  const { type, dictionaries } = group;
+  if (policy === "used" || group.hasOtherIndexTypes) return undefined;
   const [first, ...others] = dictionaries;
   const chunks = [...dictionaries].flatMap((dictionary) => dictionary.data);
   const isShared = first !== undefined && others.every((other) => haveSameChunks(first, other));
@@ -85,7 +120,7 @@ function planGroup({ type, dictionaries }: Group, policy: DictionaryPolicy): Dic
     const remap = union.add(dictionary);
     if (dictionary !== first) remaps.set(dictionary, remap);
   }
-  assertIndexable(type, union.size);
+  if (union.size > indexCapacity(type.indices)) return undefined;
   return { policy, dictionary: undefined, chunks, ranges: union.ranges, remaps };
 }
 
@@ -109,7 +144,7 @@ class DictionaryUnion {
   add(dictionary: Vector): Int32Array {
     const isFirst = this.#chunks === 0;
     const remap = new Int32Array(dictionary.length);
-    const keys = this.#hasEquality ? dictionaryKeys(dictionary).map(identity) : undefined;
+    const keys = this.#hasEquality ? dictionaryKeys(dictionary).map(identityOfKey) : undefined;
     let index = 0;
     for (const data of dictionary.data) {
       for (let row = 0; row < data.length; row++, index++) {
@@ -126,27 +161,4 @@ class DictionaryUnion {
     }
     return remap;
   }
-}
-
-/**
- * Keeps -0 apart from 0, which are equal as keys, because a merge must not change a value. The string is no
- * number's key.
- */
-function identity(key: KeyValue | null): KeyValue | null {
-  return Object.is(key, -0) ? "-0" : key;
-}
-
-/** The number of values that the indices of a dictionary type can number. */
-export function indexCapacity(type: Dictionary): number {
-  const { bitWidth, isSigned } = type.indices as Int;
-  return Math.min(2 ** (isSigned ? bitWidth - 1 : bitWidth), 2 ** 31 - 1);
-}
-
-function assertIndexable(type: Dictionary, size: number): void {
-  const capacity = indexCapacity(type);
-  if (size <= capacity) return;
-  throw new KhonsuError(
-    "KHONSU_UNSUPPORTED_TYPE",
-    `Cannot combine dictionaries into ${size} values: ${type} tells ${capacity} apart; use a wider type of index`,
-  );
 }

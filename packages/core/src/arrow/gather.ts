@@ -10,35 +10,50 @@
  * of a column to its values, offsets and type ids, and to children as long as the column. `Data.offset`
  * counts only for bits.
  */
-import { Data, type DataType, type Dictionary, type Field, type Union, Vector } from "apache-arrow";
+import { Data, DataType, type Dictionary, Field, type Union, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { isBitSet } from "./bitmap.ts";
 import { asBytes, type BufferArray, build, newArray } from "./build-data.ts";
 import { copyBytes, copyOffsets } from "./copy-buffers.ts";
-import type { DictionaryPlan, DictionaryPlans, DictionaryPolicy } from "./dictionary-plan.ts";
-import { planDictionaries } from "./dictionary-plan.ts";
+import {
+  type DictionaryPlan,
+  type DictionaryPlans,
+  type DictionaryPolicy,
+  type OrderedDictionaries,
+  planDictionaries,
+  reducesSome,
+} from "./dictionary-plan.ts";
 import { gatherBits, gatherBytes, gatherFixed, gatherValidity, gatherViews } from "./gather-flat.ts";
+import { indexTypeFor, withChildFields, withDictionaryTypes } from "./index-types.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
+import { UsedValues } from "./used-dictionaries.ts";
+
+/** New columns. A field differs from the requested one only if its dictionary needs wider indices. */
+export interface Gathered {
+  readonly fields: readonly Field[];
+  readonly columns: Data[];
+}
 
 /**
  * Gathers the rows of all columns of a batch. Columns with one dictionary id get one dictionary.
  *
  * @param fields the fields of the result, with its types
  * @param columns the sources of each field, one for each batch
- * @param dictionaries whether a dictionary that all sources share is kept
- * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows do not fit into the type's offsets or dictionary
- *   indices
+ * @param ordered for the policy "used"
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows do not fit into the type's offsets
  */
 export function gatherColumns(
   fields: readonly Field[],
   columns: readonly (readonly Data[])[],
   ranges: readonly RowRange[],
   dictionaries: DictionaryPolicy,
-): Data[] {
+  ordered?: OrderedDictionaries,
+): Gathered {
   const types = fields.map((field) => field.type);
-  const plans = planDictionaries(types, columns, dictionaries);
-  return types.map((type, i) => gather(type, columns[i]!, ranges, plans));
+  const plans = planDictionaries(types, columns, dictionaries, ordered);
+  const gathered = { fields, columns: types.map((type, i) => gather(type, columns[i]!, ranges, plans)) };
+  return plans.size > 0 && reducesSome(plans) ? withFinalIndices(gathered, plans, new Map()) : gathered;
 }
 
 function gather(
@@ -146,6 +161,9 @@ function gatherTypeIds(rows: SourceRows): Int8Array {
 function gatherDictionary(type: Dictionary, rows: SourceRows, plans: DictionaryPlans): Data {
   const { bitmap, nullCount } = gatherValidity(rows);
   const plan = plans.get(type.id)!;
+  if (plan instanceof UsedValues) {
+    return build(type, rows.length, nullCount, { values: provisionalIndices(rows, plan, bitmap), bitmap });
+  }
   const indices = newArray(type.indices, rows.length);
   copyBytes(rows, (source) => source.values, indices.BYTES_PER_ELEMENT, asBytes(indices));
   let at = 0;
@@ -187,4 +205,71 @@ function dictionaryOf(type: Dictionary, plan: DictionaryPlan): Vector {
     plan.dictionary = new Vector([gather(type.dictionary, plan.chunks, plan.ranges, inner)]);
   }
   return plan.dictionary;
+}
+
+function provisionalIndices(rows: SourceRows, used: UsedValues, bitmap: Uint8Array | undefined): Int32Array {
+  const indices = new Int32Array(rows.length);
+  let at = 0;
+  for (const { source, start, length } of rows.ranges) {
+    const { dictionary, values } = rows.sources[source]!;
+    const provisionalOf = used.mappingOf(dictionary!);
+    for (let row = start; row < start + length; row++, at++) {
+      if (bitmap === undefined || isBitSet(bitmap, at)) indices[at] = provisionalOf(Number(values[row]));
+    }
+  }
+  return indices;
+}
+
+/** A dictionary of used values, and the final index for each provisional one. */
+interface Reduced {
+  readonly dictionary: Vector;
+  readonly indices: Int32Array;
+}
+
+/** Replaces provisional indices, in the narrowest index type that is at least that of the field. */
+function withFinalIndices(
+  { fields, columns }: Gathered,
+  plans: DictionaryPlans,
+  reduced: Map<UsedValues, Reduced>,
+): Gathered {
+  const finished = fields.map((field, i): [Field, Data] => {
+    const { type } = field;
+    const column = columns[i]!;
+    if (!DataType.isDictionary(type)) {
+      if (column.children.length === 0) return [field, column];
+      const inner = withFinalIndices({ fields: type.children, columns: column.children }, plans, reduced);
+      const outer = withChildFields(field, inner.fields);
+      return [
+        outer,
+        column.clone(outer.type, 0, column.length, column.nullCount, column as never, inner.columns),
+      ];
+    }
+    const plan = plans.get(type.id);
+    if (!(plan instanceof UsedValues)) return [field, column];
+    if (!reduced.has(plan)) reduced.set(plan, reduce(type, plan));
+    return finishDictionary(field, column, reduced.get(plan)!);
+  });
+  return { fields: finished.map(([field]) => field), columns: finished.map(([, column]) => column) };
+}
+
+function reduce(type: Dictionary, used: UsedValues): Reduced {
+  const { dictionary, indices, pieces, ranges } = used.entries();
+  if (dictionary !== undefined) return { dictionary, indices };
+  const { columns } = gatherColumns([new Field("", type.dictionary, true)], [pieces], ranges, "used");
+  return { dictionary: new Vector(columns), indices };
+}
+
+function finishDictionary(field: Field, column: Data, { dictionary, indices }: Reduced): [Field, Data] {
+  const { length, nullCount } = column;
+  const indexType = indexTypeFor((field.type as Dictionary).indices, dictionary.length);
+  const final = withDictionaryTypes(field, indexType, dictionary.type);
+  const bitmap = nullCount > 0 ? column.nullBitmap : undefined;
+  const values = newArray(indexType, length);
+  const isLarge = values instanceof BigInt64Array || values instanceof BigUint64Array;
+  for (let row = 0; row < length; row++) {
+    if (bitmap !== undefined && !isBitSet(bitmap, row)) continue;
+    const index = indices[column.values[row]]!;
+    values[row] = isLarge ? BigInt(index) : index;
+  }
+  return [final, build(final.type, length, nullCount, { values, bitmap }, { dictionary })];
 }

@@ -33,12 +33,24 @@ import { childTypes } from "./layout.ts";
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` naming the first field that does not fit and both types
  */
 export function assertSchemaFits(committed: Schema, incoming: Schema, key: string): void {
-  if (committed === incoming || fieldsFit(committed.fields, incoming.fields, true)) return;
+  assertFits(committed, incoming, key, false);
+}
+
+/**
+ * As `assertSchemaFits`, but dictionaries may have any index type (AV-24). For rows added to a value,
+ * whose own index types depend on its rows.
+ */
+export function assertRowsFit(committed: Schema, incoming: Schema, key: string): void {
+  assertFits(committed, incoming, key, true);
+}
+
+function assertFits(committed: Schema, incoming: Schema, key: string, anyIndices: boolean): void {
+  if (committed === incoming || fieldsFit(committed.fields, incoming.fields, true, anyIndices)) return;
   const count = Math.max(committed.fields.length, incoming.fields.length);
   for (let i = 0; i < count; i++) {
     const a = committed.fields[i];
     const b = incoming.fields[i];
-    if (a !== undefined && b !== undefined && fieldFits(a, b, true)) continue;
+    if (a !== undefined && b !== undefined && fieldFits(a, b, true, anyIndices)) continue;
     throw new KhonsuError(
       "KHONSU_SCHEMA_MISMATCH",
       `Cannot add rows to ${JSON.stringify(key)}: column ${i} is ${describe(a)} and the rows have ${describe(b)}`,
@@ -62,22 +74,27 @@ function describeType(type: DataType): string {
   return inside === "" ? Type[type.typeId] : `${Type[type.typeId]}(${inside})`;
 }
 
-function fieldsFit(committed: readonly Field[], incoming: readonly Field[], named: boolean): boolean {
+function fieldsFit(
+  committed: readonly Field[],
+  incoming: readonly Field[],
+  named: boolean,
+  anyIndices: boolean,
+): boolean {
   return (
     committed.length === incoming.length &&
-    committed.every((field, i) => fieldFits(field, incoming[i]!, named))
+    committed.every((field, i) => fieldFits(field, incoming[i]!, named, anyIndices))
   );
 }
 
-function fieldFits(committed: Field, incoming: Field, named: boolean): boolean {
+function fieldFits(committed: Field, incoming: Field, named: boolean, anyIndices: boolean): boolean {
   return (
     (!named || committed.name === incoming.name) &&
     (committed.nullable || !incoming.nullable) &&
-    typeFits(committed.type, incoming.type)
+    typeFits(committed.type, incoming.type, anyIndices)
   );
 }
 
-function typeFits(committed: DataType, incoming: DataType): boolean {
+function typeFits(committed: DataType, incoming: DataType, anyIndices: boolean): boolean {
   if (committed === incoming) return true;
   if (committed.typeId !== incoming.typeId) return false;
   const attributes = attributesOf(incoming);
@@ -85,17 +102,25 @@ function typeFits(committed: DataType, incoming: DataType): boolean {
   if (committed.typeId === Type.Dictionary) {
     const a = committed as Dictionary;
     const b = incoming as Dictionary;
-    return typeFits(a.indices, b.indices) && typeFits(a.dictionary, b.dictionary);
+    return (
+      (anyIndices || typeFits(a.indices, b.indices, false)) &&
+      typeFits(a.dictionary, b.dictionary, anyIndices)
+    );
   }
   if (childTypes(committed).length === 0) return childTypes(incoming).length === 0;
   const named = committed.typeId === Type.Struct || committed.typeId === Type.Union;
-  if (committed.typeId === Type.Map) return entriesFit(committed as Map_, incoming as Map_);
-  return fieldsFit(committed.children, incoming.children, named);
+  if (committed.typeId === Type.Map) return entriesFit(committed as Map_, incoming as Map_, anyIndices);
+  return fieldsFit(committed.children, incoming.children, named, anyIndices);
 }
 
 /** The entries of a map are a struct whose names carry no meaning. */
-function entriesFit(committed: Map_, incoming: Map_): boolean {
-  return fieldsFit(committed.children[0]!.type.children, incoming.children[0]!.type.children, false);
+function entriesFit(committed: Map_, incoming: Map_, anyIndices: boolean): boolean {
+  return fieldsFit(
+    committed.children[0]!.type.children,
+    incoming.children[0]!.type.children,
+    false,
+    anyIndices,
+  );
 }
 
 type Attribute = string | number | boolean;

@@ -1,60 +1,110 @@
 /**
- * Shortens the dictionaries of a few rows to the values that these rows use. Rows that are written to a
- * storage one by one would otherwise take the dictionary of their whole table along.
+ * Builds a dictionary of the values that gathered rows use, each once. The rows first get provisional
+ * indices, because the number of values, and with it the index type, is known only after the last row.
  */
-import { type Data, type Dictionary, Field, type RecordBatch, Type, Vector } from "apache-arrow";
-import { isBitSet } from "./bitmap.ts";
-import { type BufferArray, build, newArray } from "./build-data.ts";
-import { batchOf } from "./concat.ts";
-import { gatherColumns } from "./gather.ts";
+import type { Data, Dictionary, Vector } from "apache-arrow";
+import { KhonsuError } from "../errors.ts";
 import { pushRange, type RowRange } from "./ranges.ts";
+import { dictionaryIdentities, type Identity } from "./value-identity.ts";
 
-/**
- * The same rows. Dictionaries inside of lists and structs, and such as two columns share, stay as they are.
- */
-export function withUsedDictionaries(batch: RecordBatch): RecordBatch {
-  const { fields } = batch.schema;
-  const ids = fields.map(({ type }) => (type.typeId === Type.Dictionary ? (type as Dictionary).id : -1));
-  const columns = batch.data.children.map((column, i) => {
-    const isAlone = ids[i]! >= 0 && ids.indexOf(ids[i]!) === ids.lastIndexOf(ids[i]!);
-    return isAlone && column.dictionary!.length > column.length ? shortened(column) : column;
-  });
-  return batchOf(batch, batch.schema, columns);
+/** The values of the new dictionary, and the final index for each provisional one. */
+export interface UsedEntries {
+  readonly pieces: readonly Data[];
+  readonly ranges: readonly RowRange[];
+  readonly indices: Int32Array;
+  /** The dictionary itself, if it exists already. */
+  readonly dictionary: Vector | undefined;
 }
 
-/** @param column the result of a gathering, so its indices begin at its first row */
-function shortened(column: Data): Data {
-  const type = column.type as Dictionary;
-  const indices = newArray(type.indices, column.length);
-  const ranges: RowRange[] = [];
-  const places = new Map<number, number>();
-  const starts: number[] = [];
-  const { data } = column.dictionary!;
-  let end = 0;
-  for (const chunk of data) {
-    starts.push(end);
-    end += chunk.length;
-  }
-  const bitmap = column.nullCount > 0 ? column.nullBitmap! : undefined;
-  for (let row = 0; row < column.length; row++) {
-    if (bitmap !== undefined && !isBitSet(bitmap, row)) continue;
-    const index = Number(column.values[row]);
-    let place = places.get(index);
-    if (place === undefined) {
-      place = places.size;
-      places.set(index, place);
-      const chunk = starts.findLastIndex((start) => start <= index);
-      pushRange(ranges, chunk, index - starts[chunk]!, 1);
+interface Source {
+  /** By index in the source, the provisional index plus 1; 0 while no row uses the value. */
+  readonly provisional: Int32Array;
+  readonly used: number[];
+}
+
+export class UsedValues {
+  readonly #type: Dictionary;
+  readonly #sources = new Map<Vector, Source>();
+  readonly #fixed: Vector | undefined;
+  #count = 0;
+
+  /**
+   * @param dictionaries those of all sources. The values keep this order.
+   * @param fixed an ordered dictionary that has all values of the rows, and that the result gets unchanged
+   */
+  constructor(type: Dictionary, dictionaries: Iterable<Vector>, fixed: Vector | undefined) {
+    this.#type = type;
+    this.#fixed = fixed;
+    for (const dictionary of dictionaries) {
+      this.#sources.set(dictionary, { provisional: new Int32Array(dictionary.length), used: [] });
     }
-    setIndex(indices, row, place);
   }
-  const field = new Field("", type.dictionary, true);
-  const [values] = gatherColumns([field], [data], ranges, "keep");
-  const buffers = { values: indices, bitmap };
-  return build(type, column.length, column.nullCount, buffers, { dictionary: new Vector([values!]) });
+
+  /** Returns a function from an index of `dictionary` to a provisional index. */
+  mappingOf(dictionary: Vector): (index: number) => number {
+    const { provisional, used } = this.#sources.get(dictionary)!;
+    return (index) => {
+      const known = provisional[index];
+      if (known === undefined) {
+        throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot find index ${index} in its dictionary`);
+      }
+      if (known > 0) return known - 1;
+      used.push(index);
+      provisional[index] = ++this.#count;
+      return this.#count - 1;
+    };
+  }
+
+  /** To be called once, after the last row. */
+  entries(): UsedEntries {
+    if (this.#fixed !== undefined) return this.#entriesOf(this.#fixed);
+    const indices = new Int32Array(this.#count);
+    const known = new Map<Identity, number>();
+    const pieces: Data[] = [];
+    const ranges: RowRange[] = [];
+    for (const [dictionary, { provisional, used }] of this.#sources) {
+      const identityAt = dictionaryIdentities(dictionary);
+      // Unused values of an ordered dictionary are part of its order.
+      const kept = this.#type.isOrdered ? provisional.keys() : Int32Array.from(used).sort();
+      let [piece, start] = [0, 0];
+      for (const index of kept) {
+        const identity = identityAt(index);
+        if (!known.has(identity)) {
+          known.set(identity, known.size);
+          while (index - start >= dictionary.data[piece]!.length) start += dictionary.data[piece++]!.length;
+          pushRange(ranges, pieces.length + piece, index - start, 1);
+        }
+        if (provisional[index]! > 0) indices[provisional[index]! - 1] = known.get(identity)!;
+      }
+      for (const data of dictionary.data) pieces.push(data);
+    }
+    return { pieces, ranges, indices, dictionary: undefined };
+  }
+
+  #entriesOf(fixed: Vector): UsedEntries {
+    const indices = new Int32Array(this.#count);
+    for (const [dictionary, { provisional, used }] of this.#sources) {
+      const identityAt = dictionaryIdentities(dictionary);
+      for (const index of used) {
+        const found = dictionary === fixed ? index : indicesOf(fixed).get(identityAt(index));
+        if (found === undefined)
+          throw new Error("Invariant: an ordered dictionary has the values of all rows");
+        indices[provisional[index]! - 1] = found;
+      }
+    }
+    return { pieces: fixed.data, ranges: [], indices, dictionary: fixed };
+  }
 }
 
-function setIndex(indices: BufferArray, row: number, index: number): void {
-  const isLarge = indices instanceof BigInt64Array || indices instanceof BigUint64Array;
-  indices[row] = isLarge ? BigInt(index) : index;
+const indicesOfDictionary = new WeakMap<Vector, ReadonlyMap<Identity, number>>();
+
+/** @param dictionary has each value once */
+function indicesOf(dictionary: Vector): ReadonlyMap<Identity, number> {
+  let indices = indicesOfDictionary.get(dictionary);
+  if (indices === undefined) {
+    const identityAt = dictionaryIdentities(dictionary);
+    indices = new Map(Array.from({ length: dictionary.length }, (_, index) => [identityAt(index), index]));
+    indicesOfDictionary.set(dictionary, indices);
+  }
+  return indices;
 }

@@ -3,8 +3,9 @@
  * the mutation has just those rows.
  */
 
+import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
 import { Rows } from "../table/rows.ts";
-import { chunksAddedTo, chunksOf, placesSince, type StoredValue } from "../table/stored-value.ts";
+import { chunksAddedTo, chunksOf, placesSince, type StoredValue, tableOver } from "../table/stored-value.ts";
 import type { Entry } from "../transaction/conflict-resolution.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
@@ -26,12 +27,22 @@ function mutationOf(
   result: StoredValue,
   takesRows: boolean,
 ): Mutation | RowsMutation {
+  const stored = base !== undefined && keepsDictionaries(base, result, takesRows) ? base : undefined;
   if (takesRows && result instanceof Rows) {
-    return { kind: "rows", key, changes: base && placesSince(base, result), table: result };
+    return { kind: "rows", key, changes: stored && placesSince(stored, result), table: result };
   }
-  const added = base && chunksAddedTo(base, result);
+  const added = stored && chunksAddedTo(stored, result);
   if (added === undefined) return { kind: "put", key, chunks: chunksOf(result) };
   // Where no row is new, the storage still learns of the commit that wrote the key.
   const chunks = added.length > 0 ? added : [chunksOf(result)[0]!.slice(0, 0)];
   return { kind: "append", key, chunks };
+}
+
+/** AV-24: all batches of a key have one schema, so a storage gets all rows when an index type changes. */
+function keepsDictionaries(base: StoredValue, result: StoredValue, takesRows: boolean): boolean {
+  if (!(result instanceof Rows) || !hasDictionaries(result.schema)) return true;
+  // A `put` has the index types of a read, which a widened table knows only after reading all rows.
+  if (!takesRows && declaredSchema(result.schema) !== result.schema) return false;
+  if (base instanceof Rows && base.column !== result.column) return false;
+  return result.hasDictionariesOf(tableOver(base, result.column));
 }

@@ -1,15 +1,23 @@
 /**
  * Checks whether the chunks of a value still fit into one batch. One column holds at most 2^31 - 1 bytes or
  * items, because of its 32-bit offsets, and a dictionary holds no more values than its type of index can
- * number. Chunks are combined later, at a read, so an append that would exceed a limit has to be refused at
- * once.
+ * number. Chunks are combined later, at a read, so an append that would exceed a limit has to be noticed at
+ * once: too many bytes or items are refused, and a dictionary gets wider indices.
  *
- * The check adds up the sizes of the chunks, which gives an upper bound: dictionaries may share values, and
- * unions may be sliced. If the bound is too large, the caller combines the chunks to find out.
+ * The check adds up the sizes of the chunks, which gives an upper bound: dictionaries may share values, or
+ * have unused ones. If the bound is too large, the caller combines the chunks to find out.
  */
-import { type Data, type DataType, type Dictionary, type RecordBatch, type Schema, Type } from "apache-arrow";
+import {
+  type Data,
+  type DataType,
+  type Dictionary,
+  type RecordBatch,
+  type Schema,
+  Type,
+  type Union,
+} from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
-import { indexCapacity } from "../arrow/dictionary-plan.ts";
+import { indexCapacity } from "../arrow/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 
@@ -41,7 +49,10 @@ function placesOfType(type: DataType): Place[] {
   const places = inner.flatMap(placesOfType);
   const layout = layoutOf(type);
   if (layout === "dictionary") {
-    places.unshift({ limit: indexCapacity(type as Dictionary), dictionaryId: (type as Dictionary).id });
+    places.unshift({
+      limit: indexCapacity((type as Dictionary).indices),
+      dictionaryId: (type as Dictionary).id,
+    });
   } else if (layout === "view" || ((layout === "bytes" || layout === "list") && !hasLargeOffsets(type))) {
     places.unshift({ limit: OFFSET_MAX, dictionaryId: undefined });
   }
@@ -106,6 +117,13 @@ export function fits(schema: Schema, load: Load): boolean {
   return roomBeside(schema, load) >= 0;
 }
 
+/** Whether no bytes or items are beyond their limit. The number of dictionary values does not count. */
+export function fitsOffsets(schema: Schema, load: Load): boolean {
+  return placesOf(schema).every(
+    ({ dictionaryId, limit }, i) => dictionaryId !== undefined || load[i]! <= limit,
+  );
+}
+
 export function addLoads(a: Load, b: Load): Load {
   return a.length === 0 ? a : a.map((amount, i) => amount + b[i]!);
 }
@@ -123,7 +141,7 @@ function measure(type: DataType, data: Data, from: number, to: number, previous:
     case "bytes":
       return hasLargeOffsets(type) ? [] : [offsetAt(data, to) - offsetAt(data, from)];
     case "view":
-      return [data.variadicBuffers.reduce((sum, buffer) => sum + buffer.length, 0)];
+      return [viewedBytes(data, from, to)];
     case "list": {
       const [start, end] = [offsetAt(data, from), offsetAt(data, to)];
       return hasLargeOffsets(type) ? children(start, end) : [end - start, ...children(start, end)];
@@ -134,19 +152,45 @@ function measure(type: DataType, data: Data, from: number, to: number, previous:
     case "sparse-union":
       return children(from, to);
     case "dense-union":
-      return inner.flatMap((child, i) => {
-        const whole = data.children[i]!;
-        return measure(child, whole, 0, whole.length, previous?.children[i]);
-      });
+      return inner.flatMap((child, i) => measureVariant(child, data, i, from, to, previous?.children[i]));
     case "dictionary":
       return measureDictionary(type as Dictionary, data, previous);
   }
 }
 
+/** Views may overlap, so a copy of them can be larger than their buffers. */
+function viewedBytes(data: Data, from: number, to: number): number {
+  if (from === to || data.variadicBuffers.length === 0) return 0;
+  const views = new DataView(data.values.buffer, data.values.byteOffset, data.values.byteLength);
+  let bytes = 0;
+  for (let row = from; row < to; row++) if (data.getValid(row)) bytes += views.getInt32(16 * row, true);
+  return bytes;
+}
+
+/** Several rows of a dense union may refer to one row of a child, which a copy then has several times. */
+function measureVariant(
+  type: DataType,
+  union: Data,
+  child: number,
+  from: number,
+  to: number,
+  previous: Data | undefined,
+): Load {
+  const data = union.children[child]!;
+  let load = measure(type, data, 0, 0, previous);
+  const typeId = (union.type as Union).typeIds[child];
+  for (let row = from; row < to && load.length > 0; row++) {
+    const at: number = union.valueOffsets[row];
+    if (union.typeIds[row] !== typeId || !(at >= 0 && at < data.length)) continue;
+    load = addLoads(load, measure(type, data, at, at + 1, data));
+  }
+  return load;
+}
+
 function measureDictionary(type: Dictionary, data: Data, previous: Data | undefined): Load {
   const nothing: Load = placesOfType(type).map(() => 0);
-  const dictionary = data.dictionary!;
-  if (dictionary === previous?.dictionary) return nothing;
+  const { dictionary } = data;
+  if (dictionary === undefined || dictionary === previous?.dictionary) return nothing;
   return dictionary.data
     .map((chunk) => [chunk.length, ...measure(type.dictionary, chunk, 0, chunk.length, undefined)])
     .reduce<Load>(addLoads, nothing);

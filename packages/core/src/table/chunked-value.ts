@@ -11,9 +11,11 @@
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
-import { concatBatches } from "../arrow/concat.ts";
+import { concatBatches, concatWidening, gatherRows } from "../arrow/concat.ts";
+import { haveSameIndexTypes } from "../arrow/index-types.ts";
+import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { assertSchemaFits } from "../arrow/schema.ts";
+import { assertRowsFit } from "../arrow/schema.ts";
 import { addLoads, fits, type Load, loadOf } from "./capacity.ts";
 
 /** The number of chunks of similar size that are merged into one. */
@@ -60,13 +62,22 @@ export class ChunkedValue {
    * The value with the rows of `batch` at its end.
    *
    * @param key the key of the value, for messages
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit (see `assertSchemaFits`)
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit (see `assertRowsFit`)
    * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the value would no longer fit into one batch
    */
   append(batch: RecordBatch, key: string): ChunkedValue {
-    assertSchemaFits(this.schema, batch.schema, key);
+    assertRowsFit(this.schema, batch.schema, key);
     if (batch.numRows === 0) return this;
-    return this.#link(retypeBatch(batch, this.#last));
+    if (haveSameIndexTypes(this.schema, batch.schema)) return this.#link(retypeBatch(batch, this.#last));
+    const converted = gatherRows(this.#last, [batch], wholeRanges([batch.data]));
+    const isConverted = haveSameIndexTypes(this.schema, converted.schema);
+    return isConverted ? this.#link(converted) : this.#combinedWith(batch);
+  }
+
+  /** An upper bound of the bytes, items and dictionary values in each limited place. */
+  get load(): Load {
+    this.#load ??= loadOf(this.#last);
+    return this.#load;
   }
 
   /** The chunks in order, at least one. The caller must not change the array. */
@@ -109,13 +120,16 @@ export class ChunkedValue {
 
   #link(chunk: RecordBatch): ChunkedValue {
     const linked = new ChunkedValue(this, chunk, this.#lineage);
-    this.#load ??= loadOf(this.#last);
-    linked.#load = addLoads(this.#load, loadOf(chunk, this.#last));
-    if (!fits(this.schema, linked.#load)) {
-      linked.#load = loadOf(linked.toBatch());
-      return linked;
-    }
+    linked.#load = addLoads(this.load, loadOf(chunk, this.#last));
+    if (!fits(this.schema, linked.#load)) return this.#combinedWith(chunk);
     return linked.#run < FAN_OUT || chunk.numRows > MERGED_ROWS_MAX ? linked : linked.#mergeRun();
+  }
+
+  /** A value with wider indices starts a new lineage, because its former rows have changed their type. */
+  #combinedWith(batch: RecordBatch): ChunkedValue {
+    const combined = concatWidening([...this.chunks(), batch]);
+    if (haveSameIndexTypes(this.schema, combined.schema)) lineageOfBatch.set(combined, this.#lineage);
+    return ChunkedValue.of(combined);
   }
 
   /** The same rows, with the chunks of similar size at the end merged into one. */

@@ -5,6 +5,7 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import { batchOf } from "../arrow/concat.ts";
 import { gatherColumns } from "../arrow/gather.ts";
+import { withFields } from "../arrow/index-types.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
@@ -74,7 +75,7 @@ export class Gathering {
   }
 
   /**
-   * The rows in new buffers, in the order in which they were added.
+   * The rows in new buffers, in the order in which they were added. Dictionaries keep only their values.
    *
    * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if they do not fit into one batch
    */
@@ -86,7 +87,12 @@ export class Gathering {
       this.#sources[this.#plainSource] = columns;
     }
     const columns = schema.fields.map((_, i) => this.#sources.map((source) => source[i]!));
-    return this.#batchOf(gatherColumns(schema.fields, columns, this.#ranges, "keep"));
+    const ordered = this.#shape.ordered?.dictionaries;
+    const gathered = gatherColumns(schema.fields, columns, this.#ranges, "used", ordered);
+    const widened = withFields(schema, gathered.fields);
+    return widened === schema
+      ? this.#batchOf(gathered.columns)
+      : batchOf(this.#shape, widened, gathered.columns);
   }
 
   #batchOf(columns: Data[]): RecordBatch {

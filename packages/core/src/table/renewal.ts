@@ -3,7 +3,8 @@
  * the same, so all versions of a table that share it can go on with it.
  */
 import type { RecordBatch } from "apache-arrow";
-import { batchOf, rebuildBatch } from "../arrow/concat.ts";
+import { batchOf, narrowed, rebuildBatch } from "../arrow/concat.ts";
+import { declaredSchema, haveSameIndexTypes } from "../arrow/index-types.ts";
 import { keyReader } from "../arrow/key-value.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import type { ChunkTree } from "./chunk-tree.ts";
@@ -68,9 +69,10 @@ function follow(shape: TableShape, tree: ChunkTree, columns: Columns): void {
 export function batchesOf(shape: TableShape, tree: ChunkTree): readonly RecordBatch[] {
   const chunks = tree.all();
   const changed = chunks.filter(({ changes }) => changes > 0);
-  if (changed.length > 0 && (shape.hasDictionaries || 2 * changed.length > chunks.length)) {
-    return [renew(shape, chunks)];
-  }
+  const isRewritten = shape.hasDictionaries
+    ? changed.length > 0 || !haveDeclaredDictionaries(shape, chunks)
+    : 2 * changed.length > chunks.length;
+  if (isRewritten) return [readAll(shape, chunks)];
   for (const chunk of changed) renewSome(shape, tree, [chunk]);
   const batches: RecordBatch[] = [];
   for (let i = 0; i < chunks.length; ) {
@@ -81,5 +83,19 @@ export function batchesOf(shape: TableShape, tree: ChunkTree): readonly RecordBa
     const { batch } = columns!;
     batches.push(end - start === batch.numRows ? batch : batch.slice(start, end));
   }
-  return batches.length === 0 ? [rebuildBatch(shape, [])] : batches;
+  return batches.length === 0 ? [narrowed(rebuildBatch(shape, []))] : batches;
+}
+
+/** All rows of the chunks in one batch, with the index types that a read gives (AV-24). */
+export function readAll(shape: TableShape, chunks: readonly Chunk[]): RecordBatch {
+  const batch = renew(shape, chunks);
+  return narrowed(batch.numRows === 0 ? rebuildBatch(shape, []) : batch);
+}
+
+/** Whether a read can return the columns as they are. Another version of the table may have written them. */
+function haveDeclaredDictionaries({ ordered, schema }: TableShape, chunks: readonly Chunk[]): boolean {
+  if (ordered !== undefined || declaredSchema(schema) !== schema) return false;
+  return chunks.every(
+    ({ columns }) => columns === undefined || haveSameIndexTypes(schema, columns.batch.schema),
+  );
 }

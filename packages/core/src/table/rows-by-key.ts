@@ -3,9 +3,10 @@
  * key column, which do not count.
  */
 import type { RecordBatch } from "apache-arrow";
+import { narrowed } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
-import { codecsOf } from "../row-codec/plain-columns.ts";
+import { columnCodec } from "../row-codec/column-codec.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import { DELETED } from "./row-chunk.ts";
@@ -48,7 +49,7 @@ export function findRows(
     const place = each === null ? -1 : table.find(each, key);
     if (place >= 0) places.push(place);
   }
-  return table.rowsAt(places);
+  return narrowed(table.rowsAt(places));
 }
 
 /**
@@ -64,8 +65,8 @@ export function deleteRows(
 ): StoredValue {
   const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
   const column = keyColumnIndex(keys.schema, keyColumn, key);
-  const { type } = keys.schema.fields[column]!;
-  const codec = flatLayoutOf(type) === undefined ? undefined : codecsOf(keys.schema)[column];
+  const field = keys.schema.fields[column]!;
+  const codec = flatLayoutOf(field.type) === undefined ? undefined : columnCodec(field);
   const writes = new Map(
     keysIn(keys, keyColumn, key).flatMap((each, row) => {
       if (each === null) return [];

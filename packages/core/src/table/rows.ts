@@ -15,17 +15,18 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { assertSchemaFits } from "../arrow/schema.ts";
+import { assertRowsFit } from "../arrow/schema.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
-import { loadOf } from "./capacity.ts";
+import { type Load, loadOf } from "./capacity.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
+import { OrderedValues } from "./ordered-values.ts";
 import { plainCopies } from "./plain-copies.ts";
-import { batchesOf, renew } from "./renewal.ts";
+import { batchesOf, readAll, renew } from "./renewal.ts";
 import { type ChangedRow, DELETED } from "./row-chunk.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
@@ -41,7 +42,7 @@ import {
   withRows,
 } from "./table-contents.ts";
 import { isWithinLimits, type TableLoad, tableLoad, withBatch, withWrite } from "./table-load.ts";
-import { type Layout, layoutFor, shapeOf, type TableShape } from "./table-shape.ts";
+import { type Layout, layoutFor, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
 /** The keys of more rows are compared in an index, which takes less memory than a set. */
 const SET_ROWS_MAX = 1024;
@@ -50,7 +51,7 @@ const SET_ROWS_MAX = 1024;
 const rowsOfBatch = new WeakMap<RecordBatch, Rows>();
 
 export class Rows implements KeyedPlaces, RowTable {
-  readonly #shape: TableShape;
+  #shape: TableShape;
   #contents: Contents;
   #index: KeyPlaces;
   /** The rows of the places before this one are in the index. */
@@ -59,7 +60,7 @@ export class Rows implements KeyedPlaces, RowTable {
   #origin: Origin | undefined = undefined;
   /** As `#origin`, for a version that several steps of one transaction have made. */
   #span: (ChangedPlaces & Pick<Origin, "base">) | undefined = undefined;
-  readonly #number = nextNumber();
+  #number = nextNumber();
 
   private constructor(shape: TableShape, contents: Contents, index: KeyPlaces, indexed: number) {
     this.#shape = shape;
@@ -76,7 +77,7 @@ export class Rows implements KeyedPlaces, RowTable {
   static over(batch: RecordBatch, column: number, layout?: Layout): Rows {
     const known = rowsOfBatch.get(batch);
     if (known !== undefined && known.column === column) return known;
-    const shape = shapeOf(batch, column, layout ?? layoutFor(batch));
+    const shape = shapeOf(batch, column, layout ?? layoutFor(batch), OrderedValues.of([batch]));
     const load = tableLoad(batch.schema, loadOf(batch));
     const empty = new Rows(shape, noContents(load), KeyPlaces.for(batch.numRows), 0);
     const rows = empty.#addColumns(batch, load);
@@ -90,6 +91,7 @@ export class Rows implements KeyedPlaces, RowTable {
     return new Rows(shape, contents, KeyPlaces.for(contents.numRows), 0);
   }
 
+  /** Its index types fit the rows. Those of a read may be narrower, after values were removed (AV-24). */
   get schema(): Schema {
     return this.#shape.schema;
   }
@@ -113,6 +115,17 @@ export class Rows implements KeyedPlaces, RowTable {
 
   get chunkPlaces(): number {
     return 1 << this.#shape.chunkBits;
+  }
+
+  /** An upper bound of the bytes, items and dictionary values in each limited place. */
+  get load(): Load {
+    const { load, plain } = this.#contents.load;
+    return load.map((amount) => amount + plain);
+  }
+
+  /** Whether no index type and no ordered dictionary has changed since `base`, an earlier version. */
+  hasDictionariesOf(base: Rows): boolean {
+    return !this.#shape.hasDictionaries || this.#shape === base.#shape;
   }
 
   /**
@@ -142,7 +155,10 @@ export class Rows implements KeyedPlaces, RowTable {
    */
   upsert(batch: RecordBatch, name: string): Rows {
     this.checkSchema(batch.schema, name);
-    if (batch.numRows === 0) return this;
+    return batch.numRows === 0 ? this : this.#knowing([batch]).#upsert(batch, name);
+  }
+
+  #upsert(batch: RecordBatch, name: string): Rows {
     const rows = this.#incoming(batch);
     assertUnique(rows, this.column, name);
     const load = withBatch(this.#contents.load, this.schema, batch, rows.plain);
@@ -170,6 +186,12 @@ export class Rows implements KeyedPlaces, RowTable {
    * @internal
    */
   apply(writes: readonly RowWrite[], name: string): Rows {
+    if (!this.#shape.hasDictionaries) return this.#apply(writes, name);
+    const sources = writes.flatMap(({ row }) => (row.row < 0 ? [] : [row.source as RecordBatch]));
+    return this.#knowing([...new Set(sources)]).#apply(writes, name);
+  }
+
+  #apply(writes: readonly RowWrite[], name: string): Rows {
     const index = this.#indexUpToDate(name);
     const places = new Array<number>(writes.length);
     const replacing = new Array<ChangedRow>(writes.length);
@@ -204,7 +226,8 @@ export class Rows implements KeyedPlaces, RowTable {
     if (batch.numRows === 0) return this;
     const load = withBatch(this.#contents.load, this.schema, batch);
     const isFew = 2 * batch.numRows < this.chunkPlaces;
-    const next = isFew ? this.#add(this.#rowsOf(batch), load, false) : this.#addColumns(batch, load);
+    const base = this.#knowing([batch]);
+    const next = isFew ? base.#add(this.#rowsOf(batch), load, false) : base.#addColumns(batch, load);
     return next.#cameFrom(this, NONE, NONE);
   }
 
@@ -212,7 +235,7 @@ export class Rows implements KeyedPlaces, RowTable {
   checkSchema(schema: Schema, name: string): void {
     const shape = this.#shape;
     if (schema === shape.schema || schema === shape.lastSchema) return;
-    assertSchemaFits(shape.schema, schema, name);
+    assertRowsFit(shape.schema, schema, name);
     shape.lastSchema = schema;
   }
 
@@ -234,7 +257,7 @@ export class Rows implements KeyedPlaces, RowTable {
   toBatch(): RecordBatch {
     const batches = this.batches();
     if (batches.length === 1) return batches[0]!;
-    const batch = renew(this.#shape, this.#contents.chunks.all());
+    const batch = readAll(this.#shape, this.#contents.chunks.all());
     this.#batches = [batch];
     return batch;
   }
@@ -321,6 +344,19 @@ export class Rows implements KeyedPlaces, RowTable {
     return chunkAt(this.#shape, this.#contents, number);
   }
 
+  /** This version with the new values that the batches bring to its ordered dictionaries. */
+  #knowing(batches: readonly RecordBatch[]): Rows {
+    const shape = this.#shape;
+    if (!shape.hasDictionaries || batches.length === 0) return this;
+    // An empty value has no dictionaries once it is encoded, so an empty table starts again too.
+    const ordered =
+      this.numRows === 0 ? OrderedValues.of(batches, shape.schema) : shape.ordered?.with(batches);
+    if (ordered === shape.ordered) return this;
+    const same = new Rows({ ...shape, ordered }, this.#contents, this.#index, this.#indexed);
+    same.#number = this.#number;
+    return same;
+  }
+
   #incoming(batch: RecordBatch): IncomingRows {
     const kept = keptRowsOf(batch);
     if (kept === undefined) checkRows(batch);
@@ -362,7 +398,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   #cameFrom(base: Rows, changed: readonly number[], deletedKeys: readonly unknown[]): Rows {
-    const hasSamePlaces = base.#shape === this.#shape;
+    const hasSamePlaces = base.#shape.placement === this.#shape.placement;
     this.#origin = hasSamePlaces ? new Origin(base.#number, changed, base.places, deletedKeys) : undefined;
     return this;
   }
@@ -404,7 +440,7 @@ export class Rows implements KeyedPlaces, RowTable {
   #withRoomFor(rows: number): Rows {
     const { placesMax, column } = this.#shape;
     const isFull = this.places + rows > placesMax && this.places > this.numRows;
-    return isFull ? Rows.over(this.toBatch(), column, this.#shape) : this;
+    return isFull ? Rows.over(renew(this.#shape, this.#contents.chunks.all()), column, this.#shape) : this;
   }
 
   #put(places: readonly number[], rows: readonly ChangedRow[], load: TableLoad): Rows {
@@ -420,7 +456,9 @@ export class Rows implements KeyedPlaces, RowTable {
     const next = new Rows(this.#shape, contents, this.#index, this.#indexed);
     if (isWithinLimits(contents.load)) return next;
     // The bound counts replaced rows too, so the rows themselves may fit.
-    next.#contents = { ...contents, load: tableLoad(this.schema, loadOf(next.toBatch())) };
+    const batch = renew(this.#shape, contents.chunks.all());
+    next.#shape = widenedShape(this.#shape, batch.schema);
+    next.#contents = { ...contents, load: tableLoad(next.schema, loadOf(batch)) };
     return next;
   }
 

@@ -4,10 +4,12 @@
  * functions here accept all three.
  */
 import { type RecordBatch, Table } from "apache-arrow";
-import { gatherRows } from "../arrow/concat.ts";
+import { gatherRows, withUsedValues } from "../arrow/concat.ts";
+import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertSchemaFits } from "../arrow/schema.ts";
+import { addLoads, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -23,7 +25,8 @@ export function toBatch(value: StoredValue): RecordBatch {
 
 /** All rows as a table. Only what was changed by key since the last time is copied. */
 export function toTable(value: StoredValue): Table {
-  return new Table(value.schema, [...chunksOf(value)]);
+  const chunks = chunksOf(value);
+  return new Table(hasDictionaries(value.schema) ? chunks[0]!.schema : value.schema, [...chunks]);
 }
 
 /** The chunks in order, at least one. */
@@ -47,7 +50,7 @@ export function rowCount(value: StoredValue): number {
  * @param rows a batch from `toRecordBatch`
  * @param keyColumn the name of the key column; undefined to add all rows at the end
  * @param key the key of the value, for messages
- * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit (see `assertSchemaFits`)
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit (see `assertRowsFit`)
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING` if the value or the rows lack the column
  * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows of the value, or two of the new rows, have
  *   one key
@@ -99,6 +102,20 @@ export function mergeToBatch(
   });
   const [model] = chunks;
   return gatherRows(model!, [...chunks, retypeBatch(rows, model!)], mergeRanges(chunks, matches));
+}
+
+/**
+ * Whether the value would still fit into one batch with all rows of `added` beside its own, which have its
+ * columns. The answer depends on the rows alone, not on how the value holds them.
+ */
+export function hasRoomFor(value: StoredValue, added: readonly RecordBatch[]): boolean {
+  const fitsWith = (load: Load): boolean =>
+    fitsOffsets(
+      value.schema,
+      added.reduce((sum, batch) => addLoads(sum, loadOf(batch)), load),
+    );
+  const bound = value instanceof ChunkedValue || value instanceof Rows ? value.load : loadOf(value);
+  return fitsWith(bound) || fitsWith(loadOf(withUsedValues(toBatch(value))));
 }
 
 /** The value as a table by a key column: the same one each time. */

@@ -1,7 +1,7 @@
 /** The rows of one version of a table by their places, and the steps from one version to the next. */
 import type { RecordBatch } from "apache-arrow";
+import { haveSameIndexTypes } from "../arrow/index-types.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { withUsedDictionaries } from "../arrow/used-dictionaries.ts";
 import { ChunkTree } from "./chunk-tree.ts";
 import { Gathering } from "./gathering.ts";
 import { columnsOver, renew, renewSome } from "./renewal.ts";
@@ -134,7 +134,8 @@ export function withColumns(
   const size = 1 << shape.chunkBits;
   const { places, numRows, lineage, changes } = before;
   const added = batch.numRows;
-  const columns = columnsOver(shape, retypeBatch(batch, shape), Math.ceil(added / size));
+  const typed = haveSameIndexTypes(shape.schema, batch.schema) ? retypeBatch(batch, shape) : batch;
+  const columns = columnsOver(shape, typed, Math.ceil(added / size));
   columns.next = places / size;
   let { chunks } = before;
   for (let start = 0; start < added; start += size) {
@@ -162,7 +163,7 @@ export function rowsAt(shape: TableShape, { chunks }: Contents, places: readonly
       throw new RangeError(`no row at place ${place}`);
     }
   }
-  return forStorage(shape, gathering);
+  return gathering.write();
 }
 
 /** As `RowTable.chunk`. */
@@ -171,10 +172,5 @@ export function chunkAt(shape: TableShape, { chunks }: Contents, number: number)
   if (chunk === undefined) return undefined;
   const gathering = new Gathering(shape);
   if (gathering.addChunk(chunk) === 0) return undefined;
-  return { number, rows: forStorage(shape, gathering), missing: chunk.missing(1 << shape.chunkBits) };
-}
-
-function forStorage({ hasDictionaries }: TableShape, gathering: Gathering): RecordBatch {
-  const rows = gathering.write();
-  return hasDictionaries ? withUsedDictionaries(rows) : rows;
+  return { number, rows: gathering.write(), missing: chunk.missing(1 << shape.chunkBits) };
 }

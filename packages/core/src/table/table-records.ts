@@ -1,6 +1,6 @@
 /** Puts a table together from the records of a storage, with every row at the place that it had. */
 import type { RecordBatch } from "apache-arrow";
-import { concatBatches } from "../arrow/concat.ts";
+import { concatWidening } from "../arrow/concat.ts";
 import { keyReader } from "../arrow/key-value.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { KhonsuError } from "../errors.ts";
@@ -8,13 +8,14 @@ import { addLoads, loadOf } from "./capacity.ts";
 import { ChunkTree } from "./chunk-tree.ts";
 import { Gathering } from "./gathering.ts";
 import { keyColumnIndex } from "./key-column.ts";
+import { OrderedValues } from "./ordered-values.ts";
 import { columnsOver, renew } from "./renewal.ts";
 import { ChangedRow, Chunk, type Columns, DELETED } from "./row-chunk.ts";
 import type { TableChunk } from "./row-table.ts";
 import { Rows } from "./rows.ts";
 import { Contents, nextNumber } from "./table-contents.ts";
 import { tableLoad } from "./table-load.ts";
-import { PLACES_MAX, shapeOf, type TableShape } from "./table-shape.ts";
+import { PLACES_MAX, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
 /** Rows at neighbouring places. */
 export interface TableSegment {
@@ -53,7 +54,10 @@ export function tableOf(records: TableRecords, key: string): Rows {
   const model = (records.chunks[0] ?? segments[0])?.rows ?? records.rows.find(({ row }) => row)?.row;
   if (model === undefined) throw incomplete(key, 0);
   const layout = { chunkBits: Math.log2(chunkPlaces), placesMax: PLACES_MAX };
-  const shape = shapeOf(model, keyColumnIndex(model.schema, records.keyColumn, key), layout);
+  const rowBatches = records.rows.flatMap(({ row }) => (row === undefined ? [] : [row]));
+  const batches = [...segments, ...records.chunks].map(({ rows }) => rows);
+  const ordered = OrderedValues.of([...batches, ...rowBatches], model.schema);
+  const shape = shapeOf(model, keyColumnIndex(model.schema, records.keyColumn, key), layout, ordered);
   const byNumber = new Map(records.chunks.map((chunk) => [chunk.number, chunk]));
   const sources = segments.map(({ first, rows }) => {
     const columns = columnsOver(shape, retypeBatch(rows, shape), 0);
@@ -61,8 +65,8 @@ export function tableOf(records: TableRecords, key: string): Rows {
     return { first, end: first + rows.numRows, columns };
   });
   // All changed rows stand in one batch, which takes less memory than a batch for each.
-  const rowBatches = records.rows.flatMap(({ row }) => (row === undefined ? [] : [row]));
-  const rowBatch = rowBatches.length === 0 ? undefined : retypeBatch(concatBatches(rowBatches), shape);
+  const combined = rowBatches.length === 0 ? undefined : concatWidening(rowBatches);
+  const rowBatch = shape.hasDictionaries ? combined : combined && retypeBatch(combined, shape);
   const changed = changedRows(shape, records.rows, rowBatch);
   let chunks = new ChunkTree();
   let numRows = 0;
@@ -82,11 +86,11 @@ export function tableOf(records: TableRecords, key: string): Rows {
     chunks = chunks.with(number, chunk);
     numRows += rows;
   }
-  const batches = [...segments, ...records.chunks].map(({ rows }) => rows);
   if (rowBatch !== undefined) batches.push(rowBatch);
-  if (shape.hasDictionaries && batches.length > 1) renew(shape, chunks.all());
-  const load = tableLoad(shape.schema, batches.map((batch) => loadOf(batch)).reduce(addLoads));
-  return Rows.restore(shape, new Contents(chunks, places, numRows, nextNumber(), load));
+  const measured = shape.hasDictionaries && batches.length > 1 ? [renew(shape, chunks.all())] : batches;
+  const final = widenedShape(shape, measured[0]!.schema);
+  const load = tableLoad(final.schema, measured.map((batch) => loadOf(batch)).reduce(addLoads));
+  return Rows.restore(final, new Contents(chunks, places, numRows, nextNumber(), load));
 }
 
 interface Source {

@@ -1,10 +1,17 @@
 /** What all versions of a table have in common: its schema, its key column, and how rows form chunks. */
-import { DataType, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { type RecordBatch, type Schema, Struct } from "apache-arrow";
 import type { Model } from "../arrow/concat.ts";
-import { someType } from "../arrow/layout.ts";
+import { hasDictionaries, haveSameIndexTypes } from "../arrow/index-types.ts";
+import type { OrderedValues } from "./ordered-values.ts";
 
-/** Versions with one shape have the same rows in the same places. */
+/**
+ * The index types of the schema are wide enough for the live values. A table gets another shape when they
+ * grow, and when an ordered dictionary does.
+ */
 export interface TableShape extends Model {
+  /** Versions with the same object here have the same rows in the same places. */
+  readonly placement: object;
+  readonly ordered: OrderedValues | undefined;
   /** The type of a row. */
   readonly struct: Struct;
   /** The position of the key column. */
@@ -34,20 +41,34 @@ export const PLACES_MAX = 2 ** 31 - 2 ** CHUNK_BITS_MAX;
 const ROWS_A_CHANGE = 32;
 const CHANGES_MIN = 16;
 
-export function shapeOf({ schema, metadata }: Model, column: number, layout: Layout): TableShape {
+export function shapeOf(
+  { schema, metadata }: Model,
+  column: number,
+  layout: Layout,
+  ordered: OrderedValues | undefined,
+): TableShape {
   const { chunkBits, placesMax } = layout;
   return {
     schema,
     metadata,
+    placement: {},
+    ordered,
     struct: new Struct(schema.fields),
     column,
     keyColumn: schema.fields[column]!.name,
     chunkBits,
     placesMax,
     changesMax: changesMaxOf(2 ** chunkBits),
-    hasDictionaries: schema.fields.some(({ type }) => someType(type, DataType.isDictionary)),
+    hasDictionaries: hasDictionaries(schema),
     lastSchema: schema,
   };
+}
+
+/** The shape with the index types of `schema`. */
+export function widenedShape(shape: TableShape, schema: Schema): TableShape {
+  return haveSameIndexTypes(shape.schema, schema)
+    ? shape
+    : { ...shape, schema, struct: new Struct(schema.fields) };
 }
 
 /** How many of so many rows may have changed before all get new columns. */

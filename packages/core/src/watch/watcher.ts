@@ -3,7 +3,9 @@
  * The buffer has a limit. A consumer that falls behind gets an error with the timestamp from which another
  * watch can go on.
  */
+
 import type { RecordBatch } from "apache-arrow";
+import { narrowed } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -72,7 +74,9 @@ class KeyChange implements Change {
     const table = this.#value as Rows;
     const { changed, addedFrom, deletedKeys } = table.lastChanges!;
     this.#rows ??= {
-      put: table.rowsAt([...changed.filter((place) => table.has(place)), ...placesFrom(addedFrom, table)]),
+      put: narrowed(
+        table.rowsAt([...changed.filter((place) => table.has(place)), ...placesFrom(addedFrom, table)]),
+      ),
       deletedKeys,
     };
     return this.#rows;

@@ -25,15 +25,12 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
+import { buildData, Random, randomModels, rowsOf, TYPE_CASES } from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
 import { columnsOf, tuplesOf } from "./batches.ts";
-import { buildData } from "./build-data.ts";
-import { randomModels, rowsOf } from "./models.ts";
-import { Random } from "./random.ts";
-import { TYPE_CASES } from "./types.ts";
 
 const int32 = (...values: number[]) => makeData({ type: new Int32(), data: Int32Array.from(values) });
 const invalid = expect.objectContaining({ code: "KHONSU_INVALID_BATCH", retryable: false });

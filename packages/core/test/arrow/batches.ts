@@ -1,7 +1,7 @@
 /** Makes a batch of given columns, and turns the columns of a batch into plain rows. */
 import { type Data, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { rowsOf } from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
-import { rowsOf } from "./models.ts";
 
 /** A batch with columns named `c0`, `c1`, …, all nullable, checked as the store would. */
 export function batchOfColumns(columns: readonly Data[]): RecordBatch {

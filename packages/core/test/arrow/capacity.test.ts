@@ -2,7 +2,7 @@
  * Tests that an append is refused if it would exceed the largest 32-bit offset, 2^31 - 1. A list of nulls
  * reaches that size without using memory.
  */
-import { Field, List, makeData, Null } from "apache-arrow";
+import { Field, List, makeData, Null, Utf8View } from "apache-arrow";
 import { expect, test } from "vitest";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
@@ -23,4 +23,11 @@ test("rows that would make the value too large for its offsets are refused at th
   expect(() => concatBatches([listOf(ITEMS), listOf(ITEMS)])).toThrow(expect.objectContaining({ code }));
   const largest = value.append(listOf(ITEMS - 1), "k").toBatch();
   expect([...largest.data.children[0]!.valueOffsets]).toEqual([0, ITEMS, 2 ** 31 - 1]);
+});
+
+test("overlapping views count with their lengths, not with the size of their buffer", () => {
+  const views = new Int32Array(4 * 1024).map((_, at) => (at % 4 === 0 ? 2 ** 20 : 0));
+  const parts = { views: new Uint8Array(views.buffer), variadicBuffers: [new Uint8Array(2 ** 20)] };
+  const batch = batchOfColumns([makeData({ type: new Utf8View(), length: 1024, ...parts })]);
+  expect(() => ChunkedValue.of(batch).append(batch, "k")).toThrow(/32-bit offsets/);
 });

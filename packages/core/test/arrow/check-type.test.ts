@@ -21,14 +21,12 @@ import {
   Utf8,
 } from "apache-arrow";
 import { expect, test } from "vitest";
+import { buildData, Random, TYPE_CASES } from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { checkType } from "../../src/arrow/check-type.ts";
 import { RowCodec } from "../../src/row-codec/row-codec.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildData } from "./build-data.ts";
-import { Random } from "./random.ts";
-import { TYPE_CASES } from "./types.ts";
 
 const unsupported = expect.objectContaining({ code: "KHONSU_UNSUPPORTED_TYPE", retryable: false });
 const item = (type: DataType) => new Field("item", type, true);

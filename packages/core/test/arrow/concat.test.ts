@@ -4,13 +4,19 @@ import * as arrow from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildData,
+  buildSliced,
+  NESTED_TYPES,
+  Random,
+  randomModels,
+  randomType,
+  SCALAR_TYPES,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { batchOfColumns, columnsOf } from "./batches.ts";
-import { buildData, buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { NESTED_TYPES, randomType, SCALAR_TYPES, TYPE_CASES } from "./types.ts";
 
 test("every type of apache-arrow has a case", () => {
   const { DataType } = arrow;

@@ -20,13 +20,12 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
+import { buildSliced, Random } from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
 import { batchOfColumns, columnsOf, tuplesOf } from "./batches.ts";
-import { buildSliced } from "./build-data.ts";
-import { Random } from "./random.ts";
 
 function texts(values: readonly string[]): Data {
   return vectorFromArray([...values], new Utf8()).data[0]!;
@@ -103,12 +102,13 @@ describe("concatenation", () => {
 describe("indices that cannot tell all values apart", () => {
   const full = ChunkedValue.of(batchOfColumns([encoded([texts(numbered(0, 100))], [0, 99])]));
 
-  test("are refused at the append, which leaves the value as it was", () => {
+  test("are refused by concatBatches, which keeps the type, only if the used values exceed them", () => {
+    const all = batchOfColumns([encoded([texts(numbered(0, 128))], [...Array(128).keys()])]);
     const rows = batchOfColumns([encoded([texts(numbered(100, 29))], [28])]);
-    expect(() => full.append(rows, "k")).toThrow(
+    expect(() => concatBatches([all, rows])).toThrow(
       expect.objectContaining({ code: "KHONSU_UNSUPPORTED_TYPE" }),
     );
-    expect(() => concatBatches([full.toBatch(), rows])).toThrow(/129 values/);
+    expect(columnsOf(concatBatches([full.toBatch(), rows]))).toEqual([["v0", "v99", "v128"]]);
     expect(columnsOf(full.toBatch())).toEqual([["v0", "v99"]]);
   });
 

@@ -4,6 +4,14 @@ import { RecordBatch, RecordBatchReader, RecordBatchStreamWriter, Schema, tableF
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildData,
+  buildSliced,
+  Random,
+  randomModels,
+  SCALAR_TYPES,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { checkBatch } from "../../src/arrow/check-batch.ts";
 import { layoutOf } from "../../src/arrow/layout.ts";
 import { xxHash32 } from "../../src/ipc/checksum.ts";
@@ -12,10 +20,6 @@ import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { verifyStream } from "../../src/ipc/verify-stream.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildData, buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { SCALAR_TYPES, TYPE_CASES } from "./types.ts";
 
 const FLAT = ["bits", "fixed", "bytes"];
 const flatTypes = Object.values(SCALAR_TYPES)

@@ -6,16 +6,19 @@ import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildData,
+  Random,
+  randomModels,
+  randomType,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { decodeForeign } from "../../src/ipc/foreign-ipc.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildData } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { randomType, TYPE_CASES } from "./types.ts";
 
 function randomBatch(random: Random, type = randomType(random, 3), count = 1 + random.below(8)) {
   return batchForIpc(batchOfColumns([buildData(type, randomModels(type, count, random), random)]));

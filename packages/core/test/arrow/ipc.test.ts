@@ -3,16 +3,20 @@ import { Data, Null, RecordBatchStreamWriter, tableFromArrays, tableFromIPC } fr
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildData,
+  buildSliced,
+  Random,
+  randomModels,
+  randomType,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildData, buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
 import { schemasMatch } from "./schemas-match.ts";
-import { randomType, TYPE_CASES } from "./types.ts";
 
 function randomBatches(
   make: () => import("apache-arrow").DataType,

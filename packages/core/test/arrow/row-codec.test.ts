@@ -24,14 +24,17 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import {
+  buildData,
+  buildSliced,
+  Random,
+  randomModels,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { layoutOf } from "../../src/arrow/layout.ts";
 import { isKhonsuError, Khonsu, RowCodec } from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildData, buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { TYPE_CASES } from "./types.ts";
 
 const flatCases = TYPE_CASES.filter(({ make }) => ["bits", "fixed", "bytes"].includes(layoutOf(make())));
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });

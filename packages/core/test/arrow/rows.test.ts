@@ -17,6 +17,13 @@ import {
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildSliced,
+  Random,
+  randomModels,
+  randomType,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
 import type { KeptRow } from "../../src/row-codec/kept-rows.ts";
@@ -24,10 +31,6 @@ import { ChangedRow, DELETED } from "../../src/table/row-chunk.ts";
 import { Rows } from "../../src/table/rows.ts";
 import { appendRows, toBatch } from "../../src/table/stored-value.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
-import { buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { randomType, TYPE_CASES } from "./types.ts";
 
 interface Item {
   readonly id: number;

@@ -15,9 +15,9 @@ import {
   Utf8,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
+import { TYPE_CASES } from "../../../testkit/src/values/index.ts";
 import { assertSchemaFits } from "../../src/arrow/schema.ts";
 import { schemasMatch } from "./schemas-match.ts";
-import { TYPE_CASES } from "./types.ts";
 
 function schema(type: DataType, nullable = true, name = "a"): Schema {
   return new Schema([new Field(name, type, nullable)]);

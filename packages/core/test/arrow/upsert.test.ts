@@ -16,6 +16,13 @@ import {
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import {
+  buildSliced,
+  Random,
+  randomModels,
+  randomType,
+  TYPE_CASES,
+} from "../../../testkit/src/values/index.ts";
 import { isKeyType } from "../../src/arrow/key-value.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { ChunkedValue } from "../../src/table/chunked-value.ts";
@@ -28,10 +35,6 @@ import {
   toTable,
 } from "../../src/table/stored-value.ts";
 import { batchOfColumns, columnsOf, tuplesOf } from "./batches.ts";
-import { buildSliced } from "./build-data.ts";
-import { randomModels } from "./models.ts";
-import { Random } from "./random.ts";
-import { randomType, TYPE_CASES } from "./types.ts";
 import { upsertRows } from "./upsert-rows.ts";
 
 type Tuple = unknown[];

@@ -1,6 +1,8 @@
 /**
  * Makes random plain values of an Arrow type, and turns Arrow data into plain values to compare them with.
  */
+
+import { childTypes, layoutOf } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
@@ -11,7 +13,6 @@ import {
   Type,
   Vector,
 } from "apache-arrow";
-import { childTypes, layoutOf } from "../../src/arrow/layout.ts";
 import { type Model, widthOf } from "./build-data.ts";
 import type { Random } from "./random.ts";
 

@@ -3,8 +3,9 @@
  * purpose less tidy than that of apache-arrow's builders: garbage under nulls, padding before the first row,
  * dictionaries in several pieces, and dense unions whose children are out of order.
  */
+
+import { childTypes, hasLargeOffsets, indexCapacity, layoutOf } from "@khonsu/core/values";
 import { type Data, type DataType, type Dictionary, makeData, type Union, Vector } from "apache-arrow";
-import { childTypes, hasLargeOffsets, layoutOf } from "../../src/arrow/layout.ts";
 import type { Random } from "./random.ts";
 
 /**
@@ -17,6 +18,9 @@ export type Model =
   | Uint8Array
   | readonly Model[]
   | { readonly child: number; readonly value: Model };
+
+/** Thrown if the values of one column do not fit the index type of its dictionary. */
+export class DictionaryFull extends RangeError {}
 
 /** The models as one `Data` of the type. */
 export function buildData(type: DataType, models: readonly Model[], random: Random): Data {
@@ -194,6 +198,8 @@ function buildDictionary(type: Dictionary, models: readonly Model[], random: Ran
   const values = random.shuffle([...distinct.values()]);
   if (values.length > 0 && random.chance()) values.push(random.pick(values));
   const nullAt = random.chance() ? values.push(null) - 1 : -1;
+  if (values.length > indexCapacity(type.indices))
+    throw new DictionaryFull(`${values.length} values in ${type}`);
   const texts = values.map((value) => JSON.stringify(value, showBytes));
   const placeOf = (model: Model) => {
     const text = JSON.stringify(model, showBytes);

@@ -1,0 +1,108 @@
+/**
+ * Measures rows by their values alone. The result does not depend on buffers, slices, index types or unused
+ * dictionary values, so replicas that hold the same rows in different ways divide them alike.
+ */
+import { type Data, DataType, type RecordBatch, type Union } from "apache-arrow";
+import { layoutOf, strideOf } from "./layout.ts";
+import { dictionaryIdentities, type Identity } from "./value-identity.ts";
+
+/** Consecutive rows of a batch, and their logical size in bytes. */
+export interface SizedRange {
+  readonly start: number;
+  readonly length: number;
+  readonly bytes: number;
+}
+
+/** The bytes of the rows `from` to `to`. */
+type Measure = (from: number, to: number) => number;
+
+/** Counts for an offset, an index or a type id. */
+const REFERENCE_BYTES = 4;
+
+/**
+ * Divides the rows into ranges of at most `bytesMax`, at least one. Only a single row may be larger. A
+ * dictionary value counts once in each range that uses it.
+ */
+export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[] {
+  if (batch.numRows === 0) return [{ start: 0, length: 0, bytes: 0 }];
+  const counted: Set<Identity>[] = [];
+  const columns = batch.data.children.map((column) => measureOf(column, counted));
+  const bytesOf = (row: number): number => columns.reduce((sum, measure) => sum + measure(row, row + 1), 0);
+  const ranges: SizedRange[] = [];
+  let [start, bytes] = [0, 0];
+  for (let row = 0; row < batch.numRows; row++) {
+    const added = bytesOf(row);
+    if (row === start || bytes + added <= bytesMax) {
+      bytes += added;
+      continue;
+    }
+    ranges.push({ start, length: row - start, bytes });
+    for (const values of counted) values.clear();
+    [start, bytes] = [row, bytesOf(row)];
+  }
+  ranges.push({ start, length: batch.numRows - start, bytes });
+  return ranges;
+}
+
+/** @param counted gets a set for each dictionary, with the values that have been counted */
+function measureOf(data: Data, counted: Set<Identity>[]): Measure {
+  const { type } = data;
+  const layout = layoutOf(type);
+  if (layout === "null") return () => 0;
+  if (layout === "bits") return (from, to) => to - from;
+  if (layout === "fixed") {
+    const width = data.stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
+    return (from, to) => (to - from) * width;
+  }
+  const bytesAt = variableSizeOf(data, counted);
+  // The bytes below a null may be anything.
+  const hasNulls = !DataType.isUnion(type) && data.nullCount > 0;
+  return (from, to) => {
+    let bytes = (to - from) * REFERENCE_BYTES;
+    for (let row = from; row < to; row++) if (!hasNulls || data.getValid(row)) bytes += bytesAt(row);
+    return bytes;
+  };
+}
+
+function variableSizeOf(data: Data, counted: Set<Identity>[]): (row: number) => number {
+  const { type, valueOffsets, values } = data;
+  const children = data.children.map((child) => measureOf(child, counted));
+  const childOf = (row: number): Measure =>
+    children[(type as Union).typeIdToChildIndex[data.typeIds[row]!]!]!;
+  switch (layoutOf(type)) {
+    case "bytes":
+      return (row) => Number(valueOffsets[row + 1]) - Number(valueOffsets[row]);
+    case "view": {
+      const views = values && new DataView(values.buffer, values.byteOffset, values.byteLength);
+      return (row) => 3 * REFERENCE_BYTES + views.getInt32(16 * row, true);
+    }
+    case "list":
+      return (row) => children[0]!(Number(valueOffsets[row]), Number(valueOffsets[row + 1]));
+    case "fixed-size-list":
+      return (row) => children[0]!(row * strideOf(type, data), (row + 1) * strideOf(type, data));
+    case "sparse-union":
+      return (row) => childOf(row)(row, row + 1);
+    case "dense-union":
+      return (row) => childOf(row)(valueOffsets[row], valueOffsets[row] + 1);
+    case "dictionary":
+      return dictionarySizeOf(data, counted);
+    default:
+      return (row) => children.reduce((sum, measure) => sum + measure(row, row + 1), 0);
+  }
+}
+
+function dictionarySizeOf({ dictionary, values }: Data, counted: Set<Identity>[]): (row: number) => number {
+  const seen = new Set<Identity>();
+  counted.push(seen);
+  const identities: Identity[] = [];
+  const identityAt = dictionary && dictionaryIdentities(dictionary);
+  return (row) => {
+    const index = Number(values[row]);
+    const identity = identities[index] ?? identityAt!(index);
+    identities[index] = identity;
+    // A null value costs as much as a null index.
+    if (identity === null || seen.has(identity)) return 0;
+    seen.add(identity);
+    return typeof identity === "string" ? REFERENCE_BYTES + identity.length : 8;
+  };
+}
