@@ -182,7 +182,7 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-22-not-current",
     description: "A read of one shard counts as of the newest although it is not any more.",
     file: cluster("replica/shard-replica.ts"),
-    search: "isNewest: isFresh && isCurrent(machine, result, request.rows)",
+    search: "isNewest: isFresh && isCurrent(machine, result, request.rows, edition)",
     replace: "isNewest: isFresh",
     profile: "readers",
   },

@@ -32,10 +32,10 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-1-watch",
-    description: "A watch goes on at the clock of the taker.",
-    file: cluster("session/shard-watch.ts"),
-    search: "part, this.#range, this.#after, this.#runtime",
-    replace: "part, this.#range, undefined, this.#runtime",
+    description: "A watch skips a second of commits when its keys move.",
+    file: cluster("watch/watch-position.ts"),
+    search: "({ part: each, after, origin })",
+    replace: "({ part: each, after: (after + 2048 * 1000) as CommitTimestamp, origin })",
   },
   {
     name: "sh-2-edition-first",
@@ -188,6 +188,69 @@ const mutants: readonly Mutant[] = [
     search: "birth <= idFloor",
     replace: "idFloor >= 0",
   },
+  {
+    name: "sh-1-newest",
+    description: "A read is compared with the present state without the shard's epoch.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "ranges, rows, edition }).kind",
+    replace: "ranges, rows }).kind",
+  },
+  {
+    name: "sh-9-waiting-read",
+    description: "A read that has waited for the keys keeps the clock from before they came.",
+    file: cluster("replica/shard-replica.ts"),
+    search: 'if (time.kind !== "exact") at = maximum(at, log.machine.clock);',
+    replace: "",
+  },
+  {
+    name: "sh-17-source-clock",
+    description: "The source gives its keys with a clock below the floor of the target.",
+    file: COPY,
+    search: "    await this.#catchUpWithTarget();",
+    replace: "",
+  },
+  {
+    name: "sh-17-idle",
+    description: "A watch is not told how far there were no commits before the keys moved.",
+    file: cluster("replica/previous-epoch.ts"),
+    search: "if (edition !== this.#edition || after < since) return after;",
+    replace: "if (edition >= 0) return after;",
+  },
+  {
+    name: "sh-17-skips",
+    description: "A watch is moved past commits that it has not reported.",
+    file: cluster("replica/previous-epoch.ts"),
+    search: "Math.min(next - 1, this.#end)",
+    replace: "this.#end",
+  },
+  {
+    name: "sh-18-two-streams",
+    description: "A watch asks a merged shard once for the keys of each former shard.",
+    file: cluster("watch/cluster-watch.ts"),
+    search: "edition !== placement.keys?.editionOf(shard)",
+    replace: "edition === shard + 0.5",
+  },
+  {
+    name: "sh-19-stops",
+    description: "The target stops when an append comes again after its key was deleted and purged.",
+    file: cluster("shard/versions.ts"),
+    search: "if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;",
+    replace: "",
+  },
+  {
+    name: "sh-19-purged",
+    description: "What the target stores depends on whether it has purged a deletion.",
+    file: cluster("shard/versions.ts"),
+    search: "this.#newestReceived(key, timestamp);",
+    replace: "this.newest(key);",
+  },
+  {
+    name: "sh-20-overlap",
+    description: "A piece that overlaps the chunks of a value that have come is dropped.",
+    file: cluster("shard/versions.ts"),
+    search: "known < 0 || known >= chunks.length",
+    replace: "known !== 0",
+  },
 ];
 
 export const shiftsMutants: MutantSuite = {
@@ -197,7 +260,7 @@ export const shiftsMutants: MutantSuite = {
     command: [
       "sh",
       "-c",
-      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-shifts",
+      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys src/watch shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-shifts",
     ],
     minutesMax: 10,
   },

@@ -12,6 +12,7 @@ import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { Demand } from "./demand.ts";
+import { PreviousEpoch } from "./previous-epoch.ts";
 import { Restoring } from "./restoring.ts";
 import { SharedCommits } from "./shared-commits.ts";
 
@@ -28,6 +29,7 @@ export class ShardLog implements LogApplication {
   #edition = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
+  #previousEpoch: PreviousEpoch | undefined = undefined;
   readonly #listeners = new Set<() => void>();
   #machine: ShardStateMachine;
   #shared = new SharedCommits(BEFORE_ANY);
@@ -68,11 +70,22 @@ export class ShardLog implements LogApplication {
     return this.#lastPiece;
   }
 
+  /** Undefined unless this replica has applied the entry that last changed the keys of the shard. */
+  get previousEpoch(): PreviousEpoch | undefined {
+    return this.#previousEpoch;
+  }
+
   apply(_index: number, command: Uint8Array): Applied {
     const decoded = decodeCommand(command);
-    const { shifting } = this.#machine;
-    const before = shifting.state;
+    const { shifting, versions } = this.#machine;
+    const { edition, state: before } = shifting;
+    // Afterwards the commits of the source shard are among them, and a higher floor hides some.
+    const ownCommits = decoded.kind === "take" ? versions.recentCommits() : undefined;
     const applied = this.#machine.apply(decoded);
+    if (shifting.edition !== edition) {
+      const commits = ownCommits ?? versions.recentCommits();
+      this.#previousEpoch = new PreviousEpoch(edition, commits, this.#machine.watermark);
+    }
     if (decoded.kind === "receive" && shifting.state !== before) this.#lastPiece = xxHash32(command, 0);
     this.demand.note(decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined);
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};
@@ -109,6 +122,7 @@ export class ShardLog implements LogApplication {
   #restored(machine: ShardStateMachine): void {
     this.#machine = machine;
     this.#lastPiece = undefined;
+    this.#previousEpoch = undefined;
     this.#shared = new SharedCommits(machine.clock);
     this.#changed();
   }

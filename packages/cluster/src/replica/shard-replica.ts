@@ -274,7 +274,7 @@ export class ShardReplica {
     log.demand.note(request);
     let isBehindIndex = isFresh || time.kind === "newest";
     if (isBehindIndex) await consensus.readBarrier();
-    const at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
+    let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };
     // A client that reads at a snapshot behind a read index renews its lease (`session/lease-renewal.ts`).
     if (isFresh && time.kind === "exact" && at >= log.machine.versions.floor)
@@ -288,11 +288,14 @@ export class ShardReplica {
         ? readNewest(machine, request, answers.of, edition)
         : readAt(machine, at, request, answers.of, edition);
       if (result.kind === "read")
-        return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows) };
+        return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, edition) };
       if (result.kind === "snapshot-too-old" || result.kind === "moved") return result;
       if (runtime.now() > deadline) throw new Error("The read waited too long for others");
-      if (result.kind === "early") await this.#awaitEdition(edition, deadline);
-      else if (result.kind === "behind" && !isBehindIndex && !consensus.status().isLeader) {
+      if (result.kind === "early") {
+        await this.#awaitEdition(edition, deadline);
+        // SH-9: the floor has risen to that of the source shard, which can be above the former clock.
+        if (time.kind !== "exact") at = maximum(at, log.machine.clock);
+      } else if (result.kind === "behind" && !isBehindIndex && !consensus.status().isLeader) {
         // A follower may only lag behind the log. Catching up needs no entry, while an advance does. The
         // leader never lags.
         await consensus.readBarrier();
@@ -431,16 +434,21 @@ export class ShardReplica {
     }
     await this.#awaitEdition(edition, this.#deadline());
     let result = changesAfter(log.machine, after, range, edition, toldFrom);
+    let checked = after;
     const isTelling = () => {
       // TX-28: no commit is installed at or below `upTo` any more, so each commit is looked at once.
       if (result.kind === "changes" && result.commits.length === 0) {
-        result = changesAfter(log.machine, result.upTo, range, edition, toldFrom);
+        checked = result.upTo;
+        result = changesAfter(log.machine, checked, range, edition, toldFrom);
       }
       return result.kind !== "changes" || result.commits.length > 0;
     };
     await log.until(isTelling, runtime, patience.changeMs);
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");
-    return result;
+    if (result.kind !== "moved") return result;
+    // SH-17: the next request gets `moved`, and the watch continues at the new owner from `upTo`.
+    const upTo = log.previousEpoch?.idleUntil(checked, edition) ?? checked;
+    return upTo > after ? { kind: "changes", commits: [], upTo } : result;
   }
 
   async #awaitChange({ validation }: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardAnswer> {
@@ -473,10 +481,11 @@ function isCurrent(
   machine: ShardStateMachine,
   read: Extract<ReadResult, { kind: "read" }>,
   rows: ReadRequest["rows"],
+  edition: number | undefined,
 ): boolean {
   const { at: snapshot, entries } = read;
   const ranges = read.ranges.map(({ covered }) => covered);
-  return validate(machine, { snapshot, reads: entries, ranges, rows }).kind === "valid";
+  return validate(machine, { snapshot, reads: entries, ranges, rows, edition }).kind === "valid";
 }
 
 function maximum(a: CommitTimestamp, b: CommitTimestamp): CommitTimestamp {

@@ -4,9 +4,9 @@
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { transact } from "@khonsu/core/transactions";
+import { ClusterWatch, type ClusterWatchOptions } from "../watch/cluster-watch.ts";
 import { Attempts, type ClusterTransactOptions } from "./attempts.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
-import { ClusterWatch, type ClusterWatchOptions } from "./cluster-watch.ts";
 import type { SessionPosition } from "./seen-times.ts";
 import { type ClusterSessionOptions, type ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 

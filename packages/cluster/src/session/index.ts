@@ -5,17 +5,18 @@
  * from the shards and keeps its writes in memory; `commit.ts` then asks the shards to certify both.
  * `attempts.ts` runs the body again after a conflict. `cluster-watch.ts` follows what others commit.
  */
-export type { ClusterTransactOptions } from "./attempts.ts";
-export { ClusterSession } from "./cluster-session.ts";
-export type { Consistency } from "./cluster-state.ts";
-export { ClusterTable } from "./cluster-table.ts";
-export { ClusterTransaction } from "./cluster-transaction.ts";
+
 export {
   type ClusterChange,
   type ClusterCommitEvent,
   ClusterWatch,
   type ClusterWatchOptions,
-} from "./cluster-watch.ts";
+} from "../watch/cluster-watch.ts";
+export type { WatchPosition, WatchStart } from "../watch/watch-position.ts";
+export type { ClusterTransactOptions } from "./attempts.ts";
+export { ClusterSession } from "./cluster-session.ts";
+export type { Consistency } from "./cluster-state.ts";
+export { ClusterTable } from "./cluster-table.ts";
+export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";
 export type { ClusterSessionOptions, ClusterTransactionOptions } from "./session-host.ts";
-export type { WatchPosition, WatchStart } from "./watch-position.ts";

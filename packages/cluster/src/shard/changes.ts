@@ -9,6 +9,7 @@ import type { EditionRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
+import { readTableChunk } from "./table-chunks.ts";
 import { byCodeUnits } from "./transaction.ts";
 
 export interface ChangedKey {
@@ -80,7 +81,7 @@ export function changesAfter(
   for (const [timestamp, changes] of [...byTimestamp].sort(([a], [b]) => a - b)) {
     if (bytes >= CHANGES_BYTES) return { kind: "changes", commits, upTo: commits.at(-1)!.timestamp };
     commits.push({ timestamp, changes: changes.sort((a, b) => byCodeUnits(a.key, b.key)) });
-    for (const { value } of changes) bytes += value?.byteLength ?? 0;
+    for (const change of changes) bytes += sizeOf(change);
   }
   return { kind: "changes", commits, upTo: watermark > after ? watermark : after };
 }
@@ -88,7 +89,34 @@ export function changesAfter(
 /** The whole table is told once, and then only which of its rows were changed. */
 function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
   const rows = value?.changes();
-  if (rows === undefined) return { key, value };
-  const isTold = older !== undefined && older.timestamp > toldFrom && older.value?.changes() !== undefined;
+  if (rows === undefined) return { key, value, rows: appendedRows(older?.value, value) };
+  // The watch has not seen the version of an `ensure`, but maybe the one that it repeats.
+  let told = older;
+  while (told?.older !== undefined && told.older.value === told.value) told = told.older;
+  const isTold = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
   return { key, value: isTold ? undefined : value, rows };
+}
+
+/**
+ * The rows that were appended to a table with a key column. They go with the whole value, because a watch
+ * would apply them by key, which an append does not.
+ */
+function appendedRows(
+  before: ShardValue | undefined,
+  value: ShardValue | undefined,
+): readonly RowsChange[] | undefined {
+  const keyColumn = before?.keyColumn;
+  if (before === undefined || keyColumn === undefined) return undefined;
+  const added = value?.chunksBehind(before);
+  if (added === undefined || added.some((chunk) => readTableChunk(chunk) !== undefined)) return undefined;
+  return added.map((put) => ({ keyColumn, put, deleted: undefined }));
+}
+
+/** About the size in a response. Deletions and changed rows count too, or a response could have any size. */
+function sizeOf({ key, rows = [], value }: ChangedKey): number {
+  const rowBytes = rows.reduce(
+    (sum, { deleted, put }) => sum + (put?.length ?? 0) + (deleted?.length ?? 0),
+    0,
+  );
+  return key.length + rowBytes + (value?.byteLength ?? 0);
 }

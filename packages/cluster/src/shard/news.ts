@@ -5,6 +5,12 @@
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
 
+/** The timestamps of all commits after `since`, rising. */
+export interface RecentCommits {
+  readonly since: number;
+  readonly timestamps: Float64Array;
+}
+
 export class News {
   #versions: Version<ShardValue>[] = [];
   /** The position of the first version that is not forgotten. */
@@ -46,6 +52,12 @@ export class News {
   /** The versions above `timestamp`; undefined if some of them are not here. */
   after(timestamp: CommitTimestamp): readonly Version<ShardValue>[] | undefined {
     return timestamp < this.#since ? undefined : this.#versions.slice(this.#position(timestamp));
+  }
+
+  commits(): RecentCommits {
+    const timestamps = new Float64Array(this.#versions.length - this.#first);
+    for (let i = 0; i < timestamps.length; i++) timestamps[i] = this.#versions[this.#first + i]!.timestamp;
+    return { since: this.#since, timestamps };
   }
 
   /** Forgets the versions up to `timestamp`, or notes that they never were here. */

@@ -79,6 +79,37 @@ describe("the taker", () => {
     expect(keysIn(shard)).toEqual([b]);
   });
 
+  test.each([true, false])("SH-19: skips an append to a key that was deleted, purged: %s", (isPurged) => {
+    const shard = new ShardDriver(1);
+    const { machine } = shard;
+    const append = { ...version(a, 20), behind: 1 };
+    const deletion = { ...version(a, 30), chunks: undefined };
+    machine.apply(piece(1, [version(a, 10)]));
+    machine.apply(piece(2, [append, deletion]));
+    machine.apply({ kind: "advance", timestamp: at(100) });
+    shard.floors(100);
+    if (isPurged) machine.versions.purge(100);
+    machine.apply(piece(3, [append, version(a, 25)]));
+    expect(machine.versions.retained().map(({ timestamp }) => timestamp)).toEqual([25]);
+    machine.apply(piece(4, [deletion]));
+    machine.apply(take(4));
+    expect(machine.shifting.edition).toBe(1);
+    expect(keysIn(shard)).toEqual([]);
+  });
+
+  test("SH-20: completes a value whose chunks come again in other groups", () => {
+    const { machine } = new ShardDriver(1);
+    const chunks = [1, 2, 3, 4, 5].map((byte) => Uint8Array.of(byte));
+    const part = (from: number, to: number) => ({
+      ...version(a, 10),
+      behind: from,
+      chunks: chunks.slice(from, to),
+    });
+    machine.apply(piece(1, [part(0, 3)]));
+    machine.apply(piece(2, [part(0, 2), part(2, 4), part(4, 5)]));
+    expect(machine.versions.newest(a)?.value?.chunks()).toEqual(chunks);
+  });
+
   test("SH-9: commits above the giver's clock, and refuses reads below its floor", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 450)]));

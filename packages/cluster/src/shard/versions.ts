@@ -17,7 +17,7 @@ import {
 import { violated } from "../errors.ts";
 import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
-import { News } from "./news.ts";
+import { News, type RecentCommits } from "./news.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { ShardValue } from "./shard-value.ts";
 import type { Standing, Standings } from "./shifting.ts";
@@ -178,6 +178,10 @@ export class Versions {
     }
   }
 
+  recentCommits(): RecentCommits {
+    return this.#news.commits();
+  }
+
   /** All keys, whatever their standing is. Keys may come and go meanwhile. */
   *allKeys(): Generator<string, void> {
     for (const { key } of this.#allIn(EVERYTHING, false)) yield key;
@@ -204,16 +208,20 @@ export class Versions {
 
   /** Takes a version from another shard, or more chunks of it. One that has come before changes nothing. */
   receive({ behind, chunks, key, timestamp }: ReceivedVersion): void {
-    const newest = this.newest(key);
+    const newest = this.#newestReceived(key, timestamp);
     if (newest !== undefined && newest.timestamp > timestamp) return;
     if (newest?.timestamp === timestamp) {
-      if (chunks === undefined || newest.value?.chunkCount !== behind) return;
+      // SH-20: another leader may have grouped the chunks into other pieces.
+      const known = (newest.value?.chunkCount ?? -1) - behind;
+      if (chunks === undefined || known < 0 || known >= chunks.length) return;
       for (const capture of this.#captures) capture.finish();
       const before = sizeOf(newest);
-      newest.value = newest.value!.continuedBy(chunks);
+      newest.value = newest.value!.continuedBy(chunks.slice(known));
       this.#byteLength += sizeOf(newest) - before;
       return;
     }
+    // SH-19: the key was deleted after this version, and both are purged. The deletion is sent again too.
+    if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;
     const base = behind === 0 ? undefined : newest?.value;
     if ((base?.chunkCount ?? 0) !== behind) throw violated("SH-7", `the value before ${key} has not come`);
     const value = chunks === undefined ? undefined : ShardValue.ofChunks(chunks, base);
@@ -221,6 +229,19 @@ export class Versions {
     const version = this.#install(key, timestamp, value);
     this.#news.came(version);
     for (const capture of this.#captures) capture.installed(version);
+  }
+
+  /**
+   * The newest version of a key of which `timestamp` is received. Other replicas may have purged a later
+   * deletion at or below the floor, so this one does the same first (SH-19).
+   */
+  #newestReceived(key: string, timestamp: CommitTimestamp): Version<ShardValue> | undefined {
+    const newest = this.newest(key);
+    if (newest === undefined || newest.value !== undefined) return newest;
+    if (newest.timestamp <= timestamp || newest.timestamp > this.#floor) return newest;
+    for (const capture of this.#captures) capture.finish();
+    this.#removeChain(newest.chain);
+    return undefined;
   }
 
   /** Removes at once all keys that are not the shard's own. */

@@ -9,7 +9,7 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { type CommitTimestamp, TIMESTAMP_MAX, type Version } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX, type Version } from "@khonsu/core/isolation";
 import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
@@ -199,6 +199,7 @@ class Copy {
     const { number } = this.#shift;
     const { shifting } = giver.log.machine;
     const { withdrawn } = shifting.state;
+    await this.#catchUpWithTarget();
     const round = (withdrawn?.shift === number ? withdrawn.round : 0) + 1;
     await giver.shift({ kind: "give", layout, round });
     giver.brake.release();
@@ -207,6 +208,15 @@ class Copy {
     if (isGiven()) return;
     await giver.shift({ kind: "withdraw", shift: number, round });
     if (!isGiven()) await pause(runtime, WITHDRAWN_MS);
+  }
+
+  /** SH-17: the position of a watch that has all commits of this shard is then above the target's floor. */
+  async #catchUpWithTarget(): Promise<void> {
+    const { giver, shards } = this.#options;
+    const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
+    const request = { kind: "read", time, isFresh: false, request: { keys: [], ranges: [] } } as const;
+    const answer = await shards.ask(this.#shift.taker, request);
+    if (answer.kind === "read") await giver.comeTo(answer.at);
   }
 
   /** SH-12: the giver forgets the keys once both shards are seen to have the same. */

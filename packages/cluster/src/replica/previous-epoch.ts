@@ -1,0 +1,28 @@
+/**
+ * The last commits of a shard before its keys changed. A watch continues at the new owner from its position,
+ * which on an idle shard can be below the owner's GC threshold although the watch has missed nothing. So the
+ * replica first tells it how far there were no commits (SH-17).
+ */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { RecentCommits } from "../shard/news.ts";
+
+export class PreviousEpoch {
+  readonly #edition: number;
+  readonly #commits: RecentCommits;
+  readonly #end: CommitTimestamp;
+
+  /** @param end the watermark after the change. Later commits of these keys are above it in any shard. */
+  constructor(edition: number, commits: RecentCommits, end: CommitTimestamp) {
+    this.#edition = edition;
+    this.#commits = commits;
+    this.#end = end;
+  }
+
+  /** The timestamp up to which the keys of that epoch have no commit after `after`; `after` if unknown. */
+  idleUntil(after: CommitTimestamp, edition = 0): CommitTimestamp {
+    const { since, timestamps } = this.#commits;
+    if (edition !== this.#edition || after < since) return after;
+    const next = timestamps.find((timestamp) => timestamp > after) ?? Number.POSITIVE_INFINITY;
+    return Math.max(after, Math.min(next - 1, this.#end)) as CommitTimestamp;
+  }
+}

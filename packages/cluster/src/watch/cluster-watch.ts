@@ -1,0 +1,261 @@
+/**
+ * A watch over a cluster: the commits of each shard after a timestamp, in the order of their timestamps.
+ * Shards are independent. A transaction over two shards appears as two events with one timestamp, in either
+ * order. Invariant: the watch still has to report every commit after its position, and none up to it.
+ *
+ * A slow consumer needs no buffer. Each shard is asked again when its last answer is consumed, and keeps its
+ * commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
+ */
+import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { toBatch } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { ClusterError } from "../errors.ts";
+import type { ShardAccess } from "../ports/shard-access.ts";
+import { partsOf } from "../session/parts.ts";
+import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
+import { askForChanges, type Changes, ShardWatch } from "./shard-watch.ts";
+import {
+  type Cursor,
+  cursorsOf,
+  positionOf,
+  relocated,
+  type WatchPosition,
+  type WatchStart,
+} from "./watch-position.ts";
+import { changedRows } from "./watched-tables.ts";
+
+export type ClusterWatchOptions = KeySelection &
+  WatchStart & {
+    readonly signal?: AbortSignal | undefined;
+  };
+
+export interface ClusterChange {
+  readonly key: string;
+  readonly kind: "put" | "delete";
+  /** The key's rows as of the commit, decoded when asked for; undefined after a delete. */
+  readonly batch: RecordBatch | undefined;
+  /** The rows that the commit has changed, if it changed single rows of a table. */
+  readonly rows?: ChangedRows | undefined;
+}
+
+/** What a transaction committed in one shard. */
+export interface ClusterCommitEvent {
+  readonly shard: number;
+  readonly timestamp: CommitTimestamp;
+  /** At least one, keys rising. */
+  readonly changes: readonly ClusterChange[];
+}
+
+/**
+ * The iteration ends with one of these errors:
+ *
+ * - ClusterError `KHONSU_WATCH_TOO_OLD` if the next commits are not kept any more.
+ * - ClusterError `KHONSU_ABORTED` after an abort of `signal`.
+ * - ClusterError `KHONSU_UNAVAILABLE` while a shard cannot be reached. A new watch can resume from
+ *   `position`.
+ */
+export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, undefined> {
+  readonly #access: ShardAccess;
+  readonly #range: KeyRange;
+  readonly #runtime: Runtime | undefined;
+  readonly #shards = new Set<ShardWatch>();
+  /** Keys that have moved, and wait for other keys that have the same new owner. */
+  #moved: readonly Cursor[] = [];
+  /** Responses in the order of their arrival, at most one for each shard. */
+  readonly #responses: (readonly [ShardWatch, Changes])[] = [];
+  /** The highest reported timestamp, by shard. */
+  readonly #reported = new Map<number, CommitTimestamp>();
+  #failure: { readonly error: unknown } | undefined;
+  #isEnded = false;
+  #wake = (): void => {};
+  readonly #aborted: ReturnType<typeof whenAborted>;
+  readonly #events: AsyncGenerator<ClusterCommitEvent, void, undefined>;
+  /**
+   * Resolves once the watch has a starting point in every shard. It reports every commit that begins
+   * afterwards. Rejects if the iteration would.
+   */
+  readonly started: Promise<void>;
+
+  /**
+   * @param runtime of the session. Without it the watch tells no rows.
+   * @throws KhonsuError `KHONSU_INVALID_RANGE`; ClusterError `KHONSU_INVALID_OPTION`.
+   */
+  constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {
+    this.#access = access;
+    this.#range = toRange(options);
+    this.#runtime = runtime;
+    const cursors = cursorsOf(access.placement, this.#range, options);
+    this.#aborted = whenAborted(options.signal);
+    const begun = cursors === undefined ? this.#beginNow() : this.#follow(cursors);
+    this.started = Promise.race([this.#aborted.promise, begun]);
+    for (const promise of [this.started, this.#aborted.promise]) promise.catch((error) => this.#fail(error));
+    this.#events = this.#run();
+  }
+
+  /** Where another watch can resume after the last reported event. Undefined until `started` resolves. */
+  get position(): WatchPosition | undefined {
+    if (this.#shards.size === 0) return undefined;
+    return positionOf([...[...this.#shards].flatMap(({ cursors }) => cursors), ...this.#moved]);
+  }
+
+  next(): Promise<IteratorResult<ClusterCommitEvent, void>> {
+    return this.#events.next();
+  }
+
+  async return(): Promise<IteratorResult<ClusterCommitEvent, void>> {
+    this.#end();
+    return this.#events.return();
+  }
+
+  async throw(error: unknown): Promise<IteratorResult<ClusterCommitEvent, void>> {
+    this.#end();
+    return this.#events.throw(error);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
+  /** Asks each shard for its present time, and again if keys have moved meanwhile. */
+  async #beginNow(): Promise<void> {
+    const range = this.#range;
+    for (;;) {
+      const asked = partsOf(this.#access.placement, range).map(async (part) => {
+        const { edition, shard } = part;
+        const now = await askForChanges(this.#access, shard, { after: undefined, range, edition });
+        return now && { part, after: now.upTo };
+      });
+      const cursors = await Promise.all(asked);
+      if (!cursors.every((cursor) => cursor !== undefined)) continue;
+      for (const shard of this.#open(cursors)) {
+        this.#shards.add(shard);
+        this.#responses.push([shard, { kind: "changes", commits: [], upTo: shard.cursors[0]!.after }]);
+      }
+      this.#wake();
+      return;
+    }
+  }
+
+  /** One watch for each shard among the cursors. */
+  #open(cursors: readonly Cursor[]): ShardWatch[] {
+    const byShard = new Map<number, Cursor[]>();
+    for (const cursor of cursors)
+      byShard.set(cursor.part.shard, [...(byShard.get(cursor.part.shard) ?? []), cursor]);
+    return Array.from(
+      byShard.values(),
+      (own) => new ShardWatch(this.#access, own, this.#range, this.#runtime),
+    );
+  }
+
+  /** Resolves after the first response for these keys. */
+  async #follow(cursors: readonly Cursor[]): Promise<void> {
+    const shards = this.#open(cursors);
+    for (const shard of shards) this.#shards.add(shard);
+    await Promise.all(shards.map((shard) => this.#poll(shard)));
+  }
+
+  async #poll(shard: ShardWatch): Promise<void> {
+    if (this.#isEnded) return;
+    const changes = await shard.next();
+    if (changes === undefined) return this.#relocate(shard);
+    this.#responses.push([shard, changes]);
+    this.#wake();
+  }
+
+  /**
+   * Keys of the shard have moved, so they are watched at their new owners, from the same time on. An owner is
+   * asked once all its keys have left their former shards, so that it has one stream of commits (SH-18).
+   */
+  #relocate(moved: ShardWatch): Promise<void> {
+    const { placement } = this.#access;
+    const relocate = (cursor: Cursor) => relocated(placement, this.#range, cursor);
+    this.#shards.delete(moved);
+    const outdated = [...this.#shards].filter(
+      ({ edition, shard }) => edition !== placement.keys?.editionOf(shard),
+    );
+    const incomplete = new Set(
+      outdated.flatMap(({ cursors }) => cursors.flatMap(relocate)).map(({ part }) => part.shard),
+    );
+    const cursors = [...this.#moved, ...moved.cursors].flatMap(relocate);
+    this.#moved = cursors.filter(({ part }) => incomplete.has(part.shard));
+    return this.#follow(cursors.filter(({ part }) => !incomplete.has(part.shard)));
+  }
+
+  async *#run(): AsyncGenerator<ClusterCommitEvent, void, undefined> {
+    try {
+      while (!this.#isEnded) {
+        if (this.#failure !== undefined) throw this.#failure.error;
+        const [shard, changes] = this.#responses.shift() ?? [];
+        if (shard === undefined || changes === undefined) {
+          await new Promise<void>((resolve) => {
+            this.#wake = resolve;
+          });
+          continue;
+        }
+        for (const commit of changes.commits) {
+          const event = toEvent(this.#shardOf(shard, commit), commit);
+          shard.advance(commit.timestamp);
+          yield event;
+        }
+        shard.advance(changes.upTo);
+        this.#poll(shard).catch((error) => this.#fail(error));
+      }
+    } finally {
+      this.#end();
+    }
+  }
+
+  /** A commit from before a migration that is older than an event of the new owner names the former owner. */
+  #shardOf(watch: ShardWatch, { changes, timestamp }: ChangeSet): number {
+    if (timestamp < (this.#reported.get(watch.shard) ?? 0)) return watch.originOf(changes[0]!.key);
+    this.#reported.set(watch.shard, timestamp);
+    return watch.shard;
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#wake();
+  }
+
+  /** Requests in progress are left to finish. */
+  #end(): void {
+    this.#isEnded = true;
+    this.#aborted.forget();
+    this.#wake();
+  }
+}
+
+function toEvent(shard: number, { timestamp, changes }: ChangeSet): ClusterCommitEvent {
+  return { shard, timestamp, changes: changes.map(toChange) };
+}
+
+function toChange({ key, rows, value }: ChangedKey): ClusterChange {
+  return {
+    key,
+    kind: value === undefined ? "delete" : "put",
+    get batch() {
+      return value === undefined ? undefined : toBatch(value.decode());
+    },
+    get rows() {
+      return value === undefined || rows === undefined ? undefined : changedRows(value, rows);
+    },
+  };
+}
+
+function whenAborted(signal: AbortSignal | undefined): { promise: Promise<never>; forget: () => void } {
+  let forget = () => {};
+  const promise = new Promise<never>((_, reject) => {
+    const abort = () =>
+      reject(new ClusterError("KHONSU_ABORTED", "The watch was aborted", { cause: signal?.reason }));
+    if (signal?.aborted === true) abort();
+    signal?.addEventListener("abort", abort);
+    forget = () => signal?.removeEventListener("abort", abort);
+  });
+  promise.catch(() => {});
+  return { promise, forget };
+}

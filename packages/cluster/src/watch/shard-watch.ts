@@ -1,0 +1,122 @@
+/**
+ * The part of a watch that follows one shard. It has one stream of requests, so that the shard's commits keep
+ * their order even if its keys came from several shards (SH-18).
+ */
+import type { Runtime } from "@khonsu/core";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { ClusterError } from "../errors.ts";
+import { WATCH_PATIENCE_MS } from "../ports/messages.ts";
+import type { ShardAccess } from "../ports/shard-access.ts";
+import { holds } from "../session/parts.ts";
+import { takesRows } from "../session/row-rules.ts";
+import type { ChangeSet, ChangesResult } from "../shard/changes.ts";
+import { advanced, type Cursor } from "./watch-position.ts";
+import { WatchedTables } from "./watched-tables.ts";
+
+export type Changes = Extract<ChangesResult, { kind: "changes" }>;
+
+export class ShardWatch {
+  readonly shard: number;
+  readonly edition: number | undefined;
+  readonly #access: ShardAccess;
+  readonly #range: KeyRange;
+  readonly #runtime: Runtime | undefined;
+  readonly #tables = new WatchedTables();
+  #cursors: readonly Cursor[];
+  /** `#tables` has seen every change after this timestamp. */
+  #followedFrom: CommitTimestamp;
+
+  /** @param cursors at least one, all of one shard and epoch */
+  constructor(
+    access: ShardAccess,
+    cursors: readonly Cursor[],
+    range: KeyRange,
+    runtime: Runtime | undefined,
+  ) {
+    this.shard = cursors[0]!.part.shard;
+    this.edition = cursors[0]!.part.edition;
+    this.#access = access;
+    this.#cursors = cursors;
+    this.#range = range;
+    this.#runtime = runtime;
+    this.#followedFrom = this.#after;
+  }
+
+  get cursors(): readonly Cursor[] {
+    return this.#cursors;
+  }
+
+  /** Notes that the consumer has all commits up to `timestamp`. */
+  advance(timestamp: CommitTimestamp): void {
+    this.#cursors = advanced(this.#cursors, timestamp);
+  }
+
+  /** The shard that had the key when the watch last reported everything about it. */
+  originOf(key: string): number {
+    return this.#cursors.find(({ part }) => holds(part, key))?.origin ?? this.shard;
+  }
+
+  /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
+  async next(): Promise<Changes | undefined> {
+    const runtime = this.#runtime;
+    const hasRows = runtime !== undefined && (await takesRows(this.#access, runtime, this.shard));
+    let changes = await this.#ask(hasRows ? this.#followedFrom : undefined);
+    if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
+      // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
+      // response can end at an earlier commit.
+      changes = await this.#ask(undefined);
+      if (changes !== undefined) this.#followedFrom = changes.upTo;
+    }
+    return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
+  }
+
+  get #after(): CommitTimestamp {
+    return Math.min(...this.#cursors.map(({ after }) => after)) as CommitTimestamp;
+  }
+
+  #ask(toldFrom: CommitTimestamp | undefined): Promise<Changes | undefined> {
+    const { edition, shard } = this;
+    return askForChanges(this.#access, shard, { after: this.#after, range: this.#range, edition, toldFrom });
+  }
+
+  #unreported(commits: readonly ChangeSet[]): readonly ChangeSet[] {
+    const cursors = this.#cursors;
+    if (cursors[0]!.part.spans === undefined) return commits;
+    return commits
+      .map(({ changes, timestamp }) => ({
+        timestamp,
+        changes: changes.filter(({ key }) =>
+          cursors.some(({ after, part }) => timestamp > after && holds(part, key)),
+        ),
+      }))
+      .filter(({ changes }) => changes.length > 0);
+  }
+}
+
+interface ChangesRequest {
+  /** Undefined: the response has no commits, and its `upTo` is the present. */
+  readonly after: CommitTimestamp | undefined;
+  readonly range: KeyRange;
+  readonly edition: number | undefined;
+  readonly toldFrom?: CommitTimestamp | undefined;
+}
+
+/**
+ * @returns undefined if keys of the shard have moved. The placement knows their new owners then.
+ * @throws ClusterError `KHONSU_WATCH_TOO_OLD`, `KHONSU_UNAVAILABLE`
+ */
+export async function askForChanges(
+  access: ShardAccess,
+  shard: number,
+  request: ChangesRequest,
+): Promise<Changes | undefined> {
+  const answer = await access.ask(shard, { kind: "changes", ...request }, WATCH_PATIENCE_MS);
+  if (answer.kind === "changes") return answer;
+  if (answer.kind === "snapshot-too-old") {
+    const message = `Cannot watch from ${request.after}: commits up to ${answer.floor} are not kept any more`;
+    throw new ClusterError("KHONSU_WATCH_TOO_OLD", message, { detail: { floor: answer.floor } });
+  }
+  if (answer.kind !== "moved") throw new Error(`Invariant: changes are answered, not ${answer.kind}`);
+  access.placement.learn?.(answer.layout);
+  return undefined;
+}
