@@ -30,6 +30,26 @@ export interface LevelDatabase {
   close(): Promise<void>;
 }
 
+const BINARY = { keyEncoding: "view", valueEncoding: "view" } as const;
+
+/**
+ * The database with binary encodings on every call. The default of `abstract-level` is UTF-8, which accepts
+ * bytes and corrupts them.
+ */
+export function withBinaryEncodings(database: LevelDatabase): LevelDatabase {
+  if (!("valueEncoding" in database)) return database;
+  const getMany: (keys: Uint8Array[], options: typeof BINARY) => ReturnType<LevelDatabase["getMany"]> =
+    database.getMany.bind(database);
+  return {
+    pristine: database.pristine ?? true,
+    isJournaled: database.isJournaled ?? false,
+    batch: (operations, options) => database.batch(operations, { ...options, ...BINARY }),
+    getMany: (keys) => getMany(keys, BINARY),
+    iterator: (options) => database.iterator({ ...options, ...BINARY }),
+    close: () => database.close(),
+  };
+}
+
 export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 
 /** How many bytes an iterator reads ahead while it goes through the whole database. */

@@ -13,7 +13,7 @@ import type {
 } from "@khonsu/core";
 import { KhonsuError } from "@khonsu/core";
 import type { Contents } from "./contents.ts";
-import type { LevelDatabase } from "./database.ts";
+import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
 import { corrupt, failed, readFailure } from "./failures.ts";
 import { type Format, formatFor, hasTables, isSame, writeFormat } from "./format.ts";
 import { FreeSpace } from "./free-space.ts";
@@ -98,10 +98,11 @@ export class LevelStorage implements Storage {
   }
 
   /**
-   * Makes a storage of an open database, for other implementations of `abstract-level`. The storage closes
-   * the database.
+   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * encodings do not matter. The storage closes the database.
    */
-  static async over(database: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {
+  static async over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {
+    const database = withBinaryEncodings(level);
     const sync = options.sync ?? true;
     try {
       const { contents, head, format } = await verify(database, options.onProgress);

@@ -86,3 +86,23 @@ describe("an acceptor log on LevelDB", () => {
     supports: { crash: true, corruptEntry: true, corruptImage: true, failWrites: true },
   });
 });
+
+describe("an acceptor log on a Level with default encodings", () => {
+  const factory = async (): Promise<AcceptorStorageHarness> => {
+    const root = await mkdtemp(join(tmpdir(), "khonsu-acceptor-"));
+    let log: LevelAcceptorLog | undefined;
+    return {
+      open: async () => {
+        await log?.close();
+        log = await LevelAcceptorLog.over(new Level<Uint8Array, Uint8Array>(root));
+        return log.group(GROUP);
+      },
+      destroy: async () => {
+        await log?.close();
+        await rm(root, { recursive: true });
+      },
+    };
+  };
+  const supports = { crash: false, corruptEntry: false, corruptImage: false, failWrites: false };
+  acceptorStorageSuite({ test, factory, supports });
+});

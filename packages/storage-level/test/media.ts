@@ -41,6 +41,12 @@ export function memoryMedium(): StorageMedium {
   return { open: () => LevelStorage.over(database), crash: () => {} };
 }
 
+/** A database as a user makes it, whose default encoding is UTF-8. It survives `close`. */
+export function unconfiguredMedium(): StorageMedium {
+  const level = Object.assign(new MemoryLevel<Uint8Array, Uint8Array>(), { close: async () => {} });
+  return { open: () => LevelStorage.over(level), crash: () => {} };
+}
+
 /** A `MemoryLevel` that survives `close`. */
 export function memoryDatabase(): LevelDatabase {
   const level = new MemoryLevel<Uint8Array, Uint8Array>({ keyEncoding: "view", valueEncoding: "view" });

@@ -2,9 +2,11 @@
 import { storageSuite } from "@khonsu/testkit/storage-suite";
 import { describe, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
-import { directoryMedium, memoryMedium } from "./media.ts";
+import { directoryMedium, memoryMedium, unconfiguredMedium } from "./media.ts";
 
 const histories = howMany(8, 40);
 
 describe("LevelDB on disk", () => storageSuite({ test, factory: directoryMedium, histories }));
+describe("a Level with default encodings", () =>
+  storageSuite({ test, factory: unconfiguredMedium, histories: 1 }));
 describe("LevelDB in memory", () => storageSuite({ test, factory: memoryMedium, histories }));

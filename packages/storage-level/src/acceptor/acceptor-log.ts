@@ -5,7 +5,7 @@
  */
 
 import type { AcceptorStorage } from "@khonsu/paxos";
-import type { LevelDatabase } from "../database.ts";
+import { type LevelDatabase, withBinaryEncodings } from "../database.ts";
 import { corrupt, readFailure } from "../failures.ts";
 import { checkFormat, type Format, writeFormat } from "../format.ts";
 import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
@@ -63,7 +63,7 @@ export class LevelAcceptorLog {
 
   /** Opens the logs in an open database, which they close. They have no journal. */
   static async over(database: LevelDatabase, options: AcceptorLogOptions = {}): Promise<LevelAcceptorLog> {
-    return LevelAcceptorLog.#start(database, undefined, options);
+    return LevelAcceptorLog.#start(withBinaryEncodings(database), undefined, options);
   }
 
   /** @param location the directory of the journal; undefined for none */
