@@ -37,6 +37,10 @@ export type KeySelection =
 
 /** @throws KhonsuError `KHONSU_INVALID_RANGE` if the selection contradicts itself or a bound is no string. */
 export function toRange(selection: KeySelection): KeyRange {
+  // Text or an array has none of the properties, and would select every key.
+  if (typeof selection !== "object" || selection === null || !isRecord(selection)) {
+    throw invalidRange("expected an object such as { prefix }, { key } or { from, to }", selection);
+  }
   const { key, prefix, from, to } = selection;
   for (const bound of [key, prefix, from, to]) {
     if (bound !== undefined && typeof bound !== "string") throw invalidRange("bounds are strings", selection);
@@ -47,6 +51,10 @@ export function toRange(selection: KeySelection): KeyRange {
   if (prefix !== undefined) return prefixRange(prefix);
   if (from !== undefined && to !== undefined && from > to) throw invalidRange("from is above to", selection);
   return { low: from ?? "", high: to, isHighIncluded: false };
+}
+
+function isRecord(value: object): boolean {
+  return !Array.isArray(value) && !(value instanceof RegExp) && !(value instanceof String);
 }
 
 function invalidRange(why: string, selection: KeySelection): KhonsuError {

@@ -546,7 +546,8 @@ test("a table of two million rows in many chunks is taken as one batch", async (
 
 test("every code is provoked here, and explained in docs/errors.md", () => {
   const source = readFileSync(new URL("../src/errors.ts", import.meta.url), "utf8");
-  const union = source.slice(source.indexOf("export type ErrorCode"), source.indexOf(";"));
+  const start = source.indexOf("export type ErrorCode");
+  const union = source.slice(start, source.indexOf(";", start));
   const codes = [...union.matchAll(/"(KHONSU_\w+)"/g)].map(([, code]) => code!);
   expect(codes.length).toBeGreaterThan(20);
   expect(Object.keys(PROVOCATIONS).sort()).toEqual([...codes].sort());

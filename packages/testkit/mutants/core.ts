@@ -452,8 +452,8 @@ const rowsMutants: readonly Mutant[] = [
     name: "rw-11-read-noted-at-commit",
     description: "Under read committed a row counts as read when the transaction commits.",
     file: source("row-api/row-names.ts"),
-    search: 'if (active.level === "read-committed") readRowNames',
-    replace: "if (active.isFinished) readRowNames",
+    search: 'if (active.level === "read-committed") {\n    // The time of the read',
+    replace: "if (active.isFinished) {\n    // The time of the read",
   },
 ];
 

@@ -21,6 +21,8 @@ export async function* scanCluster(
   { range, isReverse, limit }: ScanPlan,
   check: () => void,
 ): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
+  // The scan shows the writes that were called before it.
+  if (!state.operations.isIdle) await state.operations.read(async () => {});
   const parts = partsOf(state.host.shards.placement, range);
   const page = pageKeys(limit, parts.length);
   let cursors = parts.map((part) => new ShardCursor(state, part, range, isReverse, page));

@@ -25,7 +25,7 @@ import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { takesRows } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
-import { applyIntent, type Intent, WriteBuffer } from "./write-buffer.ts";
+import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
 /**
  * What a transaction that does not write can rely on. "strict" shows every commit that ended before the
@@ -240,11 +240,31 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.snapshot ?? this.cut?.times[shard] ?? this.observed;
   }
 
+  /** Replaces the transaction's write of a key. */
+  setWrite(key: string, intent: Intent, policy: ConflictPolicy, expected?: CommitTimestamp): void {
+    const former = this.writes.get(key);
+    const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
+    this.writes.set({
+      key,
+      intent,
+      policy,
+      expected: expected ?? former?.expected,
+      basis: isFirst ? this.basisOf(key, intent) : former.basis,
+      isReadBack: former?.isReadBack ?? false,
+    });
+  }
+
   /** What a write that is made at this moment is based on (`WriteIntent.basis`). */
-  basisOf(key: string, { kind }: Intent): Basis | undefined {
-    if (this.isolation !== "read-committed" || (kind !== "put" && kind !== "delete")) return undefined;
+  basisOf(key: string, intent: Intent): Basis | undefined {
+    if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
     const keys = this.followKeys();
-    return this.reads.basisOf((keys ?? this.host.shards.placement).shardOf(key), key);
+    const basis = this.reads.basisOf((keys ?? this.host.shards.placement).shardOf(key), key);
+    return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
+  }
+
+  /** Whether writes of rows of the table have baselines of their own. */
+  hasRowBaselines(table: string): boolean {
+    return this.isolation === "read-committed" && this.reads.rows.firstVersion(table) !== undefined;
   }
 
   /**

@@ -1,138 +1,113 @@
 /** The rows of one table by their keys, as `tx.table` of a transaction on a cluster gives them. */
-import type { RowChanges, RowTableContext, RowType } from "@khonsu/core";
+import type { RowType } from "@khonsu/core";
 import {
+  AsyncTable,
   ChangedRow,
   type ConflictPolicy,
-  checkKeyUnchanged,
   DELETED,
+  exactRowOf,
   RowChange,
-  rowOf,
+  RowsOperation,
+  type RowWrite,
+  type TableAccess,
 } from "@khonsu/core/transactions";
-import { chunksOf, type KeyValue } from "@khonsu/core/values";
+import type { KeyValue, StoredValue } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
-import type { SeenRow } from "./row-reads.ts";
-import { type Intent, withChanges } from "./write-buffer.ts";
+import { withChanges } from "./write-buffer.ts";
 
-export class ClusterTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
+export class ClusterTable<R extends object, K extends keyof R & string> extends AsyncTable<R, K> {
+  /** @internal */
+  constructor(state: ClusterState, scope: number, name: string, type: RowType<R, K>, policy: ConflictPolicy) {
+    super(state, scope, type, new ShardRows(state, name, type, policy));
+  }
+}
+
+class ShardRows<R extends object> implements TableAccess {
   readonly #state: ClusterState;
-  readonly #scope: number;
   readonly #name: string;
-  readonly #type: RowType<R, K>;
+  readonly #type: RowType<R>;
   readonly #policy: ConflictPolicy;
-  readonly #write: (intent: Intent) => void;
 
-  /**
-   * @internal
-   * @param write replaces the transaction's write of the table
-   */
-  constructor(
-    state: ClusterState,
-    scope: number,
-    name: string,
-    type: RowType<R, K>,
-    policy: ConflictPolicy,
-    write: (intent: Intent) => void,
-  ) {
+  constructor(state: ClusterState, name: string, type: RowType<R>, policy: ConflictPolicy) {
     this.#state = state;
-    this.#scope = scope;
     this.#name = name;
     this.#type = type;
     this.#policy = policy;
-    this.#write = write;
   }
 
-  /**
-   * The row with this key, with the transaction's own changes. The caller may change the object.
-   *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold the key;
-   *   `KHONSU_SCHEMA_MISMATCH` if the table has other columns; ClusterError as `ClusterTransaction.read`
-   */
-  async get(key: R[K]): Promise<R | undefined> {
-    this.#state.checkUsable(this.#scope);
-    const found = this.#type.keyFrom(key);
-    const own = this.#changeOf(found);
-    if (own !== undefined) {
-      own.isReadBack = true;
-      return own.row === DELETED ? undefined : ({ ...own.row.source } as R);
-    }
-    const seen = this.#isWritten() ? undefined : await this.#committed(found);
-    if (seen === undefined) {
-      return rowOf(await this.#state.value(this.#name), this.#name, this.#type, found);
-    }
-    if (seen.found === undefined) return undefined;
-    this.#type.format.checkSchema(seen.found.schema);
-    return seen.found.numRows === 0 ? undefined : this.#type.row(seen.found);
-  }
-
-  /** All rows as of now, with the transaction's own changes. */
-  async rows(): Promise<Iterable<R>> {
-    this.#state.checkUsable(this.#scope);
-    const value = await this.#state.value(this.#name);
-    return value === undefined ? [] : this.#type.each(chunksOf(value));
-  }
-
-  /**
-   * Adds the row, or replaces the one with its key. An absent table is created. The commit rejects with
-   * `KHONSU_SCHEMA_MISMATCH` if the table has other columns.
-   *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
-   * column. Nothing has changed then.
-   */
-  upsert(row: R): void {
-    this.#state.checkWritable(this.#scope);
-    this.#type.checkNames(row);
+  async find(key: KeyValue): Promise<ChangedRow | undefined> {
     const { format, keyColumn } = this.#type;
-    const kept = format.keep(row as Readonly<Record<string, unknown>>);
-    const plainKey = kept[keyColumn];
-    const key = this.#type.keyFrom(plainKey);
-    this.#change(key, plainKey, new ChangedRow(key, kept, -1));
+    const written = this.#state.writes.get(this.#name);
+    const intent = written?.intent;
+    if (intent === undefined || intent.kind === "ensure") return this.#findCommitted(key);
+    if (intent.kind === "rows" && intent.rows.keyColumn === keyColumn) {
+      const own = intent.rows.readBack(key, format);
+      return own === undefined ? this.#findCommitted(key) : unlessDeleted(own);
+    }
+    const last = intent.kind === "merge" ? intent.steps.at(-1) : undefined;
+    if (intent.kind !== "merge" || !(last instanceof RowsOperation) || last.keyColumn !== keyColumn) {
+      return this.#findIn(await this.readAll(), key);
+    }
+    // Merging the last step for each read would cost the square of its changes.
+    written!.isReadBack = true;
+    const own = last.readBack(key, format);
+    const before = await this.#state.applied({ kind: "merge", steps: intent.steps.slice(0, -1) }, this.#name);
+    return own === undefined ? this.#findIn(before, key) : unlessDeleted(own);
   }
 
-  /**
-   * Changes some columns of a row, and returns whether the row was there. The key does not change: delete the
-   * row, and upsert another one.
-   *
-   * @throws KhonsuError, ClusterError as `get` and `upsert`
-   */
-  async update(key: R[K], changes: RowChanges<R, K>): Promise<boolean> {
-    this.#state.checkWritable(this.#scope);
-    checkKeyUnchanged(this.#type.keyColumn, changes);
-    this.#type.checkNames(changes);
-    const row = await this.get(key);
-    if (row === undefined) return false;
-    this.upsert(Object.assign(row, changes));
-    return true;
-  }
-
-  /** Deletes the row with this key, which need not be there. */
-  async delete(key: R[K]): Promise<void> {
-    this.#state.checkWritable(this.#scope);
-    this.#change(this.#type.keyFrom(key), key, DELETED);
-  }
-
-  /** Whether the transaction has written the table in another way than by these keys. */
-  #isWritten(): boolean {
+  async prefetch(key: KeyValue): Promise<void> {
     const intent = this.#state.writes.get(this.#name)?.intent;
-    if (intent === undefined || intent.kind === "ensure") return false;
-    return intent.kind !== "rows" || intent.rows.keyColumn !== this.#type.keyColumn;
+    const isNeeded = intent === undefined || (intent.kind === "rows" && intent.rows.find(key) === undefined);
+    // Under read committed each read is a new request.
+    if (!isNeeded || this.#state.isolation === "read-committed") return;
+    await this.#state.committedRow(this.#name, this.#type.keyColumn, key).catch(() => {});
   }
 
-  #committed(row: KeyValue): Promise<SeenRow | undefined> {
-    return this.#state.committedRow(this.#name, this.#type.keyColumn, row);
+  readAll(): Promise<StoredValue | undefined> {
+    return this.#state.value(this.#name);
   }
 
-  /** The transaction's own change of the row. */
-  #changeOf(key: KeyValue): RowChange | undefined {
-    const intent = this.#state.writes.get(this.#name)?.intent;
-    const isOwn = intent?.kind === "rows" && intent.rows.keyColumn === this.#type.keyColumn;
-    return isOwn ? intent.rows.find(key) : undefined;
+  write(write: RowWrite): void {
+    changeRows(this.#state, this.#name, this.#type.keyColumn, this.#type.schema, [write], this.#policy);
   }
 
-  #change(key: KeyValue, plainKey: unknown, row: ChangedRow): void {
-    const { keyColumn, schema } = this.#type;
-    const baseline = this.#changeOf(key)?.baselines ?? this.#state.rowBaseline(this.#name, keyColumn, key);
-    const change = new RowChange({ key, row, plainKey }, this.#policy, baseline);
-    const former = this.#state.writes.get(this.#name)?.intent;
-    this.#write(withChanges(former, this.#name, keyColumn, schema, [change]));
+  async #findCommitted(key: KeyValue): Promise<ChangedRow | undefined> {
+    const seen = await this.#state.committedRow(this.#name, this.#type.keyColumn, key);
+    if (seen === undefined) return this.#findIn((await this.#state.committed(this.#name)).value, key);
+    if (seen.found === undefined) return undefined;
+    const { format } = this.#type;
+    format.checkSchema(seen.found.schema);
+    if (seen.found.numRows === 0) return undefined;
+    const plain = this.#type.row(seen.found) as Record<string, unknown>;
+    return format.isExact(plain) ? new ChangedRow(key, plain, -1) : new ChangedRow(key, seen.found, 0);
   }
+
+  #findIn(value: StoredValue | undefined, key: KeyValue): ChangedRow | undefined {
+    return exactRowOf(value, this.#name, this.#type, key);
+  }
+}
+
+/** Adds writes of single rows to the transaction, each with its own baseline under read committed. */
+export function changeRows(
+  state: ClusterState,
+  table: string,
+  keyColumn: string,
+  schema: Schema,
+  writes: readonly RowWrite[],
+  policy: ConflictPolicy,
+): void {
+  const former = state.writes.get(table)?.intent;
+  const own = former?.kind === "rows" && former.rows.keyColumn === keyColumn ? former.rows : undefined;
+  const changes = writes.map((write) => {
+    const { key } = write;
+    const baselines =
+      key === null ? undefined : (own?.find(key)?.baselines ?? state.rowBaseline(table, keyColumn, key));
+    return new RowChange(write, policy, baselines);
+  });
+  state.setWrite(table, withChanges(former, table, keyColumn, schema, changes), policy);
+}
+
+function unlessDeleted(row: ChangedRow): ChangedRow | undefined {
+  return row === DELETED ? undefined : row;
 }

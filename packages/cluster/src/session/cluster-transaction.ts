@@ -13,21 +13,21 @@ import {
 } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
-  type ConflictPolicy,
   checkExpectation,
   mergePolicy,
   rowPolicy,
   scanPlan,
   TransactionHandle,
   upsertPolicy,
+  upsertsOf,
 } from "@khonsu/core/transactions";
-import { toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
+import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import type { RecordBatch, Table } from "apache-arrow";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { ClusterTable } from "./cluster-table.ts";
+import { ClusterTable, changeRows } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
-import { type Intent, withRows } from "./write-buffer.ts";
+import { type Intent, mayChangeRows, withRows } from "./write-buffer.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -80,19 +80,19 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   async read(key: string): Promise<RecordBatch | undefined> {
     this.#state.checkUsable(this.#scope);
-    const value = await this.#state.value(key);
+    const value = await this.#value(key);
     return value === undefined ? undefined : toBatch(value);
   }
 
   async readTable(key: string): Promise<Table | undefined> {
     this.#state.checkUsable(this.#scope);
-    const value = await this.#state.value(key);
+    const value = await this.#value(key);
     return value === undefined ? undefined : toTable(value);
   }
 
   async has(key: string): Promise<boolean> {
     this.#state.checkUsable(this.#scope);
-    return (await this.#state.value(key)) !== undefined;
+    return (await this.#value(key)) !== undefined;
   }
 
   async version(key: string): Promise<CommitTimestamp | undefined> {
@@ -132,14 +132,28 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
-    const policy = mergePolicy(this.#state.policy, options);
-    this.#set(key, withRows(this.#state.writes.get(key)?.intent, rows, undefined, key), policy);
+    const state = this.#state;
+    const policy = mergePolicy(state.policy, options);
+    const batch = toRecordBatch(rows);
+    state.operations.write(() => {
+      state.setWrite(key, withRows(state.writes.get(key)?.intent, batch, undefined, key), policy);
+    });
   }
 
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
-    const policy = upsertPolicy(this.#state.policy, options);
-    this.#set(key, withRows(this.#state.writes.get(key)?.intent, rows, policy.keyColumn, key), policy);
+    const state = this.#state;
+    const policy = upsertPolicy(state.policy, options);
+    const { keyColumn } = policy;
+    const batch = toRecordBatch(rows);
+    state.operations.write(() => {
+      const former = state.writes.get(key)?.intent;
+      if (state.hasRowBaselines(key) && mayChangeRows(former, batch, policy)) {
+        changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
+      } else {
+        state.setWrite(key, withRows(former, batch, keyColumn, key), policy);
+      }
+    });
   }
 
   /**
@@ -156,27 +170,34 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   ): ClusterTable<R, K> {
     this.#state.checkUsable(this.#scope);
     checkKey(key);
-    const policy = rowPolicy(this.#state.policy, options);
-    const write = (intent: Intent) => this.#set(key, intent, policy);
-    return new ClusterTable(this.#state, this.#scope, key, type, policy, write);
+    return new ClusterTable(this.#state, this.#scope, key, type, rowPolicy(this.#state.policy, options));
   }
 
-  async update(
+  update(
     key: string,
     fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
     options?: WriteOptions,
   ): Promise<void> {
-    const result = fn(await this.read(key));
-    if (result === undefined) this.delete(key, options);
-    else this.write(key, result, options);
+    const state = this.#state;
+    const apply = (value: StoredValue | undefined) => {
+      const result = fn(value && toBatch(value));
+      // The scope of this handle may have ended, if the update was not awaited.
+      const handle = this.handleOf(state.scope);
+      if (result === undefined) handle.delete(key, options);
+      else handle.write(key, result, options);
+    };
+    return state.startWrite(this.#scope, () => state.operations.modify(() => state.value(key), apply));
   }
 
-  async ensure(key: string): Promise<void> {
-    this.#checkWritable(key);
-    if (this.#state.writes.get(key) !== undefined) return;
-    await this.#state.committed(key);
-    this.#checkWritable(key);
-    if (this.#state.writes.get(key) === undefined) this.#set(key, { kind: "ensure" }, this.#state.policy);
+  ensure(key: string): Promise<void> {
+    const state = this.#state;
+    const isWritten = () => state.writes.get(key) !== undefined;
+    const read = async () => isWritten() || state.committed(key);
+    const apply = () => {
+      state.checkUsable(state.scope);
+      if (!isWritten()) state.setWrite(key, { kind: "ensure" }, state.policy);
+    };
+    return state.startWrite(this.#scope, () => state.operations.modify(read, apply));
   }
 
   /**
@@ -192,6 +213,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   async commit(): Promise<CommitTimestamp> {
     this.#state.checkByHand(this.#scope, "commit");
+    const finishing = this.#state.finishOperations();
+    if (finishing !== undefined) {
+      await finishing.catch((error) => {
+        this.#state.rollback(undefined);
+        throw error;
+      });
+    }
     return this.#state.host.commit(this.#state);
   }
 
@@ -215,20 +243,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     if (options !== undefined) checkExpectation(options);
     const { ifVersion, ifAbsent } = options ?? {};
     const expected = ifVersion ?? (ifAbsent === true ? (0 as CommitTimestamp) : undefined);
-    this.#set(key, intent, mergePolicy(this.#state.policy, options), expected);
+    const state = this.#state;
+    const policy = mergePolicy(state.policy, options);
+    state.operations.write(() => state.setWrite(key, intent, policy, expected));
   }
 
-  #set(key: string, intent: Intent, policy: ConflictPolicy, expected?: CommitTimestamp): void {
-    const { writes } = this.#state;
-    const former = writes.get(key);
-    const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
-    writes.set({
-      key,
-      intent,
-      policy,
-      expected: expected ?? former?.expected,
-      basis: isFirst ? this.#state.basisOf(key, intent) : former.basis,
-      isReadBack: former?.isReadBack ?? false,
-    });
+  #value(key: string): Promise<StoredValue | undefined> {
+    return this.#state.operations.read(() => this.#state.value(key));
   }
 }

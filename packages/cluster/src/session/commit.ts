@@ -15,6 +15,7 @@ import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { TurnBoard } from "../turns/turn-board.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { describeMismatch } from "./schema-mismatch.ts";
 import { shardTransactions } from "./shard-transactions.ts";
 import { applyIntent } from "./write-buffer.ts";
 
@@ -111,6 +112,10 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
+    if (refusal?.kind === "unmergeable" && refusal.code === "KHONSU_SCHEMA_MISMATCH") {
+      const message = await describeMismatch(tx, refusal.key);
+      if (message !== undefined) throw new ClusterError(refusal.code, message, { transactionId: id });
+    }
     if (!isResolved) throw toError(id, result, refusal);
   }
 }

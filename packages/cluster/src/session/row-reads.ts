@@ -15,6 +15,7 @@ interface SeenRows {
   readonly key: string;
   readonly keyColumn: string;
   readonly rows: Map<KeyValue, SeenRow>;
+  readonly firstVersion: VersionIdentity;
 }
 
 export class RowReads {
@@ -28,7 +29,12 @@ export class RowReads {
   add(key: string, keyColumn: string, row: KeyValue, seen: SeenRow): void {
     const table = this.#find(key, keyColumn);
     if (table !== undefined) table.rows.set(row, seen);
-    else this.#tables.push({ key, keyColumn, rows: new Map([[row, seen]]) });
+    else this.#tables.push({ key, keyColumn, rows: new Map([[row, seen]]), firstVersion: seen.version });
+  }
+
+  /** The version of the table in which its first row was read. Undefined: no row was read. */
+  firstVersion(key: string): VersionIdentity | undefined {
+    return this.#tables.find((table) => table.key === key)?.firstVersion;
   }
 
   /** The keys of the tables, some of them several times. */

@@ -1,19 +1,13 @@
 /** Changes of single rows as a shard receives them: those that conflict in the same way are in one step. */
-import { RowCodec } from "@khonsu/core";
+import { type Row, RowCodec } from "@khonsu/core";
 import { DELETED, type RowChange, type RowsOperation } from "@khonsu/core/transactions";
-import { encodeBatches } from "@khonsu/core/values";
-import { Schema } from "apache-arrow";
+import { encodeBatches, fromChunks, toBatch } from "@khonsu/core/values";
+import { type RecordBatch, Schema } from "apache-arrow";
 import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
 import { namedResolution } from "./write-buffer.ts";
 
-interface Codecs {
-  readonly rows: RowCodec;
-  /** Of the key column alone. */
-  readonly keys: RowCodec;
-}
-
-/** By the schema of the rows and the key column. */
-const codecs = new WeakMap<Schema, Map<string, Codecs>>();
+/** By the schema of the rows, and the key column for a codec of that column alone. */
+const codecs = new WeakMap<Schema, Map<string | undefined, RowCodec>>();
 
 /**
  * @param baseline of rows that have none of their own
@@ -30,13 +24,13 @@ export function toRowsOperation(rows: RowsOperation, baseline: Baseline, isReadB
   }
   const { keyColumn, schema } = rows;
   const steps = [...groups.values()].map((changes) =>
-    toStep(codecsOf(schema, keyColumn), keyColumn, changes, baseline, isReadBack),
+    toStep(schema, keyColumn, changes, baseline, isReadBack),
   );
   return { kind: "rows", keyColumn, steps };
 }
 
 function toStep(
-  { keys, rows }: Codecs,
+  schema: Schema,
   keyColumn: string,
   changes: readonly RowChange[],
   baseline: Baseline,
@@ -46,8 +40,8 @@ function toStep(
   // A step either puts rows or deletes them.
   const isDeletion = row === DELETED;
   const batch = isDeletion
-    ? keys.toBatch(changes.map(({ plainKey }) => ({ [keyColumn]: plainKey })))
-    : rows.toBatch(changes.map((change) => change.row.source as Readonly<Record<string, unknown>>));
+    ? codecOf(schema, keyColumn).toBatch(changes.map(({ plainKey }) => ({ [keyColumn]: plainKey })))
+    : batchOf(schema, changes);
   const bytes = encodeBatches([batch]);
   return {
     put: isDeletion ? undefined : bytes,
@@ -58,17 +52,34 @@ function toStep(
   };
 }
 
-function codecsOf(schema: Schema, keyColumn: string): Codecs {
+/** The rows in order. They are plain objects, or rows of batches. */
+function batchOf(schema: Schema, changes: readonly RowChange[]): RecordBatch {
+  const parts: RecordBatch[] = [];
+  for (let start = 0, end = 1; start < changes.length; start = end++) {
+    const first = changes[start]!.row;
+    const continues = ({ row }: RowChange) =>
+      first.row < 0 ? row.row < 0 : row.source === first.source && row.row === first.row + end - start;
+    while (end < changes.length && continues(changes[end]!)) end++;
+    parts.push(
+      first.row < 0
+        ? codecOf(schema, undefined).toBatch(changes.slice(start, end).map(({ row }) => row.source as Row))
+        : (first.source as RecordBatch).slice(first.row, first.row + end - start),
+    );
+  }
+  return toBatch(fromChunks(parts));
+}
+
+function codecOf(schema: Schema, column: string | undefined): RowCodec {
   let known = codecs.get(schema);
   if (known === undefined) {
     known = new Map();
     codecs.set(schema, known);
   }
-  let found = known.get(keyColumn);
-  if (found === undefined) {
-    const key = schema.fields.filter(({ name }) => name === keyColumn);
-    found = { rows: new RowCodec(schema), keys: new RowCodec(new Schema(key)) };
-    known.set(keyColumn, found);
+  let codec = known.get(column);
+  if (codec === undefined) {
+    const fields = schema.fields.filter(({ name }) => name === column);
+    codec = new RowCodec(column === undefined ? schema : new Schema(fields));
+    known.set(column, codec);
   }
-  return found;
+  return codec;
 }

@@ -79,7 +79,9 @@ function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | P
 async function toWriteOfRows(tx: ClusterState, write: WriteIntent, shard: number): Promise<Write> {
   const { intent, isReadBack, key, policy, expected } = write;
   if (isOfRows(write) && (await tx.takesRows(key))) {
-    const baseline = await baselineOf(tx, write, shard);
+    // Rows that were read have their own baselines, so the basis of the whole write does not apply.
+    const hasOwnBaselines = intent.kind === "rows" && typeof write.basis === "number";
+    const baseline = hasOwnBaselines ? undefined : await baselineOf(tx, write, shard);
     const operation =
       intent.kind === "rows"
         ? toRowsOperation(intent.rows, baseline, isReadBack)
@@ -88,7 +90,9 @@ async function toWriteOfRows(tx: ClusterState, write: WriteIntent, shard: number
   }
   // This may read the key, on which the baseline depends.
   const operation = await wholeOperation(tx, write);
-  return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
+  const isReadNow = operation.kind !== "merge" && write.basis === "unread";
+  const based = isReadNow ? { ...write, basis: undefined } : write;
+  return writeOf(write, operation, expected ?? (await baselineOf(tx, based, shard)));
 }
 
 function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, baseline: Baseline): Write {

@@ -18,7 +18,7 @@ import {
   toBatch,
   toRecordBatch,
 } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import type { MergeBy, NamedResolution, Operation, RowsStep, VersionIdentity } from "../shard/transaction.ts";
 import type { Basis } from "./read-log.ts";
 
@@ -46,8 +46,8 @@ export interface WriteIntent {
   /** The version that the key must have at the commit. */
   readonly expected: VersionIdentity | undefined;
   /**
-   * Under read committed, of a put or a delete: what had been read of the key when it was written. Later
-   * reads do not change what the write is based on.
+   * Under read committed, of a write that replaces rows: what had been read of the key when it was written.
+   * Later reads do not change what the write is based on.
    */
   readonly basis: Basis | undefined;
   isReadBack: boolean;
@@ -85,7 +85,7 @@ export function withChanges(
   schema: Schema,
   changes: RowChange[],
 ): Intent {
-  if (former?.kind === "rows" && former.rows.keyColumn === keyColumn) {
+  if (former?.kind === "rows" && former.rows.continuesWith(keyColumn, schema)) {
     return { kind: "rows", rows: former.rows.with(changes, schema) };
   }
   const rows = new RowsOperation(key, keyColumn, schema, changes);
@@ -93,7 +93,7 @@ export function withChanges(
   if (former.kind === "merge" || former.kind === "rows") {
     const steps = stepsOf(former);
     const last = steps.at(-1);
-    const isContinued = last instanceof RowsOperation && last.keyColumn === keyColumn;
+    const isContinued = last instanceof RowsOperation && last.continuesWith(keyColumn, schema);
     return {
       kind: "merge",
       steps: isContinued ? steps.with(-1, last.with(changes, schema)) : [...steps, rows],
@@ -103,7 +103,7 @@ export function withChanges(
   return value === undefined ? { kind: "delete" } : { kind: "put", value };
 }
 
-function stepsOf(intent: Intent | undefined): readonly MergeStep[] {
+export function stepsOf(intent: Intent | undefined): readonly MergeStep[] {
   if (intent?.kind === "rows") return [intent.rows];
   return intent?.kind === "merge" ? intent.steps : [];
 }
@@ -126,10 +126,26 @@ export function applyIntent(
     case "merge":
       return intent.steps.reduce<StoredValue | undefined>((value, step) => {
         if (step instanceof RowsOperation) return step.merge(value);
-        const { keyColumn, rows } = step;
-        return value === undefined ? rows : appendRows(value, toBatch(rows), keyColumn, key);
+        return value === undefined ? step.rows : merged(step, value, key);
       }, base);
   }
+}
+
+/** The last result of each step. A transaction that reads many rows back needs the same one each time. */
+const lastMerges = new WeakMap<MergeRows, { readonly base: StoredValue; readonly result: StoredValue }>();
+
+function merged(step: MergeRows, base: StoredValue, key: string): StoredValue {
+  const last = lastMerges.get(step);
+  if (last?.base === base) return last.result;
+  const result = appendRows(base, toBatch(step.rows), step.keyColumn, key);
+  lastMerges.set(step, { base, result });
+  return result;
+}
+
+/** Whether the intent may replace or delete committed rows. Appends and `ensure` do not. */
+export function replacesRows(intent: Intent): boolean {
+  if (intent.kind === "merge") return intent.steps.some(({ keyColumn }) => keyColumn !== undefined);
+  return intent.kind !== "ensure";
 }
 
 /**
@@ -163,6 +179,16 @@ export function isOfRows({ expected, intent, policy }: WriteIntent): boolean {
   const [step, ...more] = intent.kind === "merge" ? intent.steps : [];
   if (step === undefined || step instanceof RowsOperation || more.length > 0) return false;
   return step.keyColumn !== undefined && rowCount(step.rows) <= ROWS_BY_KEY_MAX;
+}
+
+/** Whether an upsert of the batch can join the intent as changes of single rows. */
+export function mayChangeRows(
+  former: Intent | undefined,
+  { numRows }: RecordBatch,
+  { onConflict }: ConflictPolicy,
+): boolean {
+  const isByRow = former === undefined || former.kind === "rows" || former.kind === "ensure";
+  return isByRow && numRows > 0 && numRows <= ROWS_BY_KEY_MAX && typeof onConflict !== "function";
 }
 
 /** The rows of an upsert for which `isOfRows` is true. */

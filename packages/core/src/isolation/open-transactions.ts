@@ -33,6 +33,11 @@ export class OpenTransactions<V> {
     this.#clock = clock;
   }
 
+  /** The sequence number of the transaction that began last. */
+  get lastSequence(): number {
+    return this.#sequence;
+  }
+
   /**
    * @param isTracked whether reads are tracked even if the snapshot is safe; `retry` waits for tracked reads.
    */

@@ -134,7 +134,8 @@ export class TransactionManager<V, P> {
       const hasInstalls = this.#validation.validate(transaction, writes, resolve);
       if (!hasInstalls) {
         this.commitReadOnly(transaction);
-        for (const entry of writes) this.#recordEnsure(entry, this.lastCommit);
+        // This commit has no timestamp, and lies between the last commit and the next one.
+        for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
         return undefined;
       }
       mark = this.#certifyReads(transaction, writes);
@@ -208,7 +209,7 @@ export class TransactionManager<V, P> {
     const isProtected = operation.kind === "ensure" || operation.kind === "rows";
     if (!isProtected || this.snapshots.newestCertified === undefined) return;
     const chain = this.store.obtain(key);
-    this.#validation.ensured(chain, timestamp);
+    this.#validation.ensured(chain, timestamp, this.transactions.lastSequence);
     if (chain.newest.value === undefined) this.snapshots.retire(chain);
   }
 

@@ -85,6 +85,8 @@ export class VersionChain<V> {
    * The last commit that has protected the key by `ensure`. It conflicts with other writes as a write does.
    */
   ensuredAt = 0;
+  /** The sequence number of the last transaction that began before that commit. */
+  ensuredAfter = 0;
   /**
    * The number of open transactions that have read the key as absent, and of parked ones that wait for it.
    */

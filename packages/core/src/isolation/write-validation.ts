@@ -105,7 +105,8 @@ export class WriteValidation<V, P> {
   }
 
   /** Records that the commit at `timestamp` has protected `chain`. */
-  ensured(chain: VersionChain<V>, timestamp: CommitTimestamp): void {
+  ensured(chain: VersionChain<V>, timestamp: CommitTimestamp, lastSequence: number): void {
+    chain.ensuredAfter = lastSequence;
     chain.ensuredAt = timestamp;
     this.#lastEnsure = timestamp;
   }
@@ -127,7 +128,9 @@ export class WriteValidation<V, P> {
    */
   #touchedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
     if (this.#lastEnsure <= transaction.snapshot.timestamp) return newest.timestamp;
-    return Math.max(newest.timestamp, newest.chain.ensuredAt);
+    const { ensuredAt, ensuredAfter } = newest.chain;
+    // A commit that only protects is in no snapshot, so the order of beginning decides concurrency.
+    return transaction.sequence > ensuredAfter ? newest.timestamp : Math.max(newest.timestamp, ensuredAt);
   }
 
   /** Resolves a conflict, and returns whether the write will be installed. */

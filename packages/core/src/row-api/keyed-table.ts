@@ -1,12 +1,12 @@
 /** The rows of one table by their keys, as `tx.table` of an embedded store gives them. */
 
-import { KhonsuError } from "../errors.ts";
 import type { RowType } from "../row-codec/row-type.ts";
-import { ChangedRow, DELETED } from "../table/row-chunk.ts";
+import type { RowWrite } from "../table/row-write.ts";
 import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
 import type { RowChanges, RowTableContext } from "../transaction/transaction-context.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import { readRow, readRows } from "./row-access.ts";
+import { readExactRow, readRow, readRows } from "./row-access.ts";
+import { assignmentsOf, deletionOf, updateOf, upsertOf } from "./row-changes.ts";
 import { changeRows, visibleValue } from "./row-writes.ts";
 
 export class KeyedTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
@@ -55,55 +55,40 @@ export class KeyedTable<R extends object, K extends keyof R & string> implements
    */
   upsert(row: R): void {
     this.#state.checkWritable(this.#scope);
-    this.#type.checkNames(row);
-    const { format, keyColumn } = this.#type;
-    const kept = format.keep(row as Readonly<Record<string, unknown>>);
-    const plainKey = kept[keyColumn];
-    this.#change(plainKey, new ChangedRow(this.#type.keyFrom(plainKey), kept, -1));
+    this.#write(upsertOf(this.#type, row));
   }
 
   /**
-   * Changes some columns of a row, and returns whether the row was there. The key does not change: delete the
-   * row, and upsert another one.
+   * Changes some columns of a row, and returns whether the row was there. A column whose value is undefined
+   * stays as it is. The key does not change: delete the row, and upsert another one.
    *
    * @throws KhonsuError as `get` and `upsert`.
    */
   update(key: R[K], changes: RowChanges<R, K>): boolean {
     this.#state.checkWritable(this.#scope);
-    checkKeyUnchanged(this.#type.keyColumn, changes);
-    this.#type.checkNames(changes);
-    const row = this.get(key);
-    if (row === undefined) return false;
-    this.upsert(Object.assign(row, changes));
+    const assigned = assignmentsOf(this.#type, changes);
+    const found = readExactRow(this.#state, this.#name, this.#type, this.#type.keyFrom(key));
+    if (found === undefined) return false;
+    this.#write(updateOf(this.#type, found, assigned));
     return true;
   }
 
   /** Deletes the row with this key, which need not be there. */
   delete(key: R[K]): void {
     this.#state.checkWritable(this.#scope);
-    const found = this.#type.keyFrom(key);
+    const write = deletionOf(this.#type, key);
     const isAbsent = this.#state.entry(this.#name) === undefined && this.#isTableAbsent();
-    // Who learns that there is no table has read that.
-    if (isAbsent) readRow(this.#state, this.#name, this.#type, found);
-    else this.#change(key, DELETED, found);
+    // Record the table's absence in the read set.
+    if (isAbsent) readRow(this.#state, this.#name, this.#type, write.key!);
+    else this.#write(write);
   }
 
   #isTableAbsent(): boolean {
     return visibleValue(this.#state, this.#name) === undefined;
   }
 
-  #change(plainKey: unknown, row: ChangedRow, key = row.key): void {
-    const write = { key, row, plainKey };
+  #write(write: RowWrite): void {
     const { keyColumn, schema } = this.#type;
     changeRows(this.#state, this.#name, keyColumn, schema, [write], this.#policy);
   }
-}
-
-/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have the key column. */
-export function checkKeyUnchanged(keyColumn: string, changes: object): void {
-  if (!(keyColumn in changes)) return;
-  throw new KhonsuError(
-    "KHONSU_INVALID_BATCH",
-    `Cannot change ${JSON.stringify(keyColumn)}: it is the key of the row`,
-  );
 }

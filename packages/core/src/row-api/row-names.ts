@@ -23,9 +23,12 @@ const DELETE = { kind: "touch", isDeletion: true } as const;
 export function noteRowRead(state: TransactionState, table: string, row: RowKey): void {
   const { active } = state;
   if (active.reads === undefined) return;
-  // Under read committed it counts when a row was read (RW-11).
-  if (active.level === "read-committed") readRowNames(state, { table, row });
-  else if (state.rowReads === undefined) state.rowReads = [{ table, row }];
+  if (active.level === "read-committed") {
+    // The time of the read counts (RW-11).
+    readRowNames(state, { table, row });
+    state.firstRowReads ??= new Map();
+    if (!state.firstRowReads.has(table)) state.firstRowReads.set(table, state.host.manager.lastCommit);
+  } else if (state.rowReads === undefined) state.rowReads = [{ table, row }];
   else state.rowReads.push({ table, row });
 }
 

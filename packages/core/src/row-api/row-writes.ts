@@ -2,14 +2,13 @@
  * Puts changes of single rows into the write set of a transaction. The table itself is written only if rows
  * have no names: if the value is not yet a table by this key column (RW-9 in docs/spec/isolation.md).
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { Schema } from "apache-arrow";
 import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { ANY_COMMIT } from "../isolation/write-validation.ts";
-import { IncomingRows } from "../table/incoming-rows.ts";
-import { keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
-import { assertUnique, Rows } from "../table/rows.ts";
+import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-resolution.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
@@ -31,28 +30,6 @@ export function namedTable(state: TransactionState, key: string, keyColumn: stri
   return value instanceof Rows && value.keyColumn === keyColumn ? value : undefined;
 }
 
-/**
- * Upserts the rows of a batch one by one.
- *
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_SCHEMA_MISMATCH`.
- */
-export function upsertByName(
-  state: TransactionState,
-  key: string,
-  batch: RecordBatch,
-  policy: ConflictPolicy,
-  keyColumn: string,
-): void {
-  const column = keyColumnIndex(batch.schema, keyColumn, key);
-  const rows = new IncomingRows(batch, column);
-  assertUnique(rows, column, key);
-  const writes = Array.from({ length: batch.numRows }, (_, row): RowWrite => {
-    const changed = rows.rowAt(row);
-    return { key: changed.key, row: changed, plainKey: undefined };
-  });
-  if (writes.length > 0) changeRows(state, key, keyColumn, batch.schema, writes, policy);
-}
-
 /** @param schema that of the rows */
 export function changeRows(
   state: TransactionState,
@@ -65,7 +42,7 @@ export function changeRows(
   const former = state.entry(key);
   const old = former?.operation instanceof RowsOperation ? former.operation : undefined;
   const isNamed = former === undefined || former.operation.kind === "ensure" || old?.keyColumn === keyColumn;
-  const table = isNamed ? namedTable(state, key, keyColumn) : undefined;
+  let table = isNamed ? namedTable(state, key, keyColumn) : undefined;
   table?.checkSchema(schema, key);
   const isReadCommitted = state.active.level === "read-committed";
   const changes = new Array<RowChange>(writes.length);
@@ -73,15 +50,47 @@ export function changeRows(
     const write = writes[i]!;
     const baselines = isReadCommitted ? baselinesOf(state, key, write, old) : undefined;
     changes[i] = new RowChange(write, policy, baselines);
+    if (baselines?.row === ANY_COMMIT && wasReadWithoutName(state, key, write, old)) table = undefined;
   }
   const operation =
     table === undefined
       ? wholeWrite(state, former, key, keyColumn, schema, changes)
       : (old?.with(changes, schema) ?? new RowsOperation(key, keyColumn, schema, changes));
   const entry = new WriteEntry(key, operation, former?.expected, policy);
-  entry.baseline = former?.baseline;
+  entry.baseline = table === undefined ? wholeBaseline(state, key, former) : former?.baseline;
   entry.isReadBack = former?.isReadBack === true;
   state.writes.set(entry);
+}
+
+/**
+ * Under read committed, the newest commit that a write which replaces rows of the whole value may follow. It
+ * is fixed by the first such write after a read, since later reads do not change what was written (RW-11).
+ * Undefined at other levels.
+ */
+export function wholeBaseline(
+  state: TransactionState,
+  key: string,
+  former: Entry | undefined,
+): CommitTimestamp | undefined {
+  if (state.active.level !== "read-committed") return undefined;
+  const { baseline = ANY_COMMIT, operation } = former ?? {};
+  if (baseline !== ANY_COMMIT) return baseline;
+  let read = state.host.manager.baseline(state.active, key);
+  if (read === ANY_COMMIT) read = state.firstRowReads?.get(key) ?? ANY_COMMIT;
+  for (const { baselines } of operation instanceof RowsOperation ? operation.effective() : []) {
+    if (baselines !== undefined && baselines.row < read) read = baselines.row;
+  }
+  return read;
+}
+
+/** Whether the row was read as part of a value that had no names then, so only its key has a baseline. */
+function wasReadWithoutName(
+  { active, host }: TransactionState,
+  table: string,
+  { key }: RowWrite,
+  old: RowsOperation | undefined,
+): boolean {
+  return key !== null && old?.find(key) === undefined && host.manager.baseline(active, table) !== ANY_COMMIT;
 }
 
 /** The operation of `former`, which writes the whole key, with changes of rows behind it. */
@@ -96,10 +105,13 @@ function wholeWrite(
   const operation = former?.operation;
   if (operation instanceof MergeOperation) return operation.followedByChanges(keyColumn, schema, changes);
   if (operation instanceof RowsOperation) {
-    return MergeOperation.ofChanges(key, operation).followedByChanges(keyColumn, schema, changes);
+    const seen = visibleValue(state, key);
+    return MergeOperation.ofChanges(key, operation, seen).followedByChanges(keyColumn, schema, changes);
   }
   const rows = new RowsOperation(key, keyColumn, schema, changes);
-  if (operation?.kind !== "put" && operation?.kind !== "delete") return MergeOperation.ofChanges(key, rows);
+  if (operation?.kind !== "put" && operation?.kind !== "delete") {
+    return MergeOperation.ofChanges(key, rows, visibleValue(state, key));
+  }
   const value = rows.merge(operation.kind === "put" ? operation.value : undefined);
   state.host.hasTables = true;
   return value === undefined ? { kind: "delete" } : { kind: "put", value };

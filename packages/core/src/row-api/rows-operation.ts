@@ -6,10 +6,12 @@
 import type { Schema } from "apache-arrow";
 import { rebuildBatch } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { sameSchema } from "../arrow/same-schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { RowFormat } from "../row-codec/row-format.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { isSameKey } from "../table/key-places.ts";
-import { DELETED } from "../table/row-chunk.ts";
+import { type ChangedRow, DELETED } from "../table/row-chunk.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
@@ -104,6 +106,28 @@ export class RowsOperation {
       if (isSameKey(changes[i]!.key, key)) return changes[i];
     }
     return undefined;
+  }
+
+  /**
+   * The row as the transaction has changed it, which then counts as read back. Undefined: it is unchanged.
+   *
+   * @internal
+   */
+  readBack(key: KeyValue, format: RowFormat): ChangedRow | undefined {
+    const own = this.find(key);
+    if (own === undefined) return undefined;
+    format.checkSchema(this.#schema);
+    own.isReadBack = true;
+    return own.row;
+  }
+
+  /**
+   * Whether `with` may add these changes without a check against the table.
+   *
+   * @internal
+   */
+  continuesWith(keyColumn: string, schema: Schema): boolean {
+    return keyColumn === this.#keyColumn && (schema === this.#schema || sameSchema(schema, this.#schema));
   }
 
   /** One change for each row, in the order in which the rows were first written. */

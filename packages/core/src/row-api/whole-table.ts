@@ -1,77 +1,34 @@
 /**
- * The rows of one table by their keys, in a transaction that can only read and write tables as a whole. It
- * gives the same results as `KeyedTable`, and more conflicts.
+ * Rows of a table in a transaction that can only read and write tables as a whole. It gives the same results
+ * as a store that certifies rows, and more conflicts.
  */
-
+import type { RecordBatch } from "apache-arrow";
 import type { RowType } from "../row-codec/row-type.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { DELETED } from "../table/row-chunk.ts";
-import { tableOver, toBatch } from "../table/stored-value.ts";
-import type {
-  MergeOptions,
-  RowChanges,
-  RowTableContext,
-  TransactionContext,
-} from "../transaction/transaction-context.ts";
-import { checkKeyUnchanged } from "./keyed-table.ts";
+import { tableOver } from "../table/stored-value.ts";
+import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
+import type { TableAccess } from "./async-table.ts";
+import { exactRowOf } from "./row-access.ts";
 
-export class WholeTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
-  readonly #tx: Pick<TransactionContext, "read" | "upsert" | "update">;
-  readonly #name: string;
-  readonly #type: RowType<R, K>;
-  readonly #options: Pick<MergeOptions, "onConflict">;
-
-  constructor(
-    tx: Pick<TransactionContext, "read" | "upsert" | "update">,
-    name: string,
-    type: RowType<R, K>,
-    options: Pick<MergeOptions, "onConflict"> = {},
-  ) {
-    this.#tx = tx;
-    this.#name = name;
-    this.#type = type;
-    this.#options = options;
-  }
-
-  async get(key: R[K]): Promise<R | undefined> {
-    const found = this.#type.keyFrom(key);
-    const batch = await this.#tx.read(this.#name);
-    if (batch === undefined) return undefined;
-    this.#type.format.checkSchema(batch.schema);
-    const table = tableOver(batch, keyColumnIndex(batch.schema, this.#type.keyColumn, this.#name));
-    const place = table.find(found, this.#name);
-    return place < 0 ? undefined : (table.read(place, this.#type.format) as R);
-  }
-
-  async rows(): Promise<Iterable<R>> {
-    const batch = await this.#tx.read(this.#name);
-    return batch === undefined ? [] : this.#type.each([batch]);
-  }
-
-  upsert(row: R): void {
-    this.#type.checkNames(row);
-    const { keyColumn } = this.#type;
-    this.#tx.upsert(this.#name, this.#type.toBatch([row]), { ...this.#options, keyColumn });
-  }
-
-  async update(key: R[K], changes: RowChanges<R, K>): Promise<boolean> {
-    checkKeyUnchanged(this.#type.keyColumn, changes);
-    this.#type.checkNames(changes);
-    const row = await this.get(key);
-    if (row === undefined) return false;
-    this.upsert(Object.assign(row, changes));
-    return true;
-  }
-
-  async delete(key: R[K]): Promise<void> {
-    const found = this.#type.keyFrom(key);
-    const remove = (batch: Parameters<typeof toBatch>[0]) => {
-      const column = keyColumnIndex(batch.schema, this.#type.keyColumn, this.#name);
-      return toBatch(
-        tableOver(batch, column).apply([{ key: found, row: DELETED, plainKey: key }], this.#name),
-      );
-    };
-    if ((await this.get(key)) === undefined) return;
-    await this.#tx.update(this.#name, (batch) => batch && remove(batch), this.#options);
-  }
+export function wholeTableAccess<R extends object>(
+  tx: Pick<TransactionContext, "read" | "write" | "upsert">,
+  name: string,
+  type: RowType<R>,
+  options: Pick<MergeOptions, "onConflict"> = {},
+): TableAccess {
+  const { keyColumn } = type;
+  return {
+    find: async (key) => exactRowOf(await tx.read(name), name, type, key),
+    readAll: async () => tx.read(name),
+    write: ({ row: { source, row } }) => {
+      const rows = row < 0 ? type.toBatch([source as R]) : (source as RecordBatch).slice(row, row + 1);
+      tx.upsert(name, rows, { ...options, keyColumn });
+    },
+    prepareDeletion: async (write) => {
+      const batch = await tx.read(name);
+      if (batch === undefined || exactRowOf(batch, name, type, write.key!) === undefined) return () => {};
+      const table = tableOver(batch, keyColumnIndex(batch.schema, keyColumn, name));
+      return () => tx.write(name, table.apply([write], name).toBatch(), options);
+    },
+  };
 }

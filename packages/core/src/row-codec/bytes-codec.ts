@@ -29,6 +29,8 @@ export function bytesCodec(type: DataType): ValueCodec {
       return joined(type, pieces, isText);
     },
     read: isText ? (column, row) => textAt(column, row) ?? decoder.decode(slice(column, row)) : slice,
+    // U+FFFD may stand for bytes that are not UTF-8.
+    isExact: (value) => typeof value !== "string" || !value.includes("\ufffd"),
   };
 }
 

@@ -25,6 +25,8 @@ export interface ColumnCodec {
   write(values: readonly unknown[]): Data;
   /** The value of a row, null where it is null. */
   read(column: Data, row: number): unknown;
+  /** Whether writing a value that was read gives the same bits again. */
+  isExact(value: unknown): boolean;
 }
 
 const EMPTY = new Uint8Array(0);
@@ -69,6 +71,7 @@ export function columnCodec({ name, type, nullable }: Field): ColumnCodec {
       if (column.nullCount > 0 && !isBitSet(column.nullBitmap, column.offset + row)) return null;
       return codec.read(column, row);
     },
+    isExact: (value) => value === null || (codec.isExact?.(value) ?? true),
   };
 }
 

@@ -3,7 +3,7 @@
  * the same kind of objects.
  */
 
-import type { Data, Schema } from "apache-arrow";
+import { type Data, DataType, type Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import type { ColumnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
@@ -17,6 +17,8 @@ export class RowFormat {
   readonly schema: Schema;
   readonly names: readonly string[];
   readonly columns: readonly ColumnCodec[];
+  /** The columns whose values are typed arrays. */
+  readonly #arrayColumns: readonly string[];
   #makers: RowMakers;
   #rowsUntilCompiled = COMPILED_FROM_ROWS;
   /** The schema that was checked last. Its rows can be read. */
@@ -34,6 +36,7 @@ export class RowFormat {
       throw new KhonsuError("KHONSU_INVALID_BATCH", "Cannot make rows: columns have names, one each");
     }
     this.columns = codecsOf(schema);
+    this.#arrayColumns = schema.fields.filter(({ type }) => hasArrayValues(type)).map(({ name }) => name);
     this.#makers = loopingMakers(this.names, this.columns);
   }
 
@@ -54,6 +57,24 @@ export class RowFormat {
   /** A copy of a row that was kept, which the caller may change. */
   copy(row: KeptRow): Record<string, unknown> {
     return this.#makers.copy(row);
+  }
+
+  /** Replaces the typed arrays of a row by copies, so that changing them does not change the table. */
+  detach(row: Record<string, unknown>): Record<string, unknown> {
+    const names = this.#arrayColumns;
+    for (let i = 0; i < names.length; i++) {
+      const value = row[names[i]!] as Uint8Array | null;
+      // `Buffer.prototype.slice` does not copy.
+      if (value !== null) row[names[i]!] = Uint8Array.prototype.slice.call(value);
+    }
+    return row;
+  }
+
+  /** Whether writing a row that was read gives the same bits again. */
+  isExact(row: KeptRow): boolean {
+    const { names, columns } = this;
+    for (let i = 0; i < names.length; i++) if (!columns[i]!.isExact(row[names[i]!])) return false;
+    return true;
   }
 
   #makersForRow(): RowMakers {
@@ -84,4 +105,9 @@ export class RowFormat {
     }
     this.#lastSchema = schema;
   }
+}
+
+function hasArrayValues(type: DataType): boolean {
+  const isBytes = DataType.isBinary(type) || DataType.isLargeBinary(type) || DataType.isFixedSizeBinary(type);
+  return isBytes || DataType.isDecimal(type) || DataType.isInterval(type);
 }

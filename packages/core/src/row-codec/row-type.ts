@@ -1,7 +1,8 @@
 /** The columns of a table and its key column, with the type of its rows inferred. */
-import { type DataType, Field, type RecordBatch, Schema } from "apache-arrow";
-import { isKeyType, type KeyValue } from "../arrow/key-value.ts";
+import { DataType, Field, type RecordBatch, Schema } from "apache-arrow";
+import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
+import { warnOfUnknownOptions } from "../unknown-options.ts";
 import { plainKeyReader } from "./plain-columns.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
@@ -41,6 +42,7 @@ export function rowType<const C extends Columns, K extends keyof C & string>(
   columns: C,
   options: { readonly key: K },
 ): RowType<RowOf<C>, K> {
+  warnOfUnknownOptions("rowType", options, ["key"]);
   const fields = Object.entries(columns).map(([name, column]) =>
     "optional" in column ? new Field(name, column.optional, true) : new Field(name, column, false),
   );
@@ -74,19 +76,37 @@ export class RowType<R extends object, K extends keyof R & string = keyof R & st
   }
 
   /**
-   * The rows of the batches, made one by one.
+   * The rows of the batches, made one by one. Each loop over the result starts at the first row.
    *
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; during the loop `KHONSU_UNSUPPORTED_TYPE` for a key that a
+   *   number cannot hold exactly
    */
   each(batches: readonly RecordBatch[]): Iterable<R> {
     for (const { schema } of batches) this.format.checkSchema(schema);
-    return this.#each(batches);
+    // The result is an iterator too, for programs that call `next` or iterator helpers on it.
+    return Object.assign(this.#each(batches), { [Symbol.iterator]: () => this.#each(batches) });
   }
 
   *#each(batches: readonly RecordBatch[]): Generator<R, void, undefined> {
+    const mayRoundKeys = DataType.isTimestamp(this.schema.fields[this.#position]!.type);
     for (const batch of batches) {
-      for (let row = 0; row < batch.numRows; row++) yield this.row(batch, row);
+      const keyAt = mayRoundKeys ? keyReader(batch.data.children[this.#position]!) : undefined;
+      for (let index = 0; index < batch.numRows; index++) {
+        const row = this.format.detach(this.row(batch, index) as Record<string, unknown>);
+        if (keyAt !== undefined) this.#checkExactKey(row[this.keyColumn], keyAt(index));
+        yield row as R;
+      }
     }
+  }
+
+  /** Writing a row with a rounded key would add a second row (RW-15). */
+  #checkExactKey(value: unknown, stored: KeyValue | null): void {
+    if (this.#keyOf(value) === stored) return;
+    throw new KhonsuError(
+      "KHONSU_UNSUPPORTED_TYPE",
+      `Cannot read the row: a number of milliseconds cannot hold its key ${stored} of the column ` +
+        `${JSON.stringify(this.keyColumn)} exactly. Read the table as a batch, or store the key as Int64`,
+    );
   }
 
   /**

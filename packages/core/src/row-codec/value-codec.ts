@@ -15,6 +15,8 @@ export interface ValueCodec {
   /** The offsets, where the layout has some, and the values; those of nulls are undefined. */
   fill(values: readonly unknown[]): readonly [offsets: unknown, values: unknown];
   read(column: Data, row: number): unknown;
+  /** Whether writing a value that was read gives the same bits again. Default: it always does. */
+  isExact?(value: unknown): boolean;
 }
 
 const itself = (value: unknown): unknown => value;
@@ -72,5 +74,14 @@ export function floats(type: Float): ValueCodec {
   const accepts = (value: unknown) => typeof value === "number";
   const keep =
     type.precision === Precision.SINGLE ? (value: unknown) => Math.fround(value as number) : itself;
-  return { name: "numbers", accepts, keep, fill: (values) => fixed(type, values, 0), read: readElement };
+  const fill = (values: readonly unknown[]) => fixed(type, values, 0);
+  // JavaScript does not keep the payload of a NaN.
+  return {
+    name: "numbers",
+    accepts,
+    keep,
+    fill,
+    read: readElement,
+    isExact: (value) => !Number.isNaN(value),
+  };
 }

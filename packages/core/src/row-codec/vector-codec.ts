@@ -5,6 +5,7 @@
 import { Data, DataType, DateUnit, IntervalUnit, TimeUnit, Vector } from "apache-arrow";
 import type { ValueCodec } from "./value-codec.ts";
 
+const HALF_FLOAT_MAX = 65_504;
 const INT64_END = 2 ** 63;
 /** How many of a timestamp's units a millisecond has. */
 const UNITS_IN_MS: Readonly<Record<TimeUnit, number>> = {
@@ -32,11 +33,13 @@ export function byVector(type: DataType): ValueCodec {
     keep: (value) => read(columnOf([value]), 0),
     fill: (values) => [undefined, columnOf(values).values],
     read,
+    // A number of milliseconds cannot hold every timestamp, for example.
+    isExact: (value) => ArrayBuffer.isView(value),
   };
 }
 
 function vectorValues(type: DataType): Pick<ValueCodec, "name" | "accepts"> {
-  if (DataType.isFloat(type)) return { name: "numbers", accepts: (value) => typeof value === "number" };
+  if (DataType.isFloat(type)) return { name: `numbers up to ±${HALF_FLOAT_MAX}`, accepts: isHalfFloat };
   if (DataType.isDate(type)) {
     return type.unit === DateUnit.DAY
       ? moments("days", 1 / 86_400_000, 2 ** 31)
@@ -48,6 +51,11 @@ function vectorValues(type: DataType): Pick<ValueCodec, "name" | "accepts"> {
   const isYearMonth = DataType.isInterval(type) && type.unit === IntervalUnit.YEAR_MONTH;
   const { stride } = new Data(type, 0, 0, 0);
   return arrays(type.ArrayType, isYearMonth ? 2 : stride);
+}
+
+/** apache-arrow turns a finite number beyond the range into another finite number. */
+function isHalfFloat(value: unknown): boolean {
+  return typeof value === "number" && (!Number.isFinite(value) || Math.abs(value) <= HALF_FLOAT_MAX);
 }
 
 /** Milliseconds since 1970 that are a whole number of the type's units. */

@@ -9,6 +9,7 @@ import type { LoadProgress, Storage } from "../storage/storage.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-resolution.ts";
 import type { MergeOptions, ScanOptions, WriteOptions } from "../transaction/transaction-context.ts";
+import { warnOfUnknownOptions } from "../unknown-options.ts";
 import type { Runtime } from "./runtime.ts";
 
 /** The options of a transaction. The store's options are the defaults. */
@@ -102,10 +103,14 @@ export interface ScanPlan {
   readonly limit: number;
 }
 
+const SCAN_OPTIONS: readonly string[] = ["key", "prefix", "from", "to", "reverse", "limit"];
+
 export function scanPlan(options: ScanOptions): ScanPlan {
+  const range = toRange(options);
+  warnOfUnknownOptions("scan", options, SCAN_OPTIONS);
   const { limit = Number.POSITIVE_INFINITY, reverse = false } = options;
   if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);
-  return { range: toRange(options), isReverse: reverse, limit };
+  return { range, isReverse: reverse, limit };
 }
 
 export type UpsertPolicy = ConflictPolicy & { readonly keyColumn: string };

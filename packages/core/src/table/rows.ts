@@ -317,7 +317,7 @@ export class Rows implements KeyedPlaces, RowTable {
    *
    * @internal
    */
-  read(place: number, format: RowFormat): object | undefined {
+  read(place: number, format: RowFormat): Record<string, unknown> | undefined {
     const { chunkBits } = this.#shape;
     const chunk = this.#contents.chunks.at(place >>> chunkBits);
     if (chunk === undefined) return undefined;

@@ -8,7 +8,9 @@ import type { RecordBatch } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { WriteEntry } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
+import { resolveByRow } from "../row-api/first-changes.ts";
 import { appendRows, type StoredValue, toBatch } from "../table/stored-value.ts";
+import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
 
 export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
@@ -30,6 +32,10 @@ export function resolveConflict(
   committedAt: CommitTimestamp,
 ): Resolution<StoredValue> {
   const { onConflict } = entry.policy;
+  if (entry.operation instanceof MergeOperation && entry.operation.onlyChanges !== undefined) {
+    const resolution = resolveByRow(entry.key, entry.operation.onlyChanges, entry.operation.seen, committed);
+    if (resolution !== undefined) return resolution;
+  }
   if (onConflict === "fail") return { kind: "abort" };
   if (onConflict === "ignore") return { kind: "drop" };
   if (entry.operation.kind === "touch" || entry.operation.kind === "guard") {

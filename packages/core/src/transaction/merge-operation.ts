@@ -24,6 +24,9 @@ export class MergeOperation {
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
   #last: { readonly base: StoredValue | undefined; readonly result: StoredValue } | undefined = undefined;
 
+  /** For changes of single rows alone: the value that the transaction saw when it made the first one. */
+  seen: StoredValue | undefined = undefined;
+
   private constructor(key: string, steps: readonly Step[], beforeChanges?: MergeOperation) {
     this.#beforeChanges = beforeChanges;
     this.#key = key;
@@ -39,8 +42,10 @@ export class MergeOperation {
   }
 
   /** The same changes of rows, as a write of the whole table. */
-  static ofChanges(key: string, changes: RowsOperation): MergeOperation {
-    return new MergeOperation(key, [changes]);
+  static ofChanges(key: string, changes: RowsOperation, seen?: StoredValue): MergeOperation {
+    const operation = new MergeOperation(key, [changes]);
+    operation.seen = seen;
+    return operation;
   }
 
   /** @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, where the rows do not fit the former ones. */
@@ -56,12 +61,11 @@ export class MergeOperation {
 
   followedByChanges(keyColumn: string, schema: Schema, changes: RowChange[]): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
-    if (last instanceof RowsOperation && last.keyColumn === keyColumn) {
-      return new MergeOperation(
-        this.#key,
-        [...this.#steps.slice(0, -1), last.with(changes, schema)],
-        this.#beforeChanges,
-      );
+    if (last instanceof RowsOperation && last.continuesWith(keyColumn, schema)) {
+      const steps = [...this.#steps.slice(0, -1), last.with(changes, schema)];
+      const next = new MergeOperation(this.#key, steps, this.#beforeChanges);
+      next.seen = this.seen;
+      return next;
     }
     const step = new RowsOperation(this.#key, keyColumn, schema, changes);
     return new MergeOperation(this.#key, [...this.#steps, step], this);
@@ -71,6 +75,11 @@ export class MergeOperation {
   get lastChanges(): RowsOperation | undefined {
     const last = this.#steps[this.#steps.length - 1];
     return last instanceof RowsOperation ? last : undefined;
+  }
+
+  /** The changes of single rows, if the operation consists of nothing else. */
+  get onlyChanges(): RowsOperation | undefined {
+    return this.#steps.length === 1 ? this.lastChanges : undefined;
   }
 
   /** As `merge` without `lastChanges`. The result is remembered while more rows are changed. */

@@ -20,7 +20,9 @@ export function runBody<T, R>(
 ): BodyOutcome<R> | Promise<BodyOutcome<R>> {
   try {
     const running = body(handle);
-    return isPromise(running) ? awaitBody(state, running, abort) : succeeded(state, running);
+    if (isPromise(running)) return awaitBody(state, running, abort);
+    const finishing = withOperations(state, running);
+    return finishing === undefined ? succeeded(state, running) : awaitBody(state, finishing, abort);
   } catch (error) {
     return failed(state, error);
   }
@@ -40,12 +42,26 @@ async function awaitBody<R>(
     }
   });
   try {
-    return succeeded(state, await (abort === undefined ? running : abort.race(running)));
+    const result = await (abort === undefined ? running : abort.race(running));
+    const finishing = withOperations(state, result);
+    if (finishing !== undefined) await (abort === undefined ? finishing : abort.race(finishing));
+    return succeeded(state, result);
   } catch (error) {
     return failed(state, failure === undefined ? error : failure.error);
   } finally {
     forget?.();
   }
+}
+
+/** The result, once the operations that the body did not await have ended. Undefined: there are none. */
+function withOperations<R>(state: ScopedState, result: R): Promise<R> | undefined {
+  const finishing = state.wantsRetry ? undefined : state.finishOperations();
+  return finishing === undefined ? undefined : resolveAfter(finishing, result);
+}
+
+async function resolveAfter<R>(finishing: Promise<void>, result: R): Promise<R> {
+  await finishing;
+  return result;
 }
 
 /** A body that has called `retry` waits, even if it has caught what `retry` throws. */

@@ -8,6 +8,7 @@
  */
 import { KhonsuError } from "../errors.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { OperationQueue } from "./operation-queue.ts";
 
 export type TransactionStatus = "open" | "committing" | "committed" | "rolled back";
 
@@ -65,6 +66,8 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   /** Undefined before the first savepoint, because few transactions have one. */
   #savepointsMade: Savepoint[] | undefined = undefined;
   #lastScope = 0;
+  /** Undefined in a transaction whose operations are all synchronous. */
+  #operations: OperationQueue | undefined = undefined;
 
   constructor(host: H, isManaged: boolean) {
     this.host = host;
@@ -107,6 +110,41 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
       const why = "transact commits when its body returns, and rolls back when it throws";
       throw new KhonsuError("KHONSU_TRANSACTION_BUSY", `Cannot ${what} by hand: ${why}`);
     }
+  }
+
+  /** @internal */
+  get operations(): OperationQueue {
+    this.#operations ??= new OperationQueue();
+    return this.#operations;
+  }
+
+  /**
+   * Starts a write that returns a promise. If it is refused and the caller ignores that, the commit fails.
+   *
+   * @internal
+   */
+  startWrite<R>(scope: number, start: () => Promise<R>): Promise<R> {
+    try {
+      this.checkWritable(scope);
+      return start();
+    } catch (error) {
+      return this.status === "open" ? this.operations.refuse(error) : Promise.reject(error);
+    }
+  }
+
+  /**
+   * As `OperationQueue.finish`. A store calls it before a manual commit.
+   *
+   * @internal
+   */
+  finishOperations(): Promise<void> | undefined {
+    return this.#operations?.finish();
+  }
+
+  /** Savepoints keep their position among operations that are still waiting. */
+  #inOrder(apply: () => void): void {
+    if (this.#operations === undefined) apply();
+    else this.#operations.write(apply);
   }
 
   get #savepoints(): Savepoint[] {
@@ -184,22 +222,26 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   }
 
   #mark(name: string | undefined): Savepoint {
-    return {
+    const savepoint = {
       name,
-      mark: this.writes.savepoint(),
+      mark: 0,
       commitHooks: this.commitHooks?.length ?? 0,
       rollbackHooks: this.rollbackHooks?.length ?? 0,
     };
+    this.#inOrder(() => {
+      savepoint.mark = this.writes.savepoint();
+    });
+    return savepoint;
   }
 
   #rollbackTo(savepoint: Savepoint): void {
-    this.writes.rollbackTo(savepoint.mark);
+    this.#inOrder(() => this.writes.rollbackTo(savepoint.mark));
     if (this.commitHooks !== undefined) this.commitHooks.length = savepoint.commitHooks;
     this.runRollbackHooks(savepoint.rollbackHooks);
   }
 
   #releaseFrom(index: number): void {
-    for (const _ of this.#savepoints.splice(index)) this.writes.release();
+    for (const _ of this.#savepoints.splice(index)) this.#inOrder(() => this.writes.release());
   }
 
   /** The position of the newest savepoint with this name in the innermost scope. */

@@ -38,10 +38,15 @@ export interface WriteOptions extends MergeOptions {
   readonly ifAbsent?: boolean | undefined;
 }
 
-/** New values for some columns of a row, its key apart. */
-export type RowChanges<R extends object, K extends keyof R> = Partial<Omit<R, K>>;
+/** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
+export type RowChanges<R extends object, K extends keyof R> = {
+  [N in Exclude<keyof R, K>]?: R[N] | undefined;
+};
 
-/** The rows of a table by their keys. A body that awaits all but `upsert` runs in every kind of store. */
+/**
+ * The rows of a table by their keys. A body that awaits the results it uses runs in every kind of store.
+ * Operations take effect in the order of their calls, and the commit waits for those that were not awaited.
+ */
 export interface RowTableContext<R extends object, K extends keyof R> {
   /** The row with this key; undefined if it is not there. */
   get(key: R[K]): MaybePromise<R | undefined>;

@@ -4,7 +4,8 @@
  */
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
-import { WholeTable } from "../row-api/whole-table.ts";
+import { AsyncTable } from "../row-api/async-table.ts";
+import { wholeTableAccess } from "../row-api/whole-table.ts";
 import type { RowType } from "../row-codec/row-type.ts";
 import { isResolverRunning } from "./resolver.ts";
 import type { ScopedState, TransactionStatus } from "./scoped-state.ts";
@@ -35,7 +36,8 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   ): RowTableContext<R, K> {
     this.state.checkUsable(this.scope);
     checkKey(key);
-    return new WholeTable(this as unknown as TransactionContext, key, type, options);
+    const access = wholeTableAccess(this as unknown as TransactionContext, key, type, options);
+    return new AsyncTable(this.state, this.scope, type, access);
   }
 
   get status(): TransactionStatus {

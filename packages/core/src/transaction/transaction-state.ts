@@ -41,6 +41,8 @@ export class TransactionState extends ScopedState<TransactionHost> {
   readonly writes = new WriteSet<StoredValue, ConflictPolicy>();
   /** The rows that were read and whose names are not looked up yet. Undefined until a row is read. */
   rowReads: RowRead[] | undefined = undefined;
+  /** Only under read committed: for each table, the last commit when its first row was read by key. */
+  firstRowReads: Map<string, CommitTimestamp> | undefined = undefined;
 
   constructor(
     host: TransactionHost,

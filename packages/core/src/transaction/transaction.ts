@@ -12,6 +12,7 @@ import type { RowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import { toBatch, toTable } from "../table/stored-value.ts";
 import type { Entry } from "./conflict-resolution.ts";
+import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted, readOwn, readValue } from "./reads.ts";
 import { scanRange } from "./scan.ts";
 import type {
@@ -58,8 +59,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   get ignoredKeys(): readonly string[] {
     const { status, writes } = this.#state;
     if (status !== "committed" && status !== "committing") return [];
-    const isIgnored = ({ isIgnored, operation }: Entry) =>
-      isIgnored || (operation instanceof RowsOperation && operation.hasIgnored);
+    const isIgnored = ({ isIgnored, operation }: Entry) => {
+      const rows = operation instanceof MergeOperation ? operation.onlyChanges : operation;
+      return isIgnored || (rows instanceof RowsOperation && rows.hasIgnored);
+    };
     return writes.entries.filter(isIgnored).map((entry) => entry.key);
   }
 

@@ -4,9 +4,10 @@
 import type { RecordBatch } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
-import { ANY_COMMIT, versionMismatch } from "../isolation/write-validation.ts";
+import { versionMismatch } from "../isolation/write-validation.ts";
 import { checkKey } from "../key.ts";
-import { namedTable, ROWS_BY_NAME_MAX, upsertByName } from "../row-api/row-writes.ts";
+import { upsertsOf } from "../row-api/row-changes.ts";
+import { changeRows, namedTable, ROWS_BY_NAME_MAX, wholeBaseline } from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
 import { checkExpectation, mergePolicy } from "../store/options.ts";
 import { appendRows, type StoredValue } from "../table/stored-value.ts";
@@ -30,14 +31,8 @@ export function put(
   const expected =
     options === undefined ? former?.expected : (expect(state, key, options) ?? former?.expected);
   const entry = new WriteEntry(key, operation, expected, policy);
-  const { active } = state;
-  if (active.level === "read-committed") {
-    // An expected version has just been read. Without one, a second write replaces the same commit as the
-    // first, if the key had been read by then.
-    const { baseline = ANY_COMMIT } = former ?? {};
-    const isNewlyRead = baseline === ANY_COMMIT || expected !== former?.expected;
-    entry.baseline = isNewlyRead ? state.host.manager.baseline(active, key) : baseline;
-  }
+  // An expected version has just been read, so it replaces the baseline of an earlier write.
+  entry.baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
   setEntry(state, entry, former);
 }
 
@@ -56,7 +51,8 @@ export function addRows(
   checkKey(key);
   const batch = toRecordBatch(rows);
   if (keyColumn !== undefined && changesRows(state, key, batch, policy, keyColumn)) {
-    upsertByName(state, key, batch, policy, keyColumn);
+    const writes = upsertsOf(batch, keyColumn, key);
+    if (writes.length > 0) changeRows(state, key, keyColumn, batch.schema, writes, policy);
     return;
   }
   // The result may be a table.
@@ -64,8 +60,9 @@ export function addRows(
   const former = state.entry(key);
   const operation = mergeInto(former, key, batch, keyColumn);
   const entry = new WriteEntry(key, operation, former?.expected, policy);
-  // Rows that are added to a write of this transaction become part of that write, and keep its baseline.
-  entry.baseline = former?.baseline;
+  // Appended rows replace nothing, so they keep the baseline of the write that they become part of.
+  const replacesRows = keyColumn !== undefined || former?.operation instanceof RowsOperation;
+  entry.baseline = replacesRows ? wholeBaseline(state, key, former) : former?.baseline;
   setEntry(state, entry, former);
 }
 
@@ -78,10 +75,12 @@ function changesRows(
   keyColumn: string,
 ): boolean {
   // A resolver function decides about the whole table.
-  if (!state.host.hasTables || numRows > ROWS_BY_NAME_MAX || typeof onConflict === "function") return false;
+  if (numRows > ROWS_BY_NAME_MAX || typeof onConflict === "function") return false;
   const former = state.entry(key)?.operation;
   const isWhole = former !== undefined && former.kind !== "ensure" && !(former instanceof RowsOperation);
-  return !isWhole && namedTable(state, key, keyColumn) !== undefined;
+  if (isWhole) return onConflict === "ignore" && former instanceof MergeOperation && numRows > 0;
+  // `ignore` decides for each row, also before the rows have names.
+  return (onConflict === "ignore" && numRows > 0) || namedTable(state, key, keyColumn) !== undefined;
 }
 
 /** Protects a key from changes by others. A key that the transaction writes is protected already. */

@@ -41,7 +41,9 @@ export class ModelStore {
   readonly commits: Contents[] = [new Map()];
   /** The commits that changed each key, the first being 0. */
   readonly versions = new Map<string, number[]>(KEYS.map((key) => [key, [0]]));
-  readonly ensuredAt = new Map<string, number>();
+  /** A commit that only protects lies between two timestamps. It meets the transactions begun before it. */
+  readonly ensured = new Map<string, { at: number; begun: number }>();
+  begun = 0;
 
   get last(): number {
     return this.commits.length - 1;
@@ -56,8 +58,9 @@ export class ModelStore {
     return this.commits[timestamp]!.get(key);
   }
 
-  touchedAt(key: string): number {
-    return Math.max(this.versionAt(key, this.last), this.ensuredAt.get(key) ?? 0);
+  touchedAt(key: string, sequence: number): number {
+    const { at = 0, begun = 0 } = this.ensured.get(key) ?? {};
+    return Math.max(this.versionAt(key, this.last), sequence <= begun ? at : 0);
   }
 }
 
@@ -72,6 +75,7 @@ export class ModelTransaction {
   readonly setup: Setup;
   readonly snapshot: number;
   readonly reads = new Map<string, Read>();
+  readonly #sequence: number;
   readonly #store: ModelStore;
   readonly #lastReadAt = new Map<string, number>();
   #entries = new Map<string, Entry>();
@@ -79,6 +83,7 @@ export class ModelTransaction {
 
   constructor(store: ModelStore, setup: Setup) {
     this.#store = store;
+    this.#sequence = ++store.begun;
     this.setup = setup;
     this.snapshot = store.last;
   }
@@ -181,7 +186,7 @@ export class ModelTransaction {
       if (!isExpected(entry.expected, base, store.versionAt(key, store.last))) {
         refusals.add("KHONSU_VERSION_MISMATCH");
       }
-      const isConflict = store.touchedAt(key) > (entry.baseline ?? this.#baseline(key));
+      const isConflict = store.touchedAt(key, this.#sequence) > (entry.baseline ?? this.#baseline(key));
       if (!isConflict) {
         if (entry.kind !== "ensure") installs.set(key, entry.apply(base));
         continue;
@@ -209,7 +214,8 @@ export class ModelTransaction {
       }
       store.commits.push(contents);
     }
-    for (const [key, { kind }] of this.#entries) if (kind === "ensure") store.ensuredAt.set(key, store.last);
+    const ensured = { at: store.last + (installs.size > 0 ? 0 : 0.5), begun: store.begun };
+    for (const [key, { kind }] of this.#entries) if (kind === "ensure") store.ensured.set(key, ensured);
   }
 
   /** What the transaction sees as committed. */

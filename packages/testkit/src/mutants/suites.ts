@@ -7,6 +7,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
+  "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
   shifts: async () => (await import("../../mutants/shifts.ts")).shiftsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,

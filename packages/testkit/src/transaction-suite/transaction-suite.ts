@@ -10,9 +10,12 @@ import { one, rows, rowsIn, valueIn } from "./batches.ts";
 import { BY_HAND_CASES } from "./by-hand-cases.ts";
 import { ENDING_CASES } from "./ending-cases.ts";
 import { interleave } from "./interleave.ts";
+import { LOST_UPDATE_CASES } from "./lost-update-cases.ts";
 import { MISUSE_CASES } from "./misuse-cases.ts";
+import { ORDER_CASES } from "./order-cases.ts";
 import { READ_COMMITTED_CASES } from "./read-committed-cases.ts";
 import { ROW_CASES } from "./row-cases.ts";
+import { ROW_VALUE_CASES } from "./row-value-cases.ts";
 import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStore, SuiteStores } from "./store.ts";
 
@@ -33,6 +36,9 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...ENDING_CASES,
     ...READ_COMMITTED_CASES,
     ...ROW_CASES,
+    ...ROW_VALUE_CASES,
+    ...ORDER_CASES,
+    ...LOST_UPDATE_CASES,
   })) {
     test(name, async () => {
       const stores = await open();

@@ -1,0 +1,72 @@
+// Bugs in the order of operations and in the row API. The transaction suite must notice each one.
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const core = (file: string) => `packages/core/src/${file}`;
+const session = (file: string) => `packages/cluster/src/session/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "is-14-commit-does-not-wait",
+    description: "The commit does not wait for an update that the body did not await.",
+    file: core("transaction/run-body.ts"),
+    search: "state.wantsRetry ? undefined : state.finishOperations()",
+    replace: "state.wantsRetry ? state.finishOperations() : undefined",
+  },
+  {
+    name: "is-14-write-overtakes",
+    description: "A write takes effect before an earlier update that is still reading.",
+    file: core("transaction/operation-queue.ts"),
+    search: "if (this.isIdle) {\n      apply();",
+    replace: "if (this.#failures.length >= 0) {\n      apply();",
+  },
+  {
+    name: "is-14-failure-ignored",
+    description: "The rest of a transaction commits after an update failed unnoticed.",
+    file: core("transaction/operation-queue.ts"),
+    search: "if (failure !== undefined) throw failure.error;",
+    replace: "void failure;",
+  },
+  {
+    name: "rw-11-whole-write-ignores-row-reads",
+    description: "Under read committed, a write of the whole table is not based on reads of its rows.",
+    file: core("row-api/row-writes.ts"),
+    search: "read = state.firstRowReads?.get(key) ?? ANY_COMMIT;",
+    replace: "read = ANY_COMMIT;",
+  },
+  {
+    name: "rw-11-cluster-ignores-row-reads",
+    description: "The same in a cluster.",
+    file: session("cluster-state.ts"),
+    search: "(this.reads.rows.firstVersion(key) ?? basis)",
+    replace: "basis",
+  },
+  {
+    name: "rw-14-update-rounds",
+    description: "An update writes the other columns back as JavaScript values.",
+    file: core("row-codec/row-format.ts"),
+    search: "if (!columns[i]!.isExact(row[names[i]!])) return false;",
+    replace: "if (columns[i] === undefined) return false;",
+  },
+  {
+    name: "rw-15-key-rounded",
+    description: "A row is read with a rounded key.",
+    file: core("row-codec/row-type.ts"),
+    search: "if (this.#keyOf(value) === stored) return;",
+    replace: "if (value !== undefined) return;",
+  },
+];
+
+export const rowApiMutants: MutantSuite = {
+  packages: ["core", "cluster"],
+  trial: {
+    kind: "command",
+    command: [
+      "sh",
+      "-c",
+      "node_modules/.bin/vitest run --root packages/testkit --bail=1 src/transaction-suite",
+    ],
+    minutesMax: 5,
+  },
+  mutants,
+};

@@ -1,0 +1,83 @@
+/** No combination of a read and a write loses an update under read committed (RW-11). */
+import assert from "node:assert/strict";
+import type { TransactionContext } from "@khonsu/core";
+import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
+import { one } from "./batches.ts";
+import { interleave } from "./interleave.ts";
+import { type Cases, rejectsWith, run, setUp } from "./steps.ts";
+
+type Step<T> = (tx: TransactionContext, n: number) => T | Promise<T>;
+
+const upsertBatch = (tx: TransactionContext, n: number) =>
+  tx.upsert("accounts", Account.toBatch([account(1, n)]));
+const upsertRow = (tx: TransactionContext, n: number) => accountsOf(tx).upsert(account(1, n));
+const append = (tx: TransactionContext) => tx.append("accounts", Account.toBatch([account(9)]));
+
+const READS: Readonly<Record<string, Step<number>>> = {
+  get: async (tx) => (await accountsOf(tx).get(1))!.n,
+  read: async (tx) => Account.row((await tx.read("accounts"))!).n,
+};
+
+const WRITES: Readonly<Record<string, Step<unknown>>> = {
+  "table.upsert": upsertRow,
+  "tx.upsert": upsertBatch,
+  write: (tx, n) => tx.write("accounts", Account.toBatch([account(1, n), account(2)])),
+  "append, table.upsert": (tx, n) => [append(tx), upsertRow(tx, n)],
+  "append, tx.upsert": (tx, n) => [append(tx), upsertBatch(tx, n)],
+  "table.upsert, append": (tx, n) => [upsertRow(tx, n), append(tx)],
+  "tx.upsert, append, get": (tx, n) => Promise.all([upsertBatch(tx, n), append(tx), accountsOf(tx).get(2)]),
+  "tx.upsert, read": (tx, n) => Promise.all([upsertBatch(tx, n), tx.read("accounts")]),
+  "table.upsert, delete, append": (tx, n) =>
+    Promise.all([upsertRow(tx, n), accountsOf(tx).delete(2), append(tx)]),
+};
+
+function lostUpdateCase(read: Step<number>): Cases[string] {
+  return async (stores) => {
+    for (const [name, write] of Object.entries(WRITES)) {
+      for (const isWrittenWhole of [false, true]) {
+        await openAccounts(stores);
+        if (isWrittenWhole) await run(stores, (tx) => WRITES.write!(tx, 0));
+        let n = 0;
+        await interleave(stores, {
+          before: async (tx) => {
+            n = await read(tx, 0);
+          },
+          other: async (tx) => void (await accountsOf(tx).update(1, { n: 1 })),
+          after: async (tx) => void (await write(tx, n + 1)),
+          options: { isolation: "read-committed" },
+        });
+        assert.equal((await allAccounts(stores))[0]!.n, 2, `${name}, written whole: ${isWrittenWhole}`);
+      }
+    }
+  };
+}
+
+export const LOST_UPDATE_CASES: Cases = {
+  "read committed loses no update after a read of the row": lostUpdateCase(READS.get!),
+  "read committed loses no update after a read of the table": lostUpdateCase(READS.read!),
+
+  "under read committed, tx.upsert does not conflict with a change of another row": async (stores) => {
+    await openAccounts(stores);
+    const attempts = await interleave(stores, {
+      before: async (tx) => void (await accountsOf(tx).get(1)),
+      other: async (tx) => void (await accountsOf(tx).update(2, { n: 1 })),
+      after: (tx) => upsertBatch(tx, 5),
+      options: { isolation: "read-committed" },
+    });
+    assert.equal(attempts, 1);
+    assert.deepEqual(await allAccounts(stores), [account(1, 5), account(2, 1)]);
+  },
+
+  "a commit that only ensures a key conflicts with an open writer, and not with a later one": async (
+    stores,
+  ) => {
+    await setUp(stores, { a: 1 });
+    const writer = stores.first.begin({ isolation: "repeatable-read" });
+    await stores.settle(Promise.resolve(writer.read("a")));
+    writer.write("a", one(2));
+    await stores.settle(stores.second.transact((tx) => tx.ensure("a")));
+    await rejectsWith(stores.settle(writer.commit()), "KHONSU_WRITE_CONFLICT");
+    const later = stores.second.transact(async (tx) => tx.update("a", () => one(3)), { maxRetries: 0 });
+    await stores.settle(later);
+  },
+};

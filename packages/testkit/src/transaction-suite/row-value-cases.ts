@@ -1,0 +1,145 @@
+/** The row API keeps stored values intact, and refuses what it cannot store. */
+import assert from "node:assert/strict";
+import { optional, rowType } from "@khonsu/core";
+import {
+  Binary,
+  Decimal,
+  FixedSizeBinary,
+  Float16,
+  Int32,
+  makeData,
+  RecordBatch,
+  Struct,
+  TimestampNanosecond,
+  Utf8,
+} from "apache-arrow";
+import { account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
+import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
+
+const NANOSECONDS = 1_772_359_200_123_456_789n;
+const tick = { id: new Int32(), at: new TimestampNanosecond(), text: new Utf8(), n: new Int32() };
+const Tick = rowType(tick, { key: "id" });
+
+/** One row with values that JavaScript cannot hold: nanoseconds, and text that is not UTF-8. */
+function exactTick(): RecordBatch {
+  const children = [
+    makeData({ type: tick.id, data: Int32Array.of(1) }),
+    makeData({ type: tick.at, data: BigInt64Array.of(NANOSECONDS), length: 1 }),
+    makeData({ type: tick.text, data: Uint8Array.of(0xe9), valueOffsets: Int32Array.of(0, 1), length: 1 }),
+    makeData({ type: tick.n, data: Int32Array.of(0) }),
+  ];
+  return new RecordBatch(
+    Tick.schema,
+    makeData({ type: new Struct(Tick.schema.fields), length: 1, children }),
+  );
+}
+
+export const ROW_VALUE_CASES: Cases = {
+  "update keeps the exact bits of the columns that it does not name": async (stores) => {
+    await run(stores, (tx) => tx.write("ticks", exactTick()));
+    for (const n of [1, 3]) {
+      await run(stores, async (tx) => {
+        await tx.table("ticks", Tick).update(1, { n });
+        await tx.table("ticks", Tick).update(1, { n: n + 1 });
+      });
+    }
+    const [, at, text, n] = (await run(stores, (tx) => tx.read("ticks")))!.data.children;
+    assert.deepEqual([at!.values[0], text!.values[0], n!.values[0]], [NANOSECONDS, 0xe9, 4]);
+  },
+
+  "a row whose key a number cannot hold is refused, not rounded": async (stores) => {
+    await run(stores, (tx) => tx.write("ticks", exactTick()));
+    const reading = run(stores, async (tx) => [
+      ...(await tx.table("ticks", rowType(tick, { key: "at" })).rows()),
+    ]);
+    await rejectsWith(reading, "KHONSU_UNSUPPORTED_TYPE");
+  },
+
+  "undefined in update leaves the column unchanged, and null erases it": async (stores) => {
+    await openAccounts(stores);
+    await run(stores, async (tx) => {
+      for (const id of [1, 2]) await accountsOf(tx).update(id, { note: "gift" });
+      await accountsOf(tx).update(1, { n: 5, note: undefined });
+      await accountsOf(tx).update(2, { n: undefined, note: null });
+    });
+    assert.deepEqual(await allAccounts(stores), [account(1, 5, "gift"), account(2)]);
+  },
+
+  "changing the arrays of a row that was read does not change the table": async (stores) => {
+    const columns = { id: new Int32(), a: new Binary(), b: new FixedSizeBinary(1), c: new Decimal(0, 9) };
+    const Blob = rowType(columns, { key: "id" });
+    const blob = (id: number) => ({ id, a: Uint8Array.of(0), b: Uint8Array.of(0), c: new Uint32Array(4) });
+    const many = Array.from({ length: 100 }, (_, id) => blob(id));
+    await run(stores, (tx) => tx.write("blobs", Blob.toBatch(many)));
+    await run(stores, (tx) => tx.table("blobs", Blob).upsert(blob(1)));
+    await run(stores, async (tx) => {
+      const blobs = tx.table("blobs", Blob);
+      blobs.upsert(blob(2));
+      const read = [await blobs.get(0), await blobs.get(1), await blobs.get(2), ...(await blobs.rows())];
+      for (const row of read) for (const array of [row!.a, row!.b, row!.c]) array[0] = 1;
+    });
+    const rows = await run(stores, (tx) => tx.table("blobs", Blob).rows());
+    assert.deepEqual(
+      new Set(Array.from(rows, ({ a, b, c }) => `${a[0]} ${b[0]} ${c[0]}`)),
+      new Set(["0 0 0"]),
+    );
+  },
+
+  "a number beyond the range of a half float is refused": async (stores) => {
+    const Feature = rowType({ id: new Int32(), value: new Float16() }, { key: "id" });
+    const put = (value: number) =>
+      run(stores, (tx) => tx.table("features", Feature).upsert({ id: 1, value }));
+    for (const value of [65_520, 70_000, -1e10]) await rejectsWith(put(value), "KHONSU_INVALID_BATCH");
+    for (const value of [65_504, Number.NEGATIVE_INFINITY]) {
+      await put(value);
+      assert.equal((await run(stores, (tx) => tx.table("features", Feature).get(1)))?.value, value);
+    }
+  },
+
+  "a schema mismatch names the column": async (stores) => {
+    await openAccounts(stores);
+    const Other = rowType({ id: new Int32(), n: new Utf8(), note: optional(new Utf8()) }, { key: "id" });
+    const row = { id: 3, n: "much", note: null };
+    const mismatch = { code: "KHONSU_SCHEMA_MISMATCH", message: /"n": Utf8/ };
+    await assert.rejects(
+      run(stores, (tx) => tx.table("accounts", Other).upsert(row)),
+      mismatch,
+    );
+    await assert.rejects(
+      run(stores, (tx) => tx.upsert("accounts", Other.toBatch([row]))),
+      mismatch,
+    );
+    await assert.rejects(
+      run(stores, (tx) => tx.append("accounts", Other.toBatch([row]))),
+      mismatch,
+    );
+  },
+
+  "rows of two row types with different columns are refused, not written with the columns of one": async (
+    stores,
+  ) => {
+    const Other = rowType({ id: new Int32(), other: optional(new Int32()) }, { key: "id" });
+    const writing = run(stores, (tx) => {
+      accountsOf(tx).upsert(account(1, 5));
+      tx.table("accounts", Other).upsert({ id: 2, other: 1 });
+    });
+    await rejectsWith(writing, "KHONSU_SCHEMA_MISMATCH");
+  },
+
+  "the result of rows() can be iterated twice": async (stores) => {
+    await openAccounts(stores);
+    const rows = await run(stores, (tx) => accountsOf(tx).rows());
+    assert.deepEqual([[...rows].length, [...rows].length], [2, 2]);
+  },
+
+  "a scan refuses text or an array in place of its options": async (stores) => {
+    await setUp(stores, { a: 1 });
+    for (const options of ["session/", ["a"], /a/, null, 7]) {
+      const deleting = run(stores, async (tx) => {
+        for (const key of await keysOf(tx, options as never)) tx.delete(key);
+      });
+      await rejectsWith(deleting, "KHONSU_INVALID_RANGE");
+    }
+    assert.equal(await look(stores, "a"), 1);
+  },
+};
