@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reportFrom } from "../src/client/status/fetch-report.ts";
 import type { Answer } from "../src/client/status/fetch-status.ts";
 import { statusText } from "../src/client/status/status-text.ts";
+import type { NodeStatus } from "../src/node/node-status.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { sampleReport, sampleStatuses } from "./page/sample-report.ts";
@@ -69,6 +70,30 @@ test("a dead node is named, with what it means, and nothing that a node says mov
   expect(text).toMatch(/│ +4 │ 127\.0\.0\.1:50055 │ no answer/);
   expect(text).toContain("zone a\\u001b[2Jb");
   expect(text).not.toContain("\u001b[2J");
+});
+
+test.each([
+  [{ comparison: { slices: 9, differing: [3] } }, "contents differ between 1 and 3"],
+  [
+    { stalledMigration: { to: 7, stalledMs: 31_500, cause: "Shard 7 cannot be reached" } },
+    "key migration to shard 7 without progress for 31 s: Shard 7 cannot be reached",
+  ],
+  [{ fencedBecause: "the disk has failed" }, "fenced on 1: the disk has failed"],
+])("a fault of a shard is named, and the cluster is not called well: %o", (fault, message) => {
+  const change = (status: NodeStatus): NodeStatus => ({
+    ...status,
+    shards: status.shards.map((each) =>
+      status.node === 1 && each.shard === 0 ? { ...each, here: { ...each.here!, ...fault } } : each,
+    ),
+  });
+  const text = statusText(sampleReport(300, { change }));
+  expect(text).toContain("16 shards, 1 in trouble");
+  expect(text).toContain(message);
+});
+
+test("a node whose replica of the directory has stopped is not all well", () => {
+  const change = (status: NodeStatus) => ({ ...status, ready: false, problems: ["the directory is fenced"] });
+  expect(statusText(sampleReport(300, { change }))).not.toContain("all well");
 });
 
 test("without /cluster.json, as of older releases, the report is made of what each node answers", () => {

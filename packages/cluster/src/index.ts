@@ -5,6 +5,7 @@
  * `index.ts` says what the folder is for and lists what it makes public.
  */
 export * from "./backup/index.ts";
+export * from "./comparison/index.ts";
 export type { CoordinatorDriver } from "./coordination/coordinator-driver.ts";
 export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts";
 export type { AskNode, DirectoryOptions } from "./directory/directory.ts";
@@ -54,6 +55,7 @@ export type {
 } from "./shard/shifting.ts";
 export type { Baseline, RowsRead, RowsStep } from "./shard/transaction.ts";
 export type { RestoredVersion, Versions } from "./shard/versions.ts";
+export type { StalledMigration } from "./shifts/migration-progress.ts";
 export * from "./time/index.ts";
 export * from "./turns/index.ts";
 export type { Footprint, TurnLimits } from "./turns/turns.ts";

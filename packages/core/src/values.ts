@@ -18,6 +18,7 @@ export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
 export { assertSchemaFits } from "./arrow/schema.ts";
+export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";

@@ -251,6 +251,13 @@ const mutants: readonly Mutant[] = [
     search: "known < 0 || known >= chunks.length",
     replace: "known !== 0",
   },
+  {
+    name: "sh-21-repeated",
+    description: "A piece that is sent again counts as progress.",
+    file: cluster("shifts/migration-progress.ts"),
+    search: "step.piece - known.piece) <= 0",
+    replace: "step.piece - known.piece) < 0",
+  },
 ];
 
 export const shiftsMutants: MutantSuite = {
@@ -260,7 +267,7 @@ export const shiftsMutants: MutantSuite = {
     command: [
       "sh",
       "-c",
-      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys src/watch shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-shifts",
+      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shifting src/shifts/copy-keys src/watch shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-shifts supervision",
     ],
     minutesMax: 10,
   },

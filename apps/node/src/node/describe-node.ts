@@ -5,6 +5,7 @@ import {
   DIRECTORY_GROUP,
   type DirectoryState,
   type GrowthReport,
+  type ReplicaComparison,
   shardsOf,
   shiftsOf,
 } from "@khonsu/cluster";
@@ -34,6 +35,9 @@ export interface StatusSources {
   readonly groups: HostedGroups;
   /** Undefined until the node is open. */
   readonly member: ClusterMember | undefined;
+  readonly comparison: ReplicaComparison | undefined;
+  /** The last reason why a replica could not be opened, by group. */
+  readonly openFailures: ReadonlyMap<number, unknown>;
   readonly links: readonly PeerStatus[];
   /** Further reasons why the node does not serve, beside those that its parts report. */
   readonly problems: readonly string[];
@@ -101,10 +105,11 @@ function describeClock(shards: readonly ShardStatusReport[], now: number): Clock
   };
 }
 
-function describeShard(shard: number, { groups, member }: StatusSources): ShardStatusReport {
+function describeShard(shard: number, sources: StatusSources): ShardStatusReport {
+  const { groups, member } = sources;
   const log = groups.report(shard);
   const replica = member?.node.replicaOf(shard);
-  const here = log === undefined || replica === undefined ? null : describeReplica(log, replica);
+  const here = log === undefined || replica === undefined ? null : describeReplica(log, replica, sources);
   const replicas = member?.node.router.placement.replicasOf(shard) ?? [];
   const leader = log === undefined ? member?.leaders.leaderOf(shard) : log.leader;
   const keys = member?.node.router.placement.keys;
@@ -132,21 +137,31 @@ function usagesIn(growth: GrowthReport | undefined): ReadonlyMap<number, ShardUs
 
 type Replica = NonNullable<ReturnType<ClusterNode["replicaOf"]>>;
 
-function describeReplica({ leader: _, ...report }: GroupReport, { log, turns }: Replica): HostedShardStatus {
-  const { machine } = log;
+function describeReplica(
+  { leader: _, ...report }: GroupReport,
+  { log, turns }: Replica,
+  { comparison, member }: StatusSources,
+): HostedShardStatus {
+  const { machine, shard } = log;
+  const stalled = member?.stalledMigration;
   return {
     ...report,
     inDoubt: machine.preparedCount,
     turns: { waiting: turns.waiting, held: turns.held, ...turns.counters },
     clock: machine.clock,
     snapshotFloor: machine.versions.floor,
+    comparison: comparison?.reportOf(shard) ?? { slices: 0, differing: [] },
+    stalledMigration:
+      stalled?.source === shard
+        ? { to: stalled.target, stalledMs: stalled.stalledMs, cause: stalled.cause ?? null }
+        : null,
   };
 }
 
 /** The reasons why the node does not serve, or serves only in part. */
 function problemsOf(
   shards: readonly ShardStatusReport[],
-  { config, groups, links, member }: StatusSources,
+  { config, groups, links, member, openFailures }: StatusSources,
 ): string[] {
   const problems: string[] = [];
   const linked = new Set(links.filter(({ state }) => state === "up").map(({ node }) => node));
@@ -157,6 +172,10 @@ function problemsOf(
   for (const [group, error] of groups.fenced) problems.push(`group ${group} is fenced: ${error.message}`);
   const closed = shards.filter(({ here, replicas }) => here === null && replicas.includes(config.node));
   if (closed.length > 0) problems.push(`no replica is open of ${list(closed)}`);
+  for (const { shard } of closed) {
+    const failure = openFailures.get(shard);
+    if (failure instanceof Error) problems.push(`shard ${shard} could not be opened: ${failure.message}`);
+  }
   const open = shards.filter(({ here }) => here?.fencedBecause === null);
   // A leader that is cut off from its followers does not notice it by itself.
   const isLost = ({ replicas }: ShardStatusReport): boolean =>

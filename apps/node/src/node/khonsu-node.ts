@@ -13,6 +13,7 @@ import {
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
+  ReplicaComparison,
   SHARD_BYTES_DEFAULT,
 } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
@@ -63,6 +64,8 @@ import { VERSION } from "./version.ts";
 const READY_POLL_MS = 20;
 /** The channel between nodes for questions about membership. */
 const DIRECTORY_CHANNEL = "directory";
+/** The channel between nodes for the digests by which replicas are compared. */
+const DIGEST_CHANNEL = "digest";
 
 export interface KhonsuNodeOptions {
   readonly isProcess: boolean;
@@ -86,6 +89,9 @@ export class KhonsuNode implements RunningNode {
   #peers: PeerNetwork | undefined;
   #server: RunningServer | undefined;
   #member: ClusterMember | undefined;
+  #comparison: ReplicaComparison | undefined;
+  /** The last reason why a replica could not be opened, by group. */
+  readonly #openFailures = new Map<number, unknown>();
   #session: ClusterSession | undefined;
   #address: string;
   #peerAddresses = new PeerAddresses(new Map(), {});
@@ -200,6 +206,8 @@ export class KhonsuNode implements RunningNode {
       telemetry: this.#telemetry,
       groups: this.#groups,
       member: this.#member,
+      comparison: this.#comparison,
+      openFailures: this.#openFailures,
       links: this.#peers?.status() ?? [],
       problems: [
         ...(this.#stopping === undefined ? [] : ["the node is stopping"]),
@@ -327,6 +335,8 @@ export class KhonsuNode implements RunningNode {
           held: this.#held,
           messageBytesMax: messageBytesMax(this.#config),
         });
+      case DIGEST_CHANNEL:
+        return this.#comparison!.answer(body);
       case DIRECTORY_CHANNEL:
         return member.memberAsked(from, body);
       default:
@@ -352,7 +362,11 @@ export class KhonsuNode implements RunningNode {
       },
       openConsensus: this.#groups.open,
       dropConsensus: (group, isEnded = false) => this.#groups.drop(group, isEnded),
-      onProblem: (group, err) => log.error({ group, err }, "a replica could not be opened or deleted, yet"),
+      onProblem: (group, err) => {
+        this.#openFailures.set(group, err);
+        log.error({ group, err }, "a replica could not be opened or deleted, yet");
+      },
+      onMigrationStalled: (migration) => log.error(migration, "a key migration makes no progress"),
       onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard, yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
       restMs: placement.restMs,
@@ -367,7 +381,26 @@ export class KhonsuNode implements RunningNode {
     this.#identity = member.record.current.cluster ?? this.#identity;
     this.#closers.defer(() => member.close());
     this.#member = member;
+    this.#compareReplicas(member, peers);
     return member;
+  }
+
+  #compareReplicas({ node }: ClusterMember, peers: PeerNetwork): void {
+    const { log } = this.#telemetry;
+    const comparison = new ReplicaComparison({
+      self: this.node,
+      node,
+      runtime: systemRuntime,
+      ask: (to, request, timeoutMs) => peers.ask(to, DIGEST_CHANNEL, request, timeoutMs),
+      onMismatch: ({ node: peer, range, shard, timestamp }) =>
+        log.error(
+          { shard, peer, from: range.low, to: range.high, timestamp },
+          "REPLICAS DIFFER in their contents",
+        ),
+      onProblem: (shard, err) => log.error({ shard, err }, "the replicas of a shard could not be compared"),
+    });
+    this.#comparison = comparison;
+    this.#closers.defer(() => comparison.close());
   }
 
   async #listen(tls: TlsIdentity | undefined, peers: PeerNetwork, member: ClusterMember): Promise<void> {

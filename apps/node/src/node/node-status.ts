@@ -178,6 +178,17 @@ export interface HostedShardStatus {
   /** The progress while this replica fetches a checkpoint from another one. */
   readonly fetching: { readonly received: number; readonly size: number } | null;
   readonly fencedBecause: string | null;
+  /**
+   * How many slices of keys this node has compared with other replicas as the leader, and the nodes whose
+   * contents differ from its own.
+   */
+  readonly comparison?: { readonly slices: number; readonly differing: readonly number[] };
+  /** On the leader: the key migration from this shard, if it makes no progress, with its last error. */
+  readonly stalledMigration?: {
+    readonly to: number;
+    readonly stalledMs: number;
+    readonly cause: string | null;
+  } | null;
 }
 
 export interface TransactionCounters {

@@ -44,6 +44,19 @@ export const STATUS_GAUGES: readonly Series[] = [
   ),
   ofShards("queued", "Proposals that wait.", ({ queued }) => queued),
   ofShards("in_flight", "Entries that are accepted and not decided.", ({ inFlight }) => inFlight),
+  ofShards("stopped", "1 if a fault has stopped the replica.", ({ fencedBecause }) =>
+    fencedBecause === null ? 0 : 1,
+  ),
+  ofShards(
+    "differing_replicas",
+    "At the leader: replicas whose contents differ from its own.",
+    ({ comparison }) => comparison?.differing.length ?? 0,
+  ),
+  ofShards(
+    "migration_stalled",
+    "At the leader: 1 if a key migration from the shard makes no progress.",
+    ({ stalledMigration }) => (stalledMigration ? 1 : 0),
+  ),
 ];
 
 export const STATUS_COUNTERS: readonly Series[] = [
@@ -60,6 +73,11 @@ export const STATUS_COUNTERS: readonly Series[] = [
         })),
       ),
   },
+  ofShards(
+    "compared_slices_total",
+    "Slices of keys that this node has compared with another replica.",
+    ({ comparison }) => comparison?.slices ?? 0,
+  ),
   ofShards("applied", "Older name of khonsu_shard_applied_total.", ({ applied }) => applied),
   ...(["granted", "expired", "denied"] as const).map((result) =>
     ofShards(

@@ -95,6 +95,7 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
     else if (here.fetching !== null) troubles.push(`${node} fetches an image${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);
+    troubles.push(...leaderFindings(node, here));
   }
   const silent = replicas.filter(
     (node) => !voting.includes(node) && !heard.some((replica) => replica.node === node),
@@ -102,6 +103,18 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
   if (silent.length > 0) troubles.push(`not heard of: ${silent.join(" ")}`);
   if (lag !== null && lag > LAG_MAX) troubles.push("a replica is far behind");
   return troubles;
+}
+
+function leaderFindings(node: number, { comparison, stalledMigration }: HostedShardStatus): string[] {
+  const findings = (comparison?.differing ?? []).map(
+    (other) => `contents differ between ${node} and ${other}`,
+  );
+  if (stalledMigration) {
+    const { cause, stalledMs, to } = stalledMigration;
+    const stalled = `key migration to shard ${to} without progress for ${Math.floor(stalledMs / 1000)} s`;
+    findings.push(cause === null ? stalled : `${stalled}: ${cause}`);
+  }
+  return findings;
 }
 
 function shareOf({ received, size }: { readonly received: number; readonly size: number }): string {

@@ -3,6 +3,7 @@
  * outside.
  */
 import type { ClusterNodeOptions } from "../node/cluster-node.ts";
+import type { StalledMigration } from "../shifts/migration-progress.ts";
 import type { ClusterLayout } from "./layout.ts";
 import type { RecordStore } from "./node-record.ts";
 
@@ -43,6 +44,8 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node tries again. */
   readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
+  /** Called every ten seconds while a key migration from a shard led here makes no progress. */
+  readonly onMigrationStalled?: ((migration: StalledMigration) => void) | undefined;
   /**
    * A shard with more bytes than this is divided, unless the directory has a limit. Default: no shard is
    * divided or merged by itself.

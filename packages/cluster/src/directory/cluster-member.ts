@@ -8,6 +8,7 @@ import { ClusterError } from "../errors.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { DEFAULT_RETENTION } from "../replica/floor-keeper.ts";
+import type { StalledMigration } from "../shifts/migration-progress.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Admission, DirectoryCommand } from "./command.ts";
@@ -131,7 +132,11 @@ export class ClusterMember {
     if (this.#isClosed) return;
     this.#mover = new Mover({ directory: this.directory, runtime, ask: this.#ask, movesMax, roundMs });
     const shared = { directory: this.directory, node: this.node, runtime, onProblem: this.#onShiftProblem };
-    this.#shiftRunner = new ShiftRunner({ ...shared, roundMs: roundMs ?? 100 });
+    this.#shiftRunner = new ShiftRunner({
+      ...shared,
+      roundMs: roundMs ?? 100,
+      onStalled: this.#options.onMigrationStalled,
+    });
     this.#removal = new ShardRemoval({
       ...shared,
       outcomeMs: retention?.outcomeMs ?? DEFAULT_RETENTION.outcomeMs,
@@ -163,6 +168,11 @@ export class ClusterMember {
   /** Size and load of the replicas on this node, and what is due for the shards that it leads. */
   get growth(): GrowthReport {
     return this.#growth.report();
+  }
+
+  /** The key migration from a shard that this node leads, if it has made no progress for 20 seconds. */
+  get stalledMigration(): StalledMigration | undefined {
+    return this.#shiftRunner?.stalled;
   }
 
   /** Whether this node has left the cluster. It has no replicas any more and may be stopped for good. */

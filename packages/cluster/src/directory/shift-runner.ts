@@ -8,6 +8,7 @@ import type { ClusterNode } from "../node/cluster-node.ts";
 import type { KeyLayout, Shift } from "../ports/key-layout.ts";
 import { LAST_ROUND } from "../shard/shifting.ts";
 import { copyKeys } from "../shifts/copy-keys.ts";
+import { MigrationProgress, STALLED_MS, type StalledMigration } from "../shifts/migration-progress.ts";
 import { ChoreTimer } from "../time/chore-timer.ts";
 import { jittered } from "../time/pause.ts";
 import type { Directory } from "./directory.ts";
@@ -19,6 +20,8 @@ export interface ShiftRunnerOptions {
   readonly runtime: Runtime;
   /** Receives the error of a step that failed. The next round tries it again. */
   readonly onProblem: (shard: number, error: unknown) => void;
+  /** Called again and again while the migration makes no progress. */
+  readonly onStalled?: ((migration: StalledMigration) => void) | undefined;
   /** The time between two rounds, in milliseconds. */
   readonly roundMs: number;
 }
@@ -26,12 +29,16 @@ export interface ShiftRunnerOptions {
 export class ShiftRunner {
   readonly #options: ShiftRunnerOptions;
   readonly #timer: ChoreTimer;
+  readonly #stallTimer: ChoreTimer;
+  /** Undefined unless this node has led the source shard since its last round. */
+  #progress: MigrationProgress | undefined;
   #isRunning = false;
   #isClosed = false;
 
   constructor(options: ShiftRunnerOptions) {
     this.#options = options;
     this.#timer = new ChoreTimer(options.runtime);
+    this.#stallTimer = new ChoreTimer(options.runtime);
     options.directory.listen(() => this.#look());
     this.#look();
   }
@@ -39,6 +46,33 @@ export class ShiftRunner {
   close(): void {
     this.#isClosed = true;
     this.#timer.close();
+    this.#stallTimer.close();
+  }
+
+  /** The migration that this node carries out, if it makes no progress. */
+  get stalled(): StalledMigration | undefined {
+    const progress = this.#progress;
+    if (progress === undefined || progress.shift.number !== this.#underWay()?.number) return undefined;
+    return this.#isLeading(progress.shift) ? progress.stalled : undefined;
+  }
+
+  #progressOf(shift: Shift): MigrationProgress {
+    if (this.#progress?.shift.number !== shift.number) {
+      this.#progress = new MigrationProgress(shift, this.#options.runtime);
+      this.#reportStalls();
+    }
+    return this.#progress;
+  }
+
+  /** It has its own timer, because a step may wait for a long time. */
+  #reportStalls(): void {
+    const { onStalled } = this.#options;
+    if (onStalled === undefined || this.#underWay() === undefined) return;
+    this.#stallTimer.set(STALLED_MS / 2, () => {
+      const { stalled } = this;
+      if (stalled !== undefined) onStalled(stalled);
+      this.#reportStalls();
+    });
   }
 
   /** Begins the next round if a shift is under way. Otherwise the next change of the directory begins it. */
@@ -60,6 +94,7 @@ export class ShiftRunner {
     try {
       await this.#advance(shift);
     } catch (error) {
+      this.#progress?.fail(error);
       // Another leader may have ended the shift meanwhile, and its taker may be removed.
       const isOpen = !this.#isClosed && this.#underWay()?.number === shift.number;
       if (isOpen && this.#isLeading(shift)) this.#options.onProblem(shift.giver, error);
@@ -77,7 +112,12 @@ export class ShiftRunner {
     const { delimiter, shardCount } = directory.state!;
     const { done } = shiftsOf(directory.state!);
     const replica = node.replicaOf(giver);
-    if (replica === undefined || !this.#isLeading(shift)) return;
+    if (replica === undefined || !this.#isLeading(shift)) {
+      this.#progress = undefined;
+      return;
+    }
+    const progress = this.#progressOf(shift);
+    const onProgress = progress.reach.bind(progress);
     const layout: KeyLayout = { shardCount, delimiter, shifts: [...done, shift] };
     const isGiven = () => replica.log.machine.shifting.edition >= number;
     const isCancelled = () => {
@@ -85,7 +125,7 @@ export class ShiftRunner {
       return underWay?.number !== number || (is && !isGiven());
     };
     const isOver = () => this.#isClosed || !this.#isLeading(shift) || isCancelled();
-    if (await copyKeys({ giver: replica, layout, shards: node.router, runtime, isOver })) {
+    if (await copyKeys({ giver: replica, layout, shards: node.router, runtime, isOver, onProgress })) {
       await directory.change({ kind: "endShift", shift: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(shift)) await this.#withdraw(shift, isGiven);
   }

@@ -328,6 +328,8 @@ test("SH-1: a read of one shard needs no validation after a shift", () =>
 test("SH-9: a first read that waits for the keys reads at the clock that comes with them", () =>
   withGuest(async (world) => {
     world.restores = 0;
+    // As if the new shard were on another node, whose clocks it would follow.
+    world.node.replicaOf(1)!.comeTo = async () => {};
     await world.pause(5000);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
     const request = { keys: ["guest"], ranges: [] };

@@ -24,6 +24,7 @@ import { LAST_ROUND, type ShiftingState, shiftOf } from "../shard/shifting.ts";
 import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { digestOf } from "./digest.ts";
+import type { MigrationStep } from "./migration-progress.ts";
 import { toPieces } from "./pieces.ts";
 
 export interface CopyOptions {
@@ -35,6 +36,7 @@ export interface CopyOptions {
   readonly runtime: Runtime;
   /** Whether to stop, because this replica does not lead any more or the shift is cancelled. */
   readonly isOver: () => boolean;
+  readonly onProgress?: ((step: MigrationStep) => void) | undefined;
   /** The pause after each piece while clients write little, in milliseconds. Default 30. */
   readonly pieceMs?: number;
 }
@@ -93,7 +95,10 @@ class Copy {
     const { number } = this.#shift;
     await this.#outwaitPrepared();
     const taker = await this.#tell(undefined);
-    if (taker.edition >= number) return this.#finish();
+    if (taker.edition >= number) {
+      this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
+      return this.#finish();
+    }
     const { machine } = giver.log;
     const isGiven = machine.shifting.edition >= number;
     const begun = runtime.now();
@@ -162,6 +167,10 @@ class Copy {
     };
     for (const versions of this.#versionsAfter(after, upTo)) {
       if (this.#options.isOver() || !(await send(versions, false))) return undefined;
+      // SH-21: while the keys cannot be given, clients may write enough for any number of passes.
+      const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
+      if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
+        this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
       if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
     }
     // SH-6: a floor that was proposed before the lease may have come meanwhile.

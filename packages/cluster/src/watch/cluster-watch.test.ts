@@ -96,7 +96,8 @@ test.each([
       await take(watch, 1);
     }
     const next = isWaiting ? watch.next() : undefined;
-    await world.pause(5000);
+    // The lease of the first migration ends, and the floors reach the clocks.
+    await world.pause(40_000);
     await world.move(1, 0);
     await session.transact((tx) => tx.write("next", amount(1)));
     expect((await (next ?? watch.next())).value?.changes[0]?.key).toBe("next");

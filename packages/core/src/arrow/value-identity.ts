@@ -22,7 +22,7 @@ export function dictionaryIdentities(dictionary: Vector): KeyReader {
   };
 }
 
-function identityReader(data: Data): KeyReader {
+export function identityReader(data: Data): KeyReader {
   const { type } = data;
   if (DataType.isDictionary(type)) {
     const identityAt = dictionaryIdentities(data.dictionary!);

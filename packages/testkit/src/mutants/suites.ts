@@ -5,6 +5,7 @@ import type { MutantSuite } from "./mutant.ts";
 
 const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
+  comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,

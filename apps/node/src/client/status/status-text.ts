@@ -23,10 +23,11 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
   return `${parts.join("\n\n")}\n`;
 }
 
-function heading({ cluster, nodes, shards }: ClusterReport, troubled: number): string {
+function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: number): string {
   const ready = nodes.filter(({ standing }) => standing === "ready").length;
   const standing = `${ready} of ${nodes.length} nodes ready`;
-  const rest = `${shards.length} shards${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : ", all well"}`;
+  const well = verdict.level === "well" ? ", all well" : "";
+  const rest = `${shards.length} shards${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : well}`;
   return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(standing) : colors.red(standing)}, ${rest}`;
 }
 

@@ -1,0 +1,51 @@
+// Mutants that drop the rules of docs/spec/replica-comparison.md one at a time.
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const comparison = (file: string) => `packages/cluster/src/comparison/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "rc-1-prepared",
+    description: "Replicas are compared at a timestamp below which a prepared transaction may still commit.",
+    file: comparison("slice.ts"),
+    search: "watermark: at }",
+    replace: "clock: at }",
+    also: [{ file: comparison("slice.ts"), search: " || at > watermark", replace: "" }],
+  },
+  {
+    name: "rc-2-bytes",
+    description: "Replicas with equal rows in other bytes are reported.",
+    file: comparison("slice-digest.ts"),
+    search: "value.isTable || isByRows",
+    replace: "value.isTable",
+  },
+  {
+    name: "rc-3-released",
+    description: "A node that does not know the request counts as different.",
+    file: comparison("replica-comparison.ts"),
+    search: "    } catch {\n      return undefined;",
+    replace: "    } catch {\n      return 0;",
+  },
+  {
+    name: "rc-4-first-slice",
+    description: "Only the first slice of a shard is compared.",
+    file: comparison("replica-comparison.ts"),
+    search: "low = slice.range.high;",
+    replace: "low = undefined;",
+  },
+];
+
+export const comparisonMutants: MutantSuite = {
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
+  trial: {
+    kind: "command",
+    command: [
+      "sh",
+      "-c",
+      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t RC- cluster/supervision",
+    ],
+    minutesMax: 10,
+  },
+  mutants,
+};
