@@ -5,6 +5,7 @@
 
 import { type Consensus, type LogApplication, pause, type ReplicaStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import type { Change, Etcd, WatchedRange } from "./client/etcd.ts";
 import { EtcdError } from "./errors.ts";
 import { Compaction } from "./log/compaction.ts";
@@ -13,6 +14,7 @@ import { type KeyRange, Keys } from "./log/keys.ts";
 import { dissolve } from "./log/membership.ts";
 import { NodeLease } from "./log/node-lease.ts";
 import { SharedRequests } from "./log/shared-requests.ts";
+import { SpaceWatch } from "./log/space-watch.ts";
 
 export interface EtcdLogsOptions {
   readonly etcd: Etcd;
@@ -29,6 +31,8 @@ export interface EtcdLogsOptions {
   readonly limits?: Partial<LogLimits> | undefined;
   /** Called when a replica has stopped for good, also when it was removed from its group. */
   readonly onStopped?: ((group: number, error: EtcdError) => void) | undefined;
+  /** Called when etcd becomes full or has room again, and when a warning begins or ends. */
+  readonly onSpaceChange?: (() => void) | undefined;
 }
 
 const LEASE_SECONDS = 5;
@@ -44,6 +48,7 @@ interface Shared {
   readonly requests: SharedRequests;
   readonly lease: NodeLease;
   readonly compaction: Compaction;
+  readonly space: SpaceWatch;
 }
 
 export class EtcdLogs {
@@ -52,6 +57,7 @@ export class EtcdLogs {
   readonly #closing = new AbortController();
   #shared: Shared | undefined = undefined;
   #failure: EtcdError | undefined = undefined;
+  #compactionWarning: string | undefined = undefined;
   #cancelConsider: () => void = () => {};
 
   constructor(options: EtcdLogsOptions) {
@@ -60,7 +66,12 @@ export class EtcdLogs {
 
   /** Why etcd cannot be used; undefined while it can. */
   get failure(): EtcdError | undefined {
-    return this.#failure;
+    return this.#shared?.space.failure ?? this.#failure;
+  }
+
+  /** What will make etcd refuse writes unless an operator acts. */
+  get warnings(): readonly string[] {
+    return [this.#shared?.space.warning, this.#compactionWarning].filter((text) => text !== undefined);
   }
 
   /** Opens a replica of `group`. The groups of one `EtcdLogs` belong to one cluster and one node. */
@@ -132,6 +143,7 @@ export class EtcdLogs {
     this.#closing.abort();
     this.#cancelConsider();
     this.#shared?.compaction.close();
+    this.#shared?.space.close();
   }
 
   #sharedBy(cluster: string): Shared {
@@ -147,16 +159,34 @@ export class EtcdLogs {
       runtime,
     } = this.#options;
     const keys = new Keys(`${prefix}/${cluster}/`);
+    const space = new SpaceWatch({ etcd, runtime, onChange: () => this.#options.onSpaceChange?.() });
     this.#shared = {
+      space,
       cluster,
       keys,
-      requests: new SharedRequests(etcd),
+      requests: new SharedRequests(etcd, (error) => space.onWrite(error)),
       lease: new NodeLease({ etcd, runtime, seconds: leaseSeconds, onRenewed: () => this.#consider() }),
-      compaction: new Compaction({ etcd, keys, runtime, everyMs: historyMs }),
+      compaction: new Compaction({
+        etcd,
+        keys,
+        runtime,
+        everyMs: historyMs,
+        onRound: (error) => this.#onCompaction(error),
+      }),
     };
     void this.#watch(keys);
     this.#scheduleConsider();
     return this.#shared;
+  }
+
+  #onCompaction(error: unknown): void {
+    const hadWarning = this.#compactionWarning !== undefined;
+    this.#compactionWarning =
+      error === undefined
+        ? undefined
+        : `etcd's history cannot be compacted, so it will fill the quota: ${messageOf(error)}`;
+    if (hadWarning !== (error !== undefined) && !this.#closing.signal.aborted)
+      this.#options.onSpaceChange?.();
   }
 
   /** Follows the changes of all groups. After a break it reads what it may have missed. */

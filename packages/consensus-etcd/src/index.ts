@@ -5,7 +5,7 @@
  * that the logs keep.
  */
 export type { EtcdTls } from "./client/endpoint.ts";
-export type { Change, Compare, Etcd, Operation, Range, Txn, WatchedRange } from "./client/etcd.ts";
+export type { Change, Compare, Etcd, EtcdSpace, Operation, Range, Txn, WatchedRange } from "./client/etcd.ts";
 export { EtcdClient, type EtcdClientOptions } from "./client/etcd-client.ts";
 export { EtcdError, type EtcdErrorCode } from "./errors.ts";
 export { EtcdLogs, type EtcdLogsOptions } from "./etcd-logs.ts";

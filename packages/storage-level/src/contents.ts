@@ -7,6 +7,7 @@
  * of a key, and an append adds a record after the last.
  */
 import type { CommitTimestamp } from "@khonsu/core";
+import { LargeMap } from "@khonsu/core/isolation";
 import type { RecordBatch } from "apache-arrow";
 import { HEAD_KEY, segmentKey } from "./key-codec.ts";
 import { encodeHead } from "./record.ts";
@@ -29,7 +30,7 @@ export class Contents {
   readonly #counter = new RecordCounter();
   /** The keys whose rows were changed one by one. They may have segments too. */
   readonly tables = new TableDirectory(this.#counter);
-  readonly #segments = new Map<string, KeptSegment[]>();
+  readonly #segments = new LargeMap<string, KeptSegment[]>();
 
   get totals(): Totals {
     return this.#counter.totals;

@@ -8,6 +8,8 @@ import { Unanswered } from "./unanswered.ts";
 
 /** The time limit for an answer, from any node, in milliseconds. */
 const ANSWER_MS = 10_000;
+/** After this time without a connection the command says what it is waiting for. */
+const SLOW_MS = 2000;
 
 /** @throws ClusterError, TransportError; CommandError if a file cannot be read or no node answers */
 export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
@@ -16,6 +18,7 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
   const addresses = await reach(connection.addresses, connection.timeoutMs);
   const unanswered = new Unanswered({ addresses, token, tls }, timeoutMs);
   const { connectCluster } = await import("@khonsu/transport-connect");
+  const slow = setTimeout(unanswered.onSlow, SLOW_MS);
   const client = await unanswered.explain(
     connectCluster({
       addresses,
@@ -27,8 +30,9 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
         commitMs: Math.min(timeoutMs, 5000),
         totalMs: timeoutMs,
         isFinal: true,
+        onSlow: unanswered.onSlow,
       },
-    }),
+    }).finally(() => clearTimeout(slow)),
   );
   unanswered.know(() => client.addresses);
   return {

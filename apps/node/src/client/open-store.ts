@@ -1,9 +1,59 @@
-/** Opens what the flags of a command name: a cluster, or the embedded store in a directory. */
+/** Opens what the flags of a command name: a cluster, an embedded store, or the folder of a stopped node. */
+import { readdirSync } from "node:fs";
 import type { ConnectionFlags } from "../commands/options.ts";
+import { CommandError } from "../failure.ts";
 import type { StoreClient } from "./store-client.ts";
 
+export interface OpenOptions {
+  /** Whether an embedded store is created if there is none. */
+  readonly create?: boolean;
+  /** Whether the command only reads, so that the folder of a stopped node will do. */
+  readonly readOnly?: boolean;
+}
+
 /** @throws KhonsuError; CommandError if the directory has no store and `create` is false */
-export async function openStore(flags: ConnectionFlags, { create = false } = {}): Promise<StoreClient> {
-  if (flags.dir === undefined) return (await import("./cluster-client.ts")).connect(flags);
-  return (await import("./embedded-store.ts")).openEmbedded(flags.dir, create);
+export async function openStore(flags: ConnectionFlags, options: OpenOptions = {}): Promise<StoreClient> {
+  const { dir } = flags;
+  if (dir === undefined) return (await import("./cluster-client.ts")).connect(flags);
+  const { openEmbedded, storeAbsent } = await import("./embedded-store.ts");
+  const { create = false, readOnly = false } = options;
+  const names = namesIn(dir);
+  const hasStore = names.some((name) => LEVEL_FILE.test(name));
+  if (!names.includes("node.json") || !names.includes("consensus")) {
+    // Opening would create an empty store among other files, and report that it has no keys.
+    if (!create && !hasStore && names.length > 0) throw storeAbsent(dir);
+    return openEmbedded(dir, create);
+  }
+  if (hasStore) {
+    // Earlier releases created an embedded store in a node's folder, which is usually empty.
+    const store = await openEmbedded(dir, false);
+    if (await hasKeys(store)) {
+      process.stderr.write(
+        `khonsu: ${dir} holds both a node and an embedded store; this is the embedded store\n`,
+      );
+      return store;
+    }
+    await store[Symbol.asyncDispose]();
+  }
+  if (readOnly) return (await import("./recovery/node-store.ts")).openNodeFolder(dir);
+  const message = `${dir} is the folder of a node. get, scan, export and backup can read it while the node is stopped; for other commands start the node and use --address`;
+  throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
+}
+
+/** The files of LevelDB. With any of them the storage reports what is wrong. */
+const LEVEL_FILE = /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(ldb|log|sst))$/;
+
+function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+function hasKeys(store: StoreClient): Promise<boolean> {
+  return store.transact(async (tx) => {
+    for await (const _ of tx.scan({ limit: 1 })) return true;
+    return false;
+  });
 }

@@ -32,7 +32,7 @@ export async function stampOf(directory: string): Promise<string> {
  *   same time
  */
 export async function copyStore(directory: string): Promise<string | undefined> {
-  const place = await mkdtemp(join(tmpdir(), "khonsu-watch-"));
+  const place = await mkdtemp(join(tmpdir(), "khonsu-copy-"));
   try {
     const before = await stampOf(directory);
     await pause(QUIET_MS);

@@ -1,6 +1,7 @@
 /** Explains why a cluster did not answer in time: which of its nodes can be reached and which cannot. */
+import { printable } from "@khonsu/files/printable";
 import { CommandError, codeOf } from "../failure.ts";
-import type { StatusConnection } from "./status/fetch-status.ts";
+import type { Answer, StatusConnection } from "./status/fetch-status.ts";
 
 /** The errors of a client that got no answer, or none in time. */
 const UNANSWERED: ReadonlySet<string> = new Set([
@@ -17,6 +18,7 @@ export class Unanswered {
   readonly #connection: StatusConnection;
   readonly #timeoutMs: number;
   #addresses: () => readonly string[];
+  #isTelling = false;
 
   constructor(connection: StatusConnection, timeoutMs: number) {
     this.#connection = connection;
@@ -59,22 +61,43 @@ export class Unanswered {
     });
   }
 
+  /** Says once what the command is waiting for. A slow request to a ready node is only a large one. */
+  readonly onSlow = (): void => {
+    if (this.#isTelling) return;
+    this.#isTelling = true;
+    void this.#askNodes().then((answers) => {
+      if (answers.some(({ status }) => status?.ready)) this.#isTelling = false;
+      else {
+        const limit = `at most ${this.#timeoutMs / 1000} s`;
+        process.stderr.write(`khonsu: waiting for the cluster, ${limit}: ${printable(described(answers))}\n`);
+      }
+    });
+  };
+
   /** Says which nodes can be reached, and what to do about the others. */
   async #standing(isNearby: boolean): Promise<string> {
-    const { askNodes } = await import("./status/fetch-status.ts");
-    const answers = await askNodes(this.#addresses(), { ...this.#connection, patienceMs: ASK_MS });
-    const missing = answers.flatMap(({ address, status }) => (status === undefined ? [address] : []));
-    const there = answers.flatMap(({ address, status }) => {
-      if (status === undefined) return [];
-      return [`${address} answers${status.ready ? "" : `, but ${short(status.problems.join("; "))}`}`];
-    });
-    if (missing.length === 0) return `${there.join("; ")}. Try again, or wait longer with --timeout`;
-    const parts = [...there, `no answer from ${missing.join(", ")}`];
+    const answers = await this.#askNodes();
+    if (answers.every(({ status }) => status !== undefined))
+      return `${described(answers)}. Try again, or wait longer with --timeout`;
     const need = isNearby
       ? "each shard needs one of its replicas"
-      : "each shard needs most of its replicas. Until then, get and scan print what is there with --consistency available";
-    return `${parts.join("; ")}. Start the nodes that are missing: ${need}`;
+      : "each shard needs most of its replicas. Until then, get, scan, export and backup read what is there with --consistency available";
+    return `${described(answers)}. Start the nodes that are missing: ${need}`;
   }
+
+  async #askNodes(): Promise<readonly Answer[]> {
+    const { askNodes } = await import("./status/fetch-status.ts");
+    return askNodes(this.#addresses(), { ...this.#connection, patienceMs: ASK_MS });
+  }
+}
+
+function described(answers: readonly Answer[]): string {
+  const missing = answers.flatMap(({ address, status }) => (status === undefined ? [address] : []));
+  const there = answers.flatMap(({ address, status }) => {
+    if (status === undefined) return [];
+    return [`${address} answers${status.ready ? "" : `, but ${short(status.problems.join("; "))}`}`];
+  });
+  return [...there, ...(missing.length === 0 ? [] : [`no answer from ${missing.join(", ")}`])].join("; ");
 }
 
 function short(text: string): string {

@@ -1,6 +1,7 @@
 /** `khonsu backup`: writes all keys of one snapshot to a file. */
 import { Command } from "commander";
 import { endAtSignals } from "../ending.ts";
+import { type ConsistencyFlags, withConsistency } from "./consistency-flags.ts";
 import { type ConnectionFlags, withConnection } from "./options.ts";
 
 export function backupCommand(): Command {
@@ -11,17 +12,22 @@ export function backupCommand(): Command {
     .argument("<file>")
     .option("--quiet", "no progress")
     .action(backup);
-  return withConnection(command);
+  return withConnection(withConsistency(command));
 }
 
-async function backup(path: string, flags: ConnectionFlags & { readonly quiet?: true }): Promise<void> {
-  const [{ openStore }, { backUp }, { createProgress }] = await Promise.all([
+async function backup(
+  path: string,
+  flags: ConnectionFlags & ConsistencyFlags & { readonly quiet?: true },
+): Promise<void> {
+  const [{ openStore }, { backUp }, { createProgress }, { copyWith }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/transfer/backup.ts"),
     import("../demo/progress.ts"),
+    import("../client/recovery/available-copy.ts"),
   ]);
   using _signals = endAtSignals(() => `There is no backup at ${path}: run the command again`);
-  await using store = await openStore(flags);
-  const { rows, keys } = await backUp(store, path, createProgress(flags.quiet === true));
+  await using store = await openStore(flags, { readOnly: true });
+  const progress = createProgress(flags.quiet === true);
+  const { rows, keys } = await copyWith(store, flags, (source) => backUp(source, path, progress));
   process.stderr.write(`${rows} rows of ${keys} ${keys === 1 ? "key" : "keys"}\n`);
 }

@@ -1,6 +1,7 @@
 /** `khonsu export`: writes many keys to one file, or to a directory of files. */
 import { Command, Option } from "commander";
 import { endAtSignals } from "../ending.ts";
+import { withConsistency } from "./consistency-flags.ts";
 import { compressionOption, formulasOption, withConnection, withSelection } from "./options.ts";
 import type { ExportFlags } from "./transfer-flags.ts";
 
@@ -31,24 +32,26 @@ export function exportCommand(): Command {
     )
     .option("--quiet", "no progress")
     .action(exportFile);
-  return withConnection(withSelection(command));
+  return withConnection(withConsistency(withSelection(command)));
 }
 
 async function exportFile(path: string, flags: ExportFlags): Promise<void> {
-  const [{ openStore }, { exportToFile }, { exportToDirectory }, { createProgress }] = await Promise.all([
-    import("../client/open-store.ts"),
-    import("../client/transfer/export-file.ts"),
-    import("../client/transfer/export-directory.ts"),
-    import("../demo/progress.ts"),
-  ]);
+  const [{ openStore }, { exportToFile }, { exportToDirectory }, { createProgress }, { copyWith }] =
+    await Promise.all([
+      import("../client/open-store.ts"),
+      import("../client/transfer/export-file.ts"),
+      import("../client/transfer/export-directory.ts"),
+      import("../demo/progress.ts"),
+      import("../client/recovery/available-copy.ts"),
+    ]);
   using _signals = endAtSignals(() =>
     flags.split
       ? "The files that are there stay, and the same command goes on from there"
       : `Nothing was exported to ${path}: run the command again`,
   );
-  await using store = await openStore(flags);
+  await using store = await openStore(flags, { readOnly: true });
   const progress = createProgress(flags.quiet === true);
   const run = flags.split ? exportToDirectory : exportToFile;
-  const { rows, keys } = await run(store, path, flags, progress);
+  const { rows, keys } = await copyWith(store, flags, (source) => run(source, path, flags, progress));
   process.stderr.write(`${rows} rows of ${keys} ${keys === 1 ? "key" : "keys"}\n`);
 }

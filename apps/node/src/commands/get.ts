@@ -14,7 +14,7 @@ async function get(key: string, flags: ConnectionFlags & ConsistencyFlags & Outp
     import("@khonsu/files"),
     import("../client/key-absent.ts"),
   ]);
-  await using store = await openStore(flags);
+  await using store = await openStore(flags, { readOnly: true });
   const batch = await store.transact((tx) => tx.read(key), readingOptions(flags));
   if (batch === undefined) throw keyAbsent(key);
   await writeBatches(flags.output, [batch], { ...flags, escapesFormulas: flags.escapeFormulas });

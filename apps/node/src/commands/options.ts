@@ -29,9 +29,10 @@ export const DEFAULT_ADDRESSES: readonly string[] = [DEFAULT_ADDRESS];
 /** Adds the options that choose the nodes of a cluster or the store in a directory. */
 export function withConnection(command: Command): Command {
   return withNodes(command).addOption(
-    new Option("--dir <path>", "work on the embedded store in this directory instead of a cluster").env(
-      "KHONSU_DIR",
-    ),
+    new Option(
+      "--dir <path>",
+      "use the embedded store in this directory, or read the folder of a stopped node",
+    ).env("KHONSU_DIR"),
   );
 }
 

@@ -22,7 +22,7 @@ async function scan(flags: ScanFlags): Promise<void> {
     import("@khonsu/files"),
     import("../client/scan-store.ts"),
   ]);
-  await using store = await openStore(flags);
+  await using store = await openStore(flags, { readOnly: true });
   const batches = flags.keys ? [await scanKeys(store, flags)] : await scanRows(store, flags);
   await writeBatches(flags.output, batches, { ...flags, escapesFormulas: flags.escapeFormulas });
 }

@@ -8,7 +8,7 @@ export interface ScanFlags extends ConnectionFlags, ConsistencyFlags, OutputFlag
   readonly keys?: true;
 }
 
-export interface ExportFlags extends ConnectionFlags, SelectionFlags {
+export interface ExportFlags extends ConnectionFlags, ConsistencyFlags, SelectionFlags {
   readonly format?: "arrow" | "csv" | "json" | "parquet";
   readonly delimiter?: string;
   readonly compression?: OutputFlags["compression"];

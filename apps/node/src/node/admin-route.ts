@@ -1,7 +1,7 @@
 /**
  * `POST /admin/directory` changes the cluster's members and shards, for `khonsu members` and `khonsu shards`.
- * The body is JSON. Every client that may write may use it. It accepts only the type `application/json`. A web
- * page of another origin cannot send that without the node's permission, which the node never gives.
+ * The body is JSON. Every client that may write may use it. It accepts only the type `application/json`. A
+ * web page of another origin cannot send that without the node's permission, which the node never gives.
  */
 import { ClusterError, type ClusterMember, REPLICAS_MAX, SHARDS_MAX } from "@khonsu/cluster";
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";

@@ -66,6 +66,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
     now,
     ready: problems.length === 0,
     problems,
+    warnings: sources.groups.warnings ?? [],
     clock: describeClock(shards, now),
     placement: {
       shardCount: shards.length,

@@ -108,11 +108,17 @@ export class KhonsuNode implements RunningNode {
     this.#peerProtocol = peerProtocol;
     const { cluster, data, limits, log, node } = config;
     const { memoryPercent = MEMORY_PERCENT_DEFAULT } = limits;
-    this.#room = new Room({ memoryPercent, disk: new FreeSpace(data), now: systemRuntime.now });
+    this.#room = new Room({
+      memoryPercent,
+      disk: new FreeSpace(data),
+      logsFull: () => this.#groups.fullBecause,
+      now: systemRuntime.now,
+    });
     const logger = createLogger(log.level, { cluster, node });
     this.#telemetry = new Telemetry(node, logger, systemRuntime.now, () => this.status(), isProcess);
     this.#groups = hostGroups({
       config,
+      log: logger,
       runtime: systemRuntime,
       // Pieces of checkpoints are sent separately, so that they do not delay other messages.
       send: (to, group, message, bulk) => this.#peers?.send(to, group, message, { bulk }),

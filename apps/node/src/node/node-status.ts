@@ -30,6 +30,8 @@ export interface NodeStatus {
   readonly ready: boolean;
   /** The reasons why the node is not ready, as text; empty if it is. */
   readonly problems: readonly string[];
+  /** What needs attention although the node serves, as text. */
+  readonly warnings?: readonly string[];
   readonly clock: ClockStatus;
   readonly placement: PlacementStatus;
   /** All members by node, including this one. */

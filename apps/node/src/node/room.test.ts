@@ -7,7 +7,9 @@ import { Room, withinRoom } from "./room.ts";
 const MIB = 2 ** 20;
 
 function commitOf(kind: "put" | "merge" | "delete" | "ensure") {
-  const request = { writes: [{ key: "a", operation: { kind } }] } as unknown as ShardTransaction;
+  const request = {
+    writes: [{ key: "a", operation: { kind, value: new Uint8Array(8), steps: [] } }],
+  } as unknown as ShardTransaction;
   return new Map([[0, request]]);
 }
 

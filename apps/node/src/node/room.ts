@@ -4,9 +4,9 @@
  * deletions go on, and data is taken again as soon as there is room.
  */
 import { totalmem } from "node:os";
-import { getHeapStatistics } from "node:v8";
 import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
 import type { FreeSpace } from "@khonsu/storage-level";
+import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
 
 /** The memory of a process, in bytes. */
 export interface MemoryUse {
@@ -21,29 +21,49 @@ export interface RoomOptions {
   readonly disk: Pick<FreeSpace, "refusal">;
   /** Default: that of this process. */
   readonly memory?: () => MemoryUse;
+  /** Why the logs take no entry at all, not even a deletion. Default: they always do. */
+  readonly logsFull?: () => string | undefined;
   /** In milliseconds. */
   readonly now: () => number;
 }
 
 /** How long a measurement counts, in milliseconds. */
 const AGE_MAX_MS = 100;
+/** A measurement also ends once commits have added this much, since a small heap can fill up sooner. */
+const ADDED_BYTES_MAX = 2 ** 20;
+/** About what a write takes in memory beside its key and rows. */
+const WRITE_BYTES = 512;
 
 export class Room {
   readonly #options: RoomOptions;
   #measuredAt = Number.NEGATIVE_INFINITY;
+  #addedBytes = 0;
   #refusal: ClusterError | undefined;
 
   constructor(options: RoomOptions) {
     this.#options = options;
   }
 
-  /** ClusterError `KHONSU_STORAGE_FULL` while no data may be added. */
-  refusal(): ClusterError | undefined {
+  /** ClusterError `KHONSU_STORAGE_FULL` while nothing can be written. */
+  writeRefusal(): ClusterError | undefined {
+    const why = this.#options.logsFull?.();
+    if (why === undefined) return undefined;
+    return new ClusterError("KHONSU_STORAGE_FULL", `Cannot commit, and nothing was changed: ${why}`);
+  }
+
+  /**
+   * ClusterError `KHONSU_STORAGE_FULL` while no data may be added.
+   *
+   * @param bytes about what the caller would add
+   */
+  refusal(bytes = 0): ClusterError | undefined {
     const now = this.#options.now();
-    if (now - this.#measuredAt < AGE_MAX_MS) return this.#refusal;
+    this.#addedBytes += bytes;
+    if (now - this.#measuredAt < AGE_MAX_MS && this.#addedBytes < ADDED_BYTES_MAX) return this.#refusal;
     this.#measuredAt = now;
-    const { disk, memory = memoryOfProcess, memoryPercent } = this.#options;
-    const { limitBytes, usedBytes } = memory();
+    this.#addedBytes = 0;
+    const { disk, memory, memoryPercent } = this.#options;
+    const { limitBytes, usedBytes } = memory?.() ?? liveMemory(memoryPercent);
     const why =
       usedBytes * 100 > limitBytes * memoryPercent
         ? `Cannot add data: the node uses ${mebibytes(usedBytes)} of ${mebibytes(limitBytes)} of memory, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Delete data, add nodes, or give the node more memory`
@@ -54,15 +74,27 @@ export class Room {
 }
 
 /** @returns a coordinator that commits what adds data only while there is room */
-export function withinRoom(inner: CommitCoordinator, room: Pick<Room, "refusal">): CommitCoordinator {
+export function withinRoom(inner: CommitCoordinator, room: Room): CommitCoordinator {
   return {
     commit: (id, requests) => {
-      const refusal = room.refusal();
-      const isRefused = refusal !== undefined && [...requests.values()].some(addsData);
-      return isRefused ? Promise.reject(refusal) : inner.commit(id, requests);
+      const parts = [...requests.values()];
+      const full = room.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
+      const refusal = room.writeRefusal() ?? (full !== undefined && parts.some(addsData) ? full : undefined);
+      return refusal === undefined ? inner.commit(id, requests) : Promise.reject(refusal);
     },
     recover: (id, participants) => inner.recover(id, participants),
   };
+}
+
+function writtenBytes({ writes }: ShardTransaction): number {
+  let bytes = 0;
+  for (const { key, operation } of writes) {
+    bytes += WRITE_BYTES + key.length;
+    if (operation.kind === "put") bytes += operation.value.length;
+    if (operation.kind === "merge") for (const { rows } of operation.steps) bytes += rows.length;
+    if (operation.kind === "rows") for (const { put } of operation.steps) bytes += put?.length ?? 0;
+  }
+  return bytes;
 }
 
 function addsData({ writes }: ShardTransaction): boolean {
@@ -80,10 +112,18 @@ export function memoryLimit(): number {
   return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
-function memoryOfProcess(): MemoryUse {
+/** The memory of the process, without its garbage if that decides whether it is above `percent`. */
+function liveMemory(percent: number): MemoryUse {
+  const use = memoryOfProcess(0);
+  if (use.usedBytes * 100 <= use.limitBytes * percent) return use;
+  return memoryOfProcess(collectGarbage() ? 0 : youngBytes());
+}
+
+/** @param garbageBytes of the heap */
+function memoryOfProcess(garbageBytes: number): MemoryUse {
   const { external, heapTotal } = process.memoryUsage();
   const limitBytes = memoryLimit();
-  const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
+  const [heapLimit, heapUsed] = [usableHeapBytes(), usedHeapBytes() - garbageBytes];
   // The heap has a limit of its own. Whichever is nearer to its limit counts.
   const isHeapNearer = heapUsed / heapLimit > (heapTotal + external) / limitBytes;
   return isHeapNearer

@@ -52,6 +52,8 @@ export interface NodeReport {
   readonly standing: "ready" | "not ready" | "silent" | "older";
   /** The reasons why the node does not answer or is not ready. */
   readonly problems: readonly string[];
+  /** What needs attention although the node serves. */
+  readonly warnings?: readonly string[];
   readonly version: string | null;
   readonly upMs: number | null;
   readonly leads: number;

@@ -74,6 +74,7 @@ function nodeReport(
     state,
     standing: standingOf(answer),
     problems: digest?.problems ?? (why === undefined || answer?.isOlder ? [] : [causeOf(why)]),
+    warnings: digest?.warnings ?? [],
     version: digest?.version ?? null,
     upMs: digest === undefined ? null : digest.now - digest.startedAt,
     leads: shards.filter(({ leader }) => leader === node).length,

@@ -7,7 +7,7 @@ import type { TrafficSlot } from "../node/recent-traffic.ts";
 
 type Told = "node" | "version" | "startedAt" | "ready" | "problems" | "transactions" | "storage" | "memory";
 
-export interface NodeDigest extends Pick<NodeStatus, Told> {
+export interface NodeDigest extends Pick<NodeStatus, Told | "warnings"> {
   readonly format: 1;
   /** The time by the clock of `traffic`. */
   readonly now: number;
@@ -23,6 +23,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
   const { node, version, startedAt, ready, problems, transactions, storage, memory } = status;
   return {
     ...{ format: 1, node, version, startedAt, ready, problems, transactions, storage, memory },
+    warnings: status.warnings ?? [],
     now: time,
     traffic,
     reaches: status.members.filter(({ link }) => link === "up").map((member) => member.node),

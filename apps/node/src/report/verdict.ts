@@ -18,6 +18,8 @@ export interface VerdictFacts {
 /** The shares of free disk space and of used heap at which the operator is warned. */
 const FREE_DISK_MIN = 0.05;
 const HEAP_MAX = 0.9;
+/** The name of the alarm in the problem of a node whose etcd is full. */
+const ETCD_ALARM = "NOSPACE";
 /** The maximum number of shards that are listed by number. */
 const LISTED_MAX = 12;
 
@@ -31,15 +33,18 @@ export function verdictOf(facts: VerdictFacts): Verdict {
   const resources = nodes.flatMap(resourceProblems);
   const isWell = troubled.length + silent.length + unready.length + resources.length === 0;
   const isKnown = shards.length > 0;
+  const isFull = unready.some(({ problems }) => problems.some((problem) => problem.includes(ETCD_ALARM)));
   const points = [
     ...silent.map((node) => silentPoint(node, facts)),
     ...unready.map(({ node, problems }) => `Node ${node} is not ready: ${problems.join("; ")}.`),
     ...(isCutOff && silent.length > 0 ? [cutOffPoint(seenBy, silent)] : []),
-    ...(isKnown && !(isWell && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
+    ...(isKnown && !isFull && !(isWell && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
     ...(isKnown && stopped.length < shards.length ? [sparePoint(shards, silent.length > 0)] : []),
     ...directoryPoints(facts),
     ...resources,
   ];
+  if (isFull)
+    return { level: "stopped", headline: "Nothing can be written: etcd has reached its quota", points };
   const level = !isKnown || stopped.length > 0 ? "stopped" : isWell ? "well" : "weakened";
   return { level, headline: headlineOf(nodes, shards, stopped.length, silent, isWell), points };
 }
@@ -124,8 +129,8 @@ function directoryPoints({ directoryReplicas, reached }: VerdictFacts): string[]
   return ["No majority of the directory answers: members cannot be changed."];
 }
 
-function resourceProblems({ memory, node, storage }: NodeReport): string[] {
-  const problems: string[] = [];
+function resourceProblems({ memory, node, storage, warnings = [] }: NodeReport): string[] {
+  const problems = warnings.map((warning) => `Node ${node} warns: ${warning}.`);
   const { freeBytes = null, sizeBytes = null } = storage ?? {};
   if (freeBytes !== null && sizeBytes !== null && freeBytes < FREE_DISK_MIN * sizeBytes)
     problems.push(`Node ${node} has ${percent(freeBytes / sizeBytes)} of its disk left.`);

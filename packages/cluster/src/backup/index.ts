@@ -13,3 +13,4 @@ export {
 export { piecesOf } from "./pieces.ts";
 export { type BackupEntry, readBackup, verifyBackup } from "./read-backup.ts";
 export { type RestoreOptions, restore } from "./restore.ts";
+export { openStoppedNode, type StoppedNode, type StoppedNodeOptions } from "./stopped-node.ts";

@@ -3,7 +3,8 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, createClient } from "@connectrpc/connect";
 import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { EtcdError } from "../errors.ts";
-import { Auth, KV, Lease, Watch } from "../gen/etcdserverpb/rpc_pb.ts";
+import { Auth, KV, Lease, Maintenance, Watch } from "../gen/etcdserverpb/rpc_pb.ts";
+import { quotaInMetrics } from "./quota.ts";
 
 /** PEM texts. */
 export interface EtcdTls {
@@ -25,6 +26,9 @@ export class Endpoint {
   readonly watch: Client<typeof Watch>;
   readonly lease: Client<typeof Lease>;
   readonly auth: Client<typeof Auth>;
+  readonly maintenance: Client<typeof Maintenance>;
+  /** The quota in the member's metrics, in bytes; undefined if they cannot be read. */
+  readonly quota: (timeoutMs: number) => Promise<number | undefined>;
   readonly #connection: Http2SessionManager;
 
   /** @param text "host:port", or a URL with http or https */
@@ -48,6 +52,8 @@ export class Endpoint {
     this.watch = createClient(Watch, transport);
     this.lease = createClient(Lease, transport);
     this.auth = createClient(Auth, transport);
+    this.maintenance = createClient(Maintenance, transport);
+    this.quota = (timeoutMs) => quotaInMetrics(url, options, timeoutMs);
   }
 
   /** Ends the connection. The next call makes another. */

@@ -15,7 +15,7 @@ import {
 } from "../gen/etcdserverpb/rpc_pb.ts";
 import { fromConnectError, hasStaleToken } from "./client-error.ts";
 import { Endpoint, type EtcdTls } from "./endpoint.ts";
-import type { Change, Etcd, Range, Txn, WatchedRange } from "./etcd.ts";
+import type { Change, Etcd, EtcdSpace, Range, Txn, WatchedRange } from "./etcd.ts";
 
 export interface EtcdClientOptions {
   /** The members, as "host:port" or as URLs. */
@@ -29,6 +29,8 @@ export interface EtcdClientOptions {
 }
 
 const CALL_MS = 2000;
+/** The metrics are large, so the quota is read from them only with every so many requests for the space. */
+const QUOTA_EVERY = 60;
 
 export class EtcdClient implements Etcd {
   readonly #endpoints: readonly Endpoint[];
@@ -39,6 +41,8 @@ export class EtcdClient implements Etcd {
   #token: Promise<string> | undefined = undefined;
   /** The id of the etcd cluster that answered first. */
   #cluster: bigint | undefined = undefined;
+  #quota: Promise<number | undefined> | undefined = undefined;
+  #spaceCalls = 0;
   #isClosed = false;
 
   /** @throws EtcdError `KHONSU_INVALID_OPTION` */
@@ -81,6 +85,18 @@ export class EtcdClient implements Etcd {
 
   async revokeLease(id: bigint): Promise<void> {
     await this.#call(({ lease }, options) => lease.leaseRevoke({ ID: id }, options));
+  }
+
+  async space(): Promise<EtcdSpace> {
+    const status = await this.#call(({ maintenance }, options) => maintenance.status({}, options));
+    if (status.dbSizeQuota <= 0n && this.#spaceCalls++ % QUOTA_EVERY === 0)
+      this.#quota = this.#endpoint.quota(this.#options.callMs ?? CALL_MS);
+    return {
+      bytes: Number(status.dbSize),
+      usedBytes: Number(status.dbSizeInUse || status.dbSize),
+      quotaBytes: status.dbSizeQuota > 0n ? Number(status.dbSizeQuota) : await this.#quota,
+      isFull: status.errors.some((error) => error.includes("NOSPACE")),
+    };
   }
 
   async *watch(

@@ -36,6 +36,18 @@ export interface Change {
   readonly isDeleted: boolean;
 }
 
+/** The database of one member of etcd. */
+export interface EtcdSpace {
+  /** The size of its file, which counts against the quota. */
+  readonly bytes: number;
+  /** The part of it that is not free for new data. */
+  readonly usedBytes: number;
+  /** Undefined if etcd does not report it. */
+  readonly quotaBytes: number | undefined;
+  /** Whether the alarm NOSPACE is raised, so that etcd refuses writes. */
+  readonly isFull: boolean;
+}
+
 export interface Etcd {
   /** Linearizable, unless the request says otherwise. */
   range(request: Range): Promise<RangeResponse>;
@@ -52,6 +64,8 @@ export interface Etcd {
    * begins after it misses nothing. Ends if the watch breaks, also because it was too slow for etcd.
    */
   watch(ranges: readonly WatchedRange[], signal: AbortSignal): AsyncIterable<readonly Change[]>;
+  /** Without this method the logs learn of the quota only when a write is refused. */
+  space?(): Promise<EtcdSpace>;
   close(): void;
 }
 

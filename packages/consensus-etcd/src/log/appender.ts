@@ -255,14 +255,14 @@ export class Appender implements Append {
   #attemptOf({ place, value }: Batch): Txn {
     const { applier, group, keys } = this.#options;
     const { number, revision } = applier.position;
-    const { end, key } = keys.entries(group, place);
+    const { end, key } = keys.entries(group, place, place + READ_MAX);
     const before = keys.entry(group, place - 1);
     const follows: Compare =
       place === number + 1 ? compareModified(before, revision) : comparePresent(before);
     return {
       compare: [follows, compareAbsent(key)],
       success: [put(key, value)],
-      failure: [rangeOf({ key, rangeEnd: end, limit: BigInt(READ_MAX) })],
+      failure: [rangeOf({ key, rangeEnd: end })],
     };
   }
 

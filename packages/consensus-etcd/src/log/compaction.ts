@@ -13,8 +13,12 @@ export interface CompactionOptions {
   readonly runtime: Runtime;
   /** In milliseconds. 0: never. */
   readonly everyMs: number;
+  /** Receives the error of each round, or undefined if it had none. */
+  readonly onRound: (error: unknown) => void;
 }
 
+/** Another user of the same etcd has compacted further. */
+const ALREADY_DONE = /revision has been compacted/;
 const NOTHING = new Uint8Array();
 
 export class Compaction {
@@ -35,12 +39,12 @@ export class Compaction {
   }
 
   #schedule(): void {
-    const { everyMs, runtime } = this.#options;
+    const { everyMs, onRound, runtime } = this.#options;
     if (this.#isClosed) return;
     this.#cancel = runtime.schedule(everyMs, () => {
       // After a failure the next interval compacts more.
       this.#round()
-        .catch(() => {})
+        .then(onRound, (error) => onRound(ALREADY_DONE.test(String(error)) ? undefined : error))
         .finally(() => this.#schedule());
     });
   }

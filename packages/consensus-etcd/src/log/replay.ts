@@ -31,7 +31,7 @@ export interface ReplayOptions {
   readonly checkpointing: () => Checkpointing;
 }
 
-/** How many entries a read takes at once. */
+/** How many entries a read takes at once. Its range ends there, since etcd walks beyond a `limit`. */
 const READ_MAX = 16;
 
 export class Replay {
@@ -82,7 +82,8 @@ export class Replay {
       const { position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;
-      if (found?.modRevision === position.revision) isDone = this.learn(next.kvs) && !next.hasMore;
+      if (found?.modRevision === position.revision)
+        isDone = this.learn(next.kvs) && next.kvs.length < READ_MAX;
       else if (found !== undefined) this.#options.fence.stop(lost(position));
       // The watch may have been faster.
       else if (this.#options.applier.position === position) this.#restoring ??= this.#restoreAfter(position);
@@ -100,11 +101,11 @@ export class Replay {
         isSent = true;
         this.#reading = undefined;
         const { position } = applier;
-        const { end, key } = keys.entries(group, position.number + 1);
+        const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + READ_MAX);
         return {
           question: [
             { key: keys.entry(group, position.number), keysOnly: true },
-            { key, rangeEnd: end, limit: BigInt(READ_MAX) },
+            { key, rangeEnd: end },
           ],
           bytes: 0,
           settle: (read) => (read instanceof EtcdError ? reject(read) : resolve({ position, read })),

@@ -54,7 +54,6 @@ export interface Source<Q, A> {
 
 export interface RangeRead {
   readonly kvs: readonly KeyValue[];
-  readonly hasMore: boolean;
 }
 
 export type Append = Source<Txn, Appended>;
@@ -131,12 +130,23 @@ export class SharedRequests {
   readonly #appends: Gatherer<Txn, Appended>;
   readonly #reads: Gatherer<readonly [Range, Range], readonly [RangeRead, RangeRead]>;
 
-  constructor(etcd: Etcd) {
+  /** @param onWrite receives the outcome of each request with appends */
+  constructor(etcd: Etcd, onWrite: (error: EtcdError | undefined) => void = () => {}) {
+    const write = async (request: Txn): Promise<TxnResponse> => {
+      try {
+        const response = await etcd.txn(request);
+        onWrite(undefined);
+        return response;
+      } catch (error) {
+        if (error instanceof EtcdError) onWrite(error);
+        throw error;
+      }
+    };
     this.#appends = new Gatherer(async (parts) => {
       // A request with one part needs no nesting.
-      if (parts.length === 1) return [appended(await etcd.txn(parts[0]!))];
+      if (parts.length === 1) return [appended(await write(parts[0]!))];
       const success = parts.map((value) => ({ request: { case: "requestTxn", value } }) as const);
-      const { header, responses } = await etcd.txn({ success });
+      const { header, responses } = await write({ success });
       return responses.map(({ response }) => {
         if (response.case !== "responseTxn") throw unexpected();
         return appended(response.value, header?.revision);
@@ -147,7 +157,7 @@ export class SharedRequests {
       const { responses } = await etcd.txn({ success });
       const answers = responses.map(({ response }): RangeRead => {
         if (response.case !== "responseRange") throw unexpected();
-        return { kvs: response.value.kvs, hasMore: response.value.more };
+        return { kvs: response.value.kvs };
       });
       return pairs.map((_, index) => [answers[2 * index]!, answers[2 * index + 1]!] as const);
     });

@@ -5,6 +5,8 @@
  * The exports are for stores that have their own rules for commits, such as a shard of a cluster: ranges of
  * keys, timestamps, and the versions of each key.
  */
+
+export { LargeMap } from "./large-map.ts";
 export type { KeyCursor } from "./ordered-keys.ts";
 export { contains, type KeyRange, prefixRange } from "./predicate.ts";
 export { anyRowOf, describeName, isName, nameOfRow, namesOf, type RowKey } from "./row-names.ts";

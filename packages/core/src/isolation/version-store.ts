@@ -2,6 +2,7 @@
  * Keeps the version chains of all keys. Transactions use only the interface, so that another store can take
  * the place of the one in memory.
  */
+import { LargeMap } from "./large-map.ts";
 import { type KeyCursor, OrderedKeys } from "./ordered-keys.ts";
 import { type Version, VersionChain } from "./version-chain.ts";
 
@@ -44,7 +45,7 @@ const FORGOTTEN_MAX = 1024;
  * otherwise leave one hole after the other, and each look-up would pass over all of them.
  */
 export class MemoryVersionStore<V> implements VersionStore<V> {
-  readonly #newest = new Map<string, Version<V>>();
+  readonly #newest = new LargeMap<string, Version<V>>();
   readonly #ordered = new OrderedKeys<V>();
   /** The chains that were forgotten last, as a ring. */
   readonly #forgotten: VersionChain<V>[] = [];

@@ -43,6 +43,8 @@ export interface RemotePatience {
    * conflict, so that an outage only delays it.
    */
   readonly isFinal?: boolean;
+  /** Called for a request that is unanswered after two seconds, unless it waits for a change. */
+  readonly onSlow?: () => void;
 }
 
 export const DEFAULT_REMOTE_PATIENCE: RemotePatience = Object.freeze({
@@ -71,6 +73,7 @@ const UNTOUCHED: ReadonlySet<string> = new Set([
 ]);
 
 const NO_ANSWER = "The cluster did not answer in time";
+const SLOW_MS = 2000;
 const PAUSE_MIN_MS = 5;
 const PAUSE_MAX_MS = 200;
 
@@ -87,8 +90,24 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
     this.#patience = patience;
   }
 
-  async ask(shard: number, request: ShardRequest, patienceMs = 0): Promise<Answer> {
+  ask(shard: number, request: ShardRequest, patienceMs = 0): Promise<Answer> {
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
+    const answer = this.#ask(shard, request, patienceMs, isWait);
+    return isWait ? answer : this.#watched(answer);
+  }
+
+  #watched<T>(work: Promise<T>): Promise<T> {
+    const { onSlow } = this.#patience;
+    return onSlow === undefined ? work : work.finally(this.#runtime.schedule(SLOW_MS, onSlow));
+  }
+
+  /** The timeout of an attempt. If the deadline is final, the last attempt ends with it. */
+  #limitWithin(limitMs: number, deadline: number): number {
+    if (!this.#patience.isFinal) return limitMs;
+    return Math.max(1, Math.min(limitMs, Math.ceil(deadline - this.#runtime.now())));
+  }
+
+  async #ask(shard: number, request: ShardRequest, patienceMs: number, isWait: boolean): Promise<Answer> {
     const asked: ClientQuestion = {
       shard,
       body: encodeShardRequest(request),
@@ -108,7 +127,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
           deadline = fromNow();
           return piece;
         };
-        return toAnswer(await wholeAnswer(await link.ask(asked, limitMs), askPiece));
+        const first = await link.ask(asked, isWait ? limitMs : this.#limitWithin(limitMs, deadline));
+        return toAnswer(await wholeAnswer(first, askPiece));
       } catch (error) {
         // A node that cannot reach a replica says so at once, and the transaction reads the other shards.
         // One that knows no rows says so too, and the transaction changes whole tables.
@@ -131,7 +151,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   }
 
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult> {
-    return this.#coordinate({ kind: "commit", id, requests });
+    return this.#watched(this.#coordinate({ kind: "commit", id, requests }));
   }
 
   recover(id: TransactionId, participants: readonly number[]): Promise<CommitResult> {
@@ -147,7 +167,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
       let link: ClientLink | undefined;
       try {
         link = this.#connections.linkTo(request.id.home) ?? (await this.#connections.link(deadline));
-        const result = decodeCommitResult(await link.ask(asked, this.#patience.commitMs));
+        const limitMs = this.#limitWithin(this.#patience.commitMs, deadline);
+        const result = decodeCommitResult(await link.ask(asked, limitMs));
         if (result.kind !== "inDoubt" || this.#runtime.now() >= deadline) return result;
         this.#connections.leave(link);
       } catch (error) {

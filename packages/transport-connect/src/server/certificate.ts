@@ -4,7 +4,7 @@
  * names, because two authorities may have the same name. If in doubt, the certificate belongs to neither.
  */
 import { X509Certificate } from "node:crypto";
-import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, TLSSocket, Server as TlsServer } from "node:tls";
 import type { TlsIdentity } from "./tls.ts";
 
 export interface CertifiedAs {
@@ -23,13 +23,27 @@ const CHAIN_MAX = 8;
  */
 const CERTIFIED = Symbol("certified as");
 
+const chains = new WeakMap<TLSSocket, readonly X509Certificate[]>();
+
+/**
+ * Has the server keep the chain of each connection. Node 24.21 drops the intermediate certificates in its own
+ * listener of `secure`, before it reports the connection. `keylog` gives access to the socket earlier.
+ */
+export function keepChains(server: TlsServer): void {
+  server.on("keylog", (_line, socket) => {
+    if (chains.has(socket)) return;
+    chains.set(socket, []);
+    socket.prependOnceListener("secure", () => chains.set(socket, chainOf(socket)));
+  });
+}
+
 /** Records the authority of each new connection. One function serves a whole listener. */
 export function certifier({ clientAuthority, peerAuthority }: TlsIdentity): (socket: TLSSocket) => void {
   const peers = certificatesIn(peerAuthority);
   const clients = certificatesIn(clientAuthority);
   return (socket) => {
     if (!socket.authorized) return;
-    const chain = chainOf(socket);
+    const chain = chains.get(socket) ?? [];
     const certified = { isPeer: isSignedBy(chain, peers), isClient: isSignedBy(chain, clients) };
     (socket as { [CERTIFIED]?: CertifiedAs })[CERTIFIED] = certified;
   };
@@ -39,10 +53,7 @@ export function certifiedAs(socket: object): CertifiedAs {
   return (socket as { readonly [CERTIFIED]?: CertifiedAs })[CERTIFIED] ?? NEITHER;
 }
 
-/**
- * The certificate of the other side, followed by its issuers. `getPeerX509Certificate` does not return the
- * issuers on every version of Node.
- */
+/** The certificate of the other side, followed by its issuers. */
 function chainOf(socket: TLSSocket): X509Certificate[] {
   const chain: X509Certificate[] = [];
   let current: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);

@@ -6,7 +6,7 @@ import { createServer as createHttp1Server, type Server as Http1Server } from "n
 import { createServer as createHttp2Server, type Http2Server } from "node:http2";
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
-import { certifier } from "./certificate.ts";
+import { certifier, keepChains } from "./certificate.ts";
 import { answer, type NodeHandler } from "./connect-handler.ts";
 import { Http2Sessions } from "./http2-sessions.ts";
 import type { ServerLimits } from "./limits.ts";
@@ -123,6 +123,7 @@ export class Listener {
       ...(authoritiesOf(identity).length > 0 && { requestCert: true, rejectUnauthorized: false }),
     });
     this.#tls = server;
+    if (authoritiesOf(identity).length > 0) keepChains(server);
     server.on("secureConnection", (socket: TLSSocket) => {
       this.#certify(socket);
       this.#serve(socket, socket.alpnProtocol === "h2");

@@ -104,6 +104,10 @@ async function get(address: string, connection: NodeConnection): Promise<string>
 export function refusalOf(status: number): Error {
   if (status === 401)
     return new Error("it shows its status only to clients with a token or a certificate (--help)");
+  if (status === 403)
+    return new Error(
+      "it does not know the host name in this address: add the name to its setting `allowedHosts`",
+    );
   if (status === 404) return new Error("it shows its status to nobody (its setting `pages`)");
   return new Error(`it answered ${status}`);
 }

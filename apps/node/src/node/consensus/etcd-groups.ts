@@ -5,6 +5,7 @@ import { EtcdClient, type EtcdError, EtcdLogs, type EtcdTls } from "@khonsu/cons
 import type { Runtime } from "@khonsu/core";
 import { NodeError } from "../config/errors.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import type { Logger } from "../logger.ts";
 import { claimLogs } from "./claim-logs.ts";
 import type { GroupReport, HostedGroups } from "./hosted-groups.ts";
 
@@ -13,6 +14,7 @@ export interface EtcdGroupsOptions {
   readonly config: Pick<NodeConfig, "checkpoints" | "consensus">;
   /** Where the node keeps the kind of its consensus. */
   readonly path: string;
+  readonly log: Logger;
   /** Reports that a group has stopped for good. */
   readonly onFenced: (group: number, error: EtcdError) => void;
 }
@@ -51,6 +53,7 @@ export class EtcdGroups implements HostedGroups {
       historyMs,
       limits: { checkpointCommands: entries, checkpointBytes: bytes, retainEntries },
       onStopped: (group, error) => this.#onStopped(group, error),
+      onSpaceChange: () => this.#logSpace(),
     });
     this.#opened = { etcd, logs };
   }
@@ -99,9 +102,26 @@ export class EtcdGroups implements HostedGroups {
     return this.#opened?.logs.failure?.message;
   }
 
+  get fullBecause(): string | undefined {
+    const failure = this.#opened?.logs.failure;
+    return failure?.code === "KHONSU_ETCD_NO_SPACE" ? failure.message : undefined;
+  }
+
+  get warnings(): readonly string[] {
+    return this.#opened?.logs.warnings ?? [];
+  }
+
   async close(): Promise<void> {
     await this.#opened?.logs.close();
     this.#opened?.etcd.close();
+  }
+
+  #logSpace(): void {
+    const { log } = this.#options;
+    const { fullBecause, warnings } = this;
+    if (fullBecause !== undefined) log.error({ code: "KHONSU_ETCD_NO_SPACE" }, fullBecause);
+    else if (warnings.length === 0) log.info("etcd has room again");
+    for (const warning of warnings) log.warn(warning);
   }
 
   #onStopped(group: number, error: EtcdError): void {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Runtime } from "@khonsu/core";
 import { limitsOf } from "../config/parts.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import type { Logger } from "../logger.ts";
 import { EtcdGroups } from "./etcd-groups.ts";
 import type { GroupError, HostedGroups } from "./hosted-groups.ts";
 import { PaxosGroups, type PaxosGroupsOptions } from "./paxos-groups.ts";
@@ -10,12 +11,13 @@ import { PaxosGroups, type PaxosGroupsOptions } from "./paxos-groups.ts";
 export interface HostOptions extends Pick<PaxosGroupsOptions, "onSync" | "send"> {
   readonly config: NodeConfig;
   readonly runtime: Runtime;
+  readonly log: Logger;
   readonly onFenced: (group: number, error: GroupError) => void;
 }
 
-export function hostGroups({ config, onFenced, onSync, runtime, send }: HostOptions): HostedGroups {
+export function hostGroups({ config, log, onFenced, onSync, runtime, send }: HostOptions): HostedGroups {
   const path = join(config.data, "consensus");
-  if (config.consensus.kind === "etcd") return new EtcdGroups({ config, path, runtime, onFenced });
+  if (config.consensus.kind === "etcd") return new EtcdGroups({ config, log, path, runtime, onFenced });
   return new PaxosGroups({
     directory: path,
     runtime,

@@ -53,6 +53,10 @@ export interface HostedGroups {
   readonly fenced: ReadonlyMap<number, Error>;
   /** Why no group can work at the moment; undefined if they can. */
   readonly problem: string | undefined;
+  /** Why the logs take no entries for lack of space; undefined if they do. */
+  readonly fullBecause?: string | undefined;
+  /** What will become a problem unless an operator acts. */
+  readonly warnings?: readonly string[];
   /** Closes all groups. Their logs stay. */
   close(): Promise<void>;
 }

@@ -10,6 +10,7 @@ import {
   foundingConfiguration,
   nodeOf,
   type PaxosError,
+  type Recovered,
   type ReplicaOptions,
   ReplicatedLog,
   replicaId,
@@ -38,6 +39,8 @@ export interface PaxosGroupsOptions {
    * @param bulk whether the message is large and must not delay others
    */
   readonly send: (node: number, group: number, message: Uint8Array, bulk: boolean) => void;
+  /** Changes the state that a group has read from the disk, for disaster recovery. Default: no change. */
+  readonly onRecovered?: (recovered: Recovered) => Recovered;
   /** Reports the milliseconds that a synced write took. */
   readonly onSync: (milliseconds: number) => void;
   /** Reports that a group has stopped for good. */
@@ -77,6 +80,11 @@ export class PaxosGroups implements HostedGroups {
   ): Promise<Consensus> => {
     const { runtime, limits, tickMs } = this.#options;
     const storage = this.#disk!.group(nameOf(group));
+    const { onRecovered } = this.#options;
+    if (onRecovered !== undefined) {
+      const recover = storage.recover.bind(storage);
+      storage.recover = () => recover().then(onRecovered);
+    }
     try {
       const log = await ReplicatedLog.open({
         replica: {
@@ -145,13 +153,13 @@ export class PaxosGroups implements HostedGroups {
   }
 
   async drop(group: number): Promise<void> {
-    await this.#close(group);
+    await this.closeGroup(group);
     this.#fenced.delete(group);
     await this.#disk!.remove(nameOf(group));
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#groups.keys()].map((group) => this.#close(group)));
+    await Promise.all([...this.#groups.keys()].map((group) => this.closeGroup(group)));
     await this.#disk?.close();
   }
 
@@ -162,7 +170,8 @@ export class PaxosGroups implements HostedGroups {
     this.#options.send(nodeOf(envelope.to), group, message, isBulk);
   }
 
-  async #close(group: number): Promise<void> {
+  /** Closes the replica of a group. Its log stays. */
+  async closeGroup(group: number): Promise<void> {
     const hosted = this.#groups.get(group);
     this.#groups.delete(group);
     await hosted?.close();

@@ -1,0 +1,108 @@
+/**
+ * The data folder of a stopped node, as a store that commands can read. It works on a copy, because opening
+ * a log writes to it, and the folder may be all that is left of a cluster.
+ */
+import { rmSync } from "node:fs";
+import { access, constants, readFile, stat, symlink } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { type ClusterTransaction, DIRECTORY_GROUP, openStoppedNode, type StoppedNode } from "@khonsu/cluster";
+import { systemRuntime } from "@khonsu/core";
+import { printable } from "@khonsu/files/printable";
+import { atEnd } from "../../ending.ts";
+import { CommandError, codeOf, reasonOf } from "../../failure.ts";
+import type { StoreClient } from "../store-client.ts";
+import { copyStore } from "../store-copy.ts";
+import { groupsIn, replayLog } from "./replay-log.ts";
+
+/** @throws CommandError if the node runs, keeps its logs in etcd, or has no readable shard */
+export async function openNodeFolder(folder: string): Promise<StoreClient> {
+  const copy = await copyOfLogs(folder);
+  const remove = atEnd(() => rmSync(copy, { recursive: true, force: true }));
+  const groups = groupsIn(copy);
+  let stopped: StoppedNode | undefined;
+  const close = async () => {
+    stopped?.close();
+    await groups.close().finally(remove);
+  };
+  try {
+    await groups.start();
+    stopped = await openStoppedNode({
+      record: await readFile(join(folder, "node.json"), "utf8"),
+      replay: (group, application, how) => replayLog(groups, group, application, how),
+      runtime: systemRuntime,
+      wallClock: Date.now,
+    });
+    for (const line of notesOn(stopped)) process.stderr.write(`khonsu: ${printable(line)}\n`);
+    if (stopped.shards.length === 0) throw absent(`The node in ${folder} has no data of any shard`);
+    return storeOver(stopped, close);
+  } catch (error) {
+    await close();
+    throw codeOf(error) === "KHONSU_STORAGE_LOCKED" ? running(folder) : error;
+  }
+}
+
+async function copyOfLogs(folder: string): Promise<string> {
+  const logs = resolve(folder, "consensus");
+  const found = await stat(logs).catch(() => undefined);
+  if (found === undefined) throw absent(`The node in ${folder} has no logs`);
+  if (!found.isDirectory())
+    throw absent(`The node in ${folder} keeps its data in etcd: start a node, and use --address`);
+  const copy = await copyStore(logs);
+  if (copy === undefined) throw running(folder);
+  // The copy takes the lock of the original. A folder that cannot be written has no running node.
+  const lock = join(logs, "LOCK");
+  await access(lock, constants.W_OK)
+    .then(() => symlink(lock, join(copy, "LOCK")))
+    .catch(() => {});
+  return copy;
+}
+
+/** What the folder may lack. */
+function notesOn({ failures, missingShards, node, shards }: StoppedNode): string[] {
+  const notes = [
+    `reading the folder of node ${node} without its cluster. Commits that had not reached this node are missing, and one that was in progress when it stopped may be included`,
+    ...Array.from(failures, ([group, error]) => {
+      const name = group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`;
+      return `the log of ${name} cannot be read: ${reasonOf(error)}`;
+    }),
+  ];
+  const elsewhere = "Read them from the folder of another node";
+  if (missingShards === undefined)
+    notes.push(`the node has ${listed(shards)}. THE KEYS OF ANY OTHER SHARD ARE MISSING. ${elsewhere}`);
+  else if (missingShards.length > 0)
+    notes.push(`THE KEYS OF ${listed(missingShards).toUpperCase()} ARE MISSING on this node. ${elsewhere}`);
+  return notes;
+}
+
+function listed(shards: readonly number[]): string {
+  return `${shards.length === 1 ? "shard" : "shards"} ${shards.join(", ")}`;
+}
+
+function storeOver({ session }: StoppedNode, close: () => Promise<void>): StoreClient {
+  const available = { readOnly: true, consistency: "available" } as const;
+  return {
+    isPartial: true,
+    begin: () => session.begin(available),
+    transact: (body, { maxAge, onAge, signal } = {}) => {
+      const telling = async (tx: ClusterTransaction) => {
+        const result = await body(tx);
+        if (tx.age !== undefined) onAge?.(tx.age);
+        return result;
+      };
+      return session.transact(telling, { ...available, maxAge, signal, maxRetries: 0 });
+    },
+    watch: () => {
+      throw new CommandError("A stopped node has no changes to watch", { code: "KHONSU_INVALID_OPTION" });
+    },
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+function absent(message: string): CommandError {
+  return new CommandError(message, { code: "KHONSU_STORE_ABSENT" });
+}
+
+function running(folder: string): CommandError {
+  const message = `The node in ${folder} is running: stop it, or use --address in place of --dir`;
+  return new CommandError(message, { code: "KHONSU_STORAGE_LOCKED" });
+}

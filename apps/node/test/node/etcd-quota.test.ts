@@ -1,0 +1,62 @@
+/** A node warns before etcd is full, names the quota afterwards, and serves again once there is room. */
+import { tableFromArrays } from "apache-arrow";
+import { expect, onTestFinished, test } from "vitest";
+import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
+import { quickKhonsu } from "../quick-khonsu.ts";
+import { LocalCluster } from "./local-cluster.ts";
+
+const PATIENCE = { timeout: 30_000 };
+const MIB = 2 ** 20;
+
+test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning comes first", async () => {
+  const etcd = await (await EtcdProcesses.start(1, { "quota-backend-bytes": String(16 * MIB) })).ready();
+  onTestFinished(() => etcd.stop());
+  const cluster = await LocalCluster.open(1, {
+    consensus: { kind: "etcd", endpoints: [...etcd.endpoints] },
+    log: { level: "silent" },
+  });
+  onTestFinished(() => cluster.close());
+  const node = cluster.node(1);
+  const khonsu = (...args: string[]) => quickKhonsu({}, ...args, "--address", node.address);
+  const write = () => node.transact((tx) => tx.write("a", tableFromArrays({ n: [1] })));
+  await write();
+  const key = btoa("filler");
+  const value = Buffer.alloc(MIB / 2).toString("base64");
+  const fill = () => etcd.ask("/v3/kv/put", { key, value });
+
+  expect(node.status().warnings).toEqual([]);
+  for (let i = 0; i < 23; i++) await fill();
+  await expect
+    .poll(() => node.status().warnings, PATIENCE)
+    .toEqual([expect.stringContaining("quota of 16 MiB")]);
+  expect((await khonsu("status")).stdout).toContain("Node 1 warns: etcd's database");
+
+  await expect
+    .poll(() => fill().then(String, String), { ...PATIENCE, interval: 10 })
+    .toContain("space exceeded");
+  await expect
+    .poll(() => node.status().problems, PATIENCE)
+    .toContainEqual(expect.stringContaining("NOSPACE"));
+  await expect(write()).rejects.toMatchObject({
+    code: "KHONSU_STORAGE_FULL",
+    message: expect.stringContaining("quota"),
+  });
+  expect((await khonsu("delete", "a")).stderr).toMatch(/KHONSU_STORAGE_FULL.*quota/);
+  await expect
+    .poll(async () => (await khonsu("status")).stdout, PATIENCE)
+    .toContain("etcd has reached its quota");
+  expect((await khonsu("status")).stdout).not.toContain("all well");
+  expect((await khonsu("export", "-", "--consistency", "available")).stdout).toBe("n\n1\n");
+
+  const { header } = await etcd.ask("/v3/kv/deleterange", { key });
+  await etcd.ask("/v3/kv/compaction", {
+    revision: (header as { revision: string }).revision,
+    physical: true,
+  });
+  await etcd.ask("/v3/maintenance/defragment", {});
+  const { alarms } = await etcd.ask("/v3/maintenance/alarm", { action: "GET" });
+  for (const alarm of alarms as object[])
+    await etcd.ask("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
+  await expect.poll(() => [...node.status().problems, ...node.status().warnings!], PATIENCE).toEqual([]);
+  await write();
+});

@@ -1,0 +1,141 @@
+/**
+ * Reads the replicas of a stopped node without its cluster, to rescue their data. Transactions with
+ * `consistency: "available"` read them, so each commit is seen whole or not at all.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { DirectoryLog } from "../directory/directory-log.ts";
+import { decodeRecord } from "../directory/node-record.ts";
+import { keysOf } from "../directory/shift-changes.ts";
+import { DIRECTORY_GROUP } from "../directory/state.ts";
+import { ClusterError } from "../errors.ts";
+import { ClusterNode } from "../node/cluster-node.ts";
+import { KeyMap } from "../placement/key-map.ts";
+import { isNewer, shardsEver } from "../placement/live-key-map.ts";
+import type { Consensus, LogApplication, ReplicaStart } from "../ports/consensus.ts";
+import type { KeyLayout } from "../ports/key-layout.ts";
+import type { Placement } from "../ports/placement.ts";
+import type { ClusterSession } from "../session/cluster-session.ts";
+
+export interface StoppedNodeOptions {
+  /** The text of the node's `RecordStore`. */
+  readonly record: string;
+  /** Applies the stored log of a group to `application`, and resolves after its last entry. */
+  readonly replay: (group: number, application: LogApplication, how: ReplicaStart) => Promise<void>;
+  readonly runtime: Runtime;
+  /** Milliseconds since 1970. */
+  readonly wallClock: () => number;
+}
+
+export interface StoppedNode {
+  readonly node: number;
+  /** Its scans leave out the missing shards. Reading a key of one fails with `KHONSU_UNAVAILABLE`. */
+  readonly session: ClusterSession;
+  readonly shards: readonly number[];
+  /** The shards without a readable replica on this node; undefined if it does not know all shards. */
+  readonly missingShards: readonly number[] | undefined;
+  /** The errors of the logs that could not be read, by group. */
+  readonly failures: ReadonlyMap<number, unknown>;
+  close(): void;
+}
+
+/** @throws ClusterError `KHONSU_IDENTITY_CORRUPT` */
+export async function openStoppedNode(options: StoppedNodeOptions): Promise<StoppedNode> {
+  const { replay, runtime, wallClock } = options;
+  const { cluster, founding, node: self, replicas } = decodeRecord(options.record);
+  const placement = new LocalPlacement(self);
+  if (founding !== undefined) placement.learn(keysOf(founding));
+  const node = ClusterNode.start({
+    self,
+    placement,
+    runtime,
+    wallClock,
+    transport: { ask: stopped },
+    openConsensus: (group, application, how) => replay(group, application, how).then(() => STOPPED),
+  });
+  const failures = new Map<number, unknown>();
+  const directory = new DirectoryLog((state) => placement.learn(keysOf(state)));
+  for (const { group, incarnation } of replicas) {
+    const how = {
+      self: { node: self, incarnation },
+      start: { kind: "restart" },
+      cluster: cluster?.clusterId,
+    } as const;
+    const opening = group === DIRECTORY_GROUP ? replay(group, directory, how) : node.openReplica(group, how);
+    await opening.catch((error: unknown) => failures.set(group, error));
+  }
+  for (const { log } of node.replicas) {
+    const edition = placement.keys?.editionOf(log.shard);
+    const request = { kind: "reach", since: 0 as CommitTimestamp, cut: [], edition } as const;
+    if ((await node.serve(log.shard, request)).kind === "reach") placement.readable.add(log.shard);
+  }
+  return {
+    node: self,
+    session: node.session(),
+    shards: placement.shardsOf({ low: "", high: undefined, isHighIncluded: false }),
+    missingShards: placement.keys?.shards.filter((shard) => !placement.readable.has(shard)),
+    failures,
+    close: () => node.close(),
+  };
+}
+
+async function stopped(): Promise<never> {
+  throw new ClusterError("KHONSU_UNAVAILABLE", "The node is stopped, and its data is only read");
+}
+
+/** A log that takes no more entries, so that the state does not change while it is read. */
+const STOPPED: Consensus = {
+  propose: stopped,
+  readBarrier: stopped,
+  status: () => ({ isLeader: false, leader: undefined, applied: 0 }),
+};
+
+/** The cluster's map of keys, in which ranges have only the shards that can be read. */
+class ReadableKeys extends KeyMap {
+  readonly #readable: ReadonlySet<number>;
+
+  constructor(layout: KeyLayout, readable: ReadonlySet<number>) {
+    super(layout);
+    this.#readable = readable;
+  }
+
+  override shardsOf(range: KeyRange): readonly number[] {
+    return super.shardsOf(range).filter((shard) => this.#readable.has(shard));
+  }
+}
+
+class LocalPlacement implements Placement {
+  readonly readable = new Set<number>();
+  /** Undefined on a node that joined later and has no replica of the directory. It can still be scanned. */
+  keys: ReadableKeys | undefined = undefined;
+  readonly #self: number;
+
+  constructor(self: number) {
+    this.#self = self;
+  }
+
+  get shardCount(): number {
+    return this.keys === undefined ? Math.max(-1, ...this.readable) + 1 : shardsEver(this.keys);
+  }
+
+  learn(layout: KeyLayout): void {
+    if (this.keys === undefined || isNewer(layout, this.keys))
+      this.keys = new ReadableKeys(layout, this.readable);
+  }
+
+  shardOf(key: string): number {
+    if (this.keys !== undefined) return this.keys.shardOf(key);
+    throw new ClusterError(
+      "KHONSU_UNAVAILABLE",
+      "The node does not know the shards of single keys: scan them",
+    );
+  }
+
+  shardsOf(range: KeyRange): readonly number[] {
+    return this.keys?.shardsOf(range) ?? [...this.readable].sort((a, b) => a - b);
+  }
+
+  replicasOf(shard: number): readonly number[] {
+    return this.readable.has(shard) ? [this.#self] : [];
+  }
+}
