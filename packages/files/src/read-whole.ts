@@ -1,14 +1,21 @@
 /** Reads a file as one batch. Its types come from all rows, or from the key that the rows are written to. */
 import { buffer } from "node:stream/consumers";
-import { concatBatches } from "@khonsu/core";
+import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
-import { type InputFormat, readBatches, STANDARD } from "./source/read-input.ts";
+import type { InputFormat } from "./source/formats.ts";
+import { listFiles } from "./source/list-files.ts";
+import { type SourceOptions, streamOf } from "./source/open-sources.ts";
+import { readListed } from "./source/read-files.ts";
 import type { TextOptions } from "./text/text-options.ts";
 import { fitBatch } from "./values/fit-batch.ts";
 import { parseSchema } from "./values/type-text.ts";
 
 export interface WholeOptions
-  extends Pick<TextOptions, "delimiter" | "headerLine" | "encoding" | "decimal" | "dates" | "onNote"> {
+  extends Pick<
+      TextOptions,
+      "delimiter" | "quoting" | "headerLine" | "encoding" | "decimal" | "dates" | "onNote"
+    >,
+    Pick<SourceOptions, "sheet"> {
   readonly inputFormat?: InputFormat | undefined;
   /** The text of a schema. Default: the schema is inferred. */
   readonly schema?: string | undefined;
@@ -27,8 +34,8 @@ export function readWhole(path: string, options: WholeOptions = {}): Promise<Rec
 }
 
 /**
- * The rows of a file or of standard input. Standard input is kept in memory, so that its rows can be
- * converted more than once.
+ * The rows of a file, a folder or standard input. Standard input and pipes are kept in memory, so that their
+ * rows can be converted more than once.
  */
 export function wholeInput(path: string, { inputFormat, schema, ...text }: WholeOptions = {}): RowsInput {
   let held: Promise<Buffer> | undefined;
@@ -37,8 +44,8 @@ export function wholeInput(path: string, { inputFormat, schema, ...text }: Whole
     if (!told.has(note)) text.onNote?.(note);
     told.add(note);
   };
-  async function* stdin(): AsyncGenerator<Uint8Array> {
-    held ??= buffer(process.stdin);
+  async function* stream(): AsyncGenerator<Uint8Array> {
+    held ??= buffer(streamOf({ path }));
     yield await held;
   }
   return async (into, isPartial = true) => {
@@ -55,9 +62,9 @@ export function wholeInput(path: string, { inputFormat, schema, ...text }: Whole
         : { schema: into, schemaOf: "key" as const, isPartial }),
     };
     const batches: RecordBatch[] = [];
-    for await (const batch of readBatches(path, options, path === STANDARD ? stdin() : undefined))
-      batches.push(batch);
-    const rows = concatBatches(batches);
+    const files = (await listFiles([path], onNote)).map((file) => ({ ...file, stream: stream() }));
+    for await (const batch of readListed(files, options)) batches.push(batch);
+    const rows = concatWidening(batches);
     return into === undefined ? rows : fitBatch(rows, into, { name: path, isPartial });
   };
 }

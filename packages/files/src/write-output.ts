@@ -3,15 +3,14 @@
  * is complete.
  */
 import { once } from "node:events";
-import { concatBatches } from "@khonsu/core";
+import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
 import { type CsvStyle, csvHeader, csvRows } from "./csv/csv-write.ts";
 import { FileError } from "./file-error.ts";
 import { jsonLines } from "./json/json-write.ts";
 import { type ParquetCompression, parquetBytes } from "./parquet/parquet-write.ts";
-import { delimiterOf, formatOf, wrappingOfName } from "./source/formats.ts";
-import { STANDARD } from "./source/read-input.ts";
+import { delimiterOf, formatOf, STANDARD, wrappingOfName } from "./source/formats.ts";
 import { wrapped } from "./source/wrap.ts";
 import { schemaText } from "./values/type-text.ts";
 import { writeFile } from "./write-file.ts";
@@ -133,7 +132,7 @@ async function* encode(
     // What measures the width of text takes long to load, and few outputs are tables.
     const { tableText } = await import("./table-text.ts");
     const limits = terminal.isTTY ? { width: terminal.columns, rowsMax: TERMINAL_ROWS } : {};
-    yield tableText(concatBatches(tabled), limits);
+    yield tableText(concatWidening(tabled), limits);
   }
 }
 

@@ -7,24 +7,32 @@ import type { ImportFlags } from "./transfer-flags.ts";
 export function importCommand(): Command {
   const command = new Command("import")
     .description(
-      "Splits files into batches and writes each under a key of its own. Each part is one transaction together with a note of how far\nthe import is, so one that was interrupted goes on where it was when it is run again, and no row is there twice.\nSeveral files become the rows of one table. A directory that export made goes back under the keys it came from.",
+      "Imports files as one table, in parts with a key each. An interrupted import resumes when it is run again, and writes no row twice. A directory of export --split is imported under its original keys.",
     )
     .argument(
       "<file...>",
-      "Parquet, Arrow, CSV or JSON, as they are or in gzip or Zstandard; patterns such as 'data/*.parquet'; - is standard input, which cannot be resumed; or a directory of export",
+      "Parquet, Arrow, CSV, JSON or Excel files, ZIP archives, folders with or without partitions, or patterns such as 'data/*.parquet'; - is standard input, which cannot be resumed",
     )
-    .requiredOption("--prefix <text>", "keys begin so")
-    .option("--rows <count>", "rows of a part", wholeNumber(1, 10_000_000), 10_000)
+    .requiredOption("--prefix <text>", "prefix of the created keys")
+    .option(
+      "--rows <count>",
+      "rows per key; wide rows are written in several transactions",
+      wholeNumber(1, 10_000_000),
+      10_000,
+    )
     .option(
       "--by <column>",
       "rows with one value of this column go under one key, the prefix and the value (default: a key a part)",
     )
     .addOption(
-      new Option("--exists <what>", "what becomes of a key that is there already")
+      new Option(
+        "--exists <what>",
+        "what to do with existing keys; replace also deletes the further parts of a longer import",
+      )
         .choices(["fail", "replace", "append"])
         .default("fail"),
     )
-    .option("--restart", "begin anew, though an import of this file or another one was interrupted")
+    .option("--restart", "start again, ignoring an interrupted import to this prefix")
     .option("--quiet", "no progress")
     .action(importFiles);
   return withConnection(withInput(command));

@@ -90,7 +90,7 @@ export function withInput(command: Command): Command {
     )
     .option(
       "--schema <schema>",
-      'types of the columns of CSV and JSON, such as "id: int64, at: timestamp[us, UTC]" (default: inferred)',
+      'column types, such as "id: int64, at: timestamp[us, UTC]" (default: those of the file, or inferred)',
     );
   return withText(described);
 }

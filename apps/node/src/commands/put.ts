@@ -14,7 +14,10 @@ export function putCommand(): Command {
   const command = new Command("put")
     .description("Sets the rows of a key to those of a file, or adds them to it.")
     .argument("<key>")
-    .argument("<file>", "Arrow, CSV or JSON lines; - is standard input")
+    .argument(
+      "<file>",
+      "Parquet, Arrow, CSV, JSON, an Excel workbook, a ZIP archive or a folder; - is standard input",
+    )
     .addOption(new Option("--append", "add the rows to those that the key has").conflicts(["upsert"]))
     .addOption(
       new Option(

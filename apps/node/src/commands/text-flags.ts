@@ -7,6 +7,8 @@ import { wholeNumber } from "./whole-number.ts";
 
 export interface TextFlags {
   readonly delimiter?: string;
+  readonly quoting?: "double" | "backslash" | "none";
+  readonly sheet?: string;
   readonly headerLine?: number;
   readonly encoding?: string;
   readonly decimal?: "." | ",";
@@ -15,35 +17,53 @@ export interface TextFlags {
 
 export function withText(command: Command): Command {
   return command
-    .addOption(delimiterOption("found out from the file"))
-    .option(
-      "--header-line <line>",
-      "the line of a CSV that names its columns; 0: none does (default: found out from the file)",
-      wholeNumber(0, 1_000_000),
-    )
-    .option("--encoding <name>", "of CSV and JSON, such as windows-1252 (default: found out from the file)")
+    .addOption(delimiterOption("detected"))
     .addOption(
       new Option(
-        "--decimal <mark>",
-        "before the fraction of numbers in CSV (default: found out from the file)",
-      ).choices([".", ","]),
+        "--quoting <style>",
+        "how CSV escapes a quotation mark in a quoted cell; none: cells are not quoted (default: detected)",
+      ).choices(["double", "backslash", "none"]),
+    )
+    .option(
+      "--sheet <name>",
+      "sheet of an Excel workbook, by name or number (default: the only one with cells)",
+    )
+    .option(
+      "--header-line <line>",
+      "line of a CSV file or row of a sheet with the column names; 0: there is none (default: detected)",
+      wholeNumber(0, 1_000_000),
+    )
+    .option("--encoding <name>", "encoding of CSV and JSON, such as windows-1252 (default: detected)")
+    .addOption(
+      new Option("--decimal <mark>", "decimal mark of numbers in CSV (default: detected)").choices([
+        ".",
+        ",",
+      ]),
     )
     .addOption(
       new Option(
         "--dates <order>",
-        "of day, month and year in dates such as 01/02/2024 (default: found out from the file)",
+        "order of day, month and year in dates such as 01/02/2024 and 1/2/24 (default: detected)",
       ).choices(["dmy", "mdy", "ymd"]),
     );
 }
 
 /** The options that the user has set. */
-export function textFlags({ delimiter, headerLine, encoding, decimal, dates }: TextFlags): TextFlags {
-  const flags = { delimiter, headerLine, encoding, decimal, dates };
+export function textFlags({
+  delimiter,
+  headerLine,
+  encoding,
+  decimal,
+  dates,
+  quoting,
+  sheet,
+}: TextFlags): TextFlags {
+  const flags = { delimiter, headerLine, encoding, decimal, dates, quoting, sheet };
   return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined));
 }
 
 export function delimiterOption(byDefault: string): Option {
-  return new Option("--delimiter <character>", `between the cells of CSV (default: ${byDefault})`).argParser(
+  return new Option("--delimiter <character>", `separator of CSV cells (default: ${byDefault})`).argParser(
     (text) => {
       if (text === "\\t" || text === "tab") return "\t";
       if ([...text].length !== 1) throw new InvalidArgumentError("Expected one character, or tab.");

@@ -2,7 +2,8 @@
  * Writes RecordBatches as Arrow IPC, as a file with a footer or as a stream. The buffers can be compressed.
  */
 import { setImmediate } from "node:timers/promises";
-import { batchForIpc, concatBatches } from "@khonsu/core";
+import { batchForIpc } from "@khonsu/core";
+import { concatWidening } from "@khonsu/core/values";
 import {
   CompressionType,
   type DataType,
@@ -114,7 +115,7 @@ async function* combined(batches: AsyncIterable<RecordBatch>): AsyncGenerator<Re
     if (batch.schema.fields.some(({ type }) => hasDictionary(type))) gathered.push(batch);
     else yield batch;
   }
-  if (gathered.length > 0) yield concatBatches(gathered);
+  if (gathered.length > 0) yield concatWidening(gathered);
 }
 
 function hasDictionary(type: DataType): boolean {

@@ -5,13 +5,13 @@
 import type { RecordBatch } from "apache-arrow";
 import type { Cells } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
-import type { Layout } from "../text/layout.ts";
+import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
 import { RowFault } from "../text/scanner.ts";
 import type { TextOptions, TextSource } from "../text/text-options.ts";
 import { ColumnTypes } from "./column-types.ts";
-import { CsvScanner } from "./csv-scanner.ts";
-import { type Dialect, findDialect } from "./dialect.ts";
+import { CsvScanner, type Quoting } from "./csv-scanner.ts";
+import { type CsvOptions, type Dialect, findDialect, quotingsOf } from "./dialect.ts";
 import { settleTypes } from "./settle-types.ts";
 
 /**
@@ -24,13 +24,18 @@ export function readCsv(
   name: string,
   options: TextOptions = {},
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  return readTable(
-    source,
-    name,
-    options,
-    (start, isWhole) => new CsvLayout(findDialect(start, isWhole, options), options),
-  );
+  return readTable(source, name, options, csvLayout(options));
 }
+
+/** @param isQuotingGiven whether `options.quoting` comes from the caller, and not from a failed attempt */
+export function csvLayout(options: CsvOptions, isQuotingGiven = options.quoting !== undefined): FindLayout {
+  return (start, isWhole) => new CsvLayout(findDialect(start, isWhole, options), options, isQuotingGiven);
+}
+
+const QUOTING_NOTES: Partial<Record<Quoting, string>> = {
+  backslash: "a backslash was read as the escape of quotation marks: --quoting chooses another way",
+  none: "quotation marks were read as text, since they do not enclose cells: --quoting chooses another way",
+};
 
 class CsvLayout implements Layout {
   readonly isRectangular = true;
@@ -39,17 +44,27 @@ class CsvLayout implements Layout {
   readonly names: readonly string[];
   readonly headerLine: number;
   readonly #dialect: Dialect;
-  readonly #options: TextOptions;
+  readonly fallback: FindLayout | undefined;
+  readonly #options: CsvOptions;
+  readonly #notes: readonly (string | undefined)[];
   readonly #columns: readonly ColumnTypes[];
+  /** The columns of this file, and of the others that share its conventions. */
+  #pooled: ReadonlyMap<string, ColumnTypes>;
 
-  constructor(dialect: Dialect, options: TextOptions) {
+  constructor(dialect: Dialect, options: CsvOptions, isQuotingGiven: boolean) {
     this.#dialect = dialect;
     this.#options = options;
     this.from = dialect.from;
     this.line = dialect.line;
     this.names = dialect.names;
     this.headerLine = dialect.headerLine;
-    this.#columns = dialect.names.map(() => new ColumnTypes());
+    this.#columns = dialect.names.map(() => new ColumnTypes(options.dates));
+    this.#pooled = new Map(this.names.map((name, i) => [name, this.#columns[i]!]));
+    const { delimiter, quoting } = dialect.form;
+    const quotings = isQuotingGiven ? [] : quotingsOf(delimiter);
+    const next = quotings[quotings.indexOf(quoting) + 1];
+    this.fallback = next && csvLayout({ ...options, delimiter, quoting: next }, false);
+    this.#notes = [dialect.note, isQuotingGiven ? undefined : QUOTING_NOTES[quoting]];
   }
 
   newScanner(): CsvScanner {
@@ -78,7 +93,24 @@ class CsvLayout implements Layout {
     }
   }
 
+  share({ csv }: Pool): void {
+    const { delimiter, quoting } = this.#dialect.form;
+    const kind = quoting === "json" ? "sheet" : delimiter;
+    const pooled = csv.get(kind) ?? new Map<string, ColumnTypes>();
+    csv.set(kind, pooled);
+    for (const [name, column] of this.#pooled) {
+      if (pooled.has(name)) pooled.get(name)!.merge(column);
+      else pooled.set(name, column);
+    }
+    this.#pooled = pooled;
+  }
+
   judge(): readonly Judgement[] {
-    return settleTypes(this.#columns, this.names, this.#options);
+    const { decimal, dates, schema, onNote } = this.#options;
+    for (const note of this.#notes) if (note !== undefined) onNote?.(note);
+    // With a schema no column stays text for lack of a type.
+    const given = { decimal, dates, onNote: schema === undefined ? onNote : undefined };
+    const judged = settleTypes(this.#pooled, this.#dialect.form.delimiter, given);
+    return this.names.map((name) => judged.get(name)!);
   }
 }

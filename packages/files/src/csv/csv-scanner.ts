@@ -2,10 +2,22 @@
  * Finds the rows and cells in the bytes of a CSV file (RFC 4180). It converts nothing, so that it looks at
  * each byte only once.
  */
-import { type CellKind, Cells, countLines, MISSING, QUOTED, QUOTED_TWICE, RAW } from "../text/cells.ts";
+import {
+  type CellKind,
+  Cells,
+  countLines,
+  JSON_ESCAPED,
+  JSON_TEXT,
+  MISSING,
+  QUOTED,
+  QUOTED_ESCAPED,
+  QUOTED_TWICE,
+  RAW,
+} from "../text/cells.ts";
 import { RowFault, type Scanner } from "../text/scanner.ts";
 
 const QUOTE = 34;
+const BACKSLASH = 92;
 const SPACE = 32;
 const LF = 10;
 const CR = 13;
@@ -15,7 +27,13 @@ const UNFINISHED = -1;
 /** The quotation mark is part of the cell's text. */
 const LITERAL = -2;
 
+/**
+ * With "json", quoted cells are JSON strings and always text. Sheets of workbooks are converted to this form.
+ */
+export type Quoting = "double" | "backslash" | "none" | "json";
+
 export interface CsvForm {
+  readonly quoting: Quoting;
   /** The separator, a single character. */
   readonly delimiter: string;
   /** Whether a blank after each delimiter is ignored. */
@@ -28,6 +46,7 @@ export class CsvScanner implements Scanner {
   readonly cells = new Cells();
   line = 1;
   readonly #delimiter: Buffer;
+  readonly #quoting: Quoting;
   readonly #skipsSpace: boolean;
   readonly #keepsEmptyLines: boolean;
   /** Has a 1 for each byte that can end a cell. */
@@ -36,7 +55,8 @@ export class CsvScanner implements Scanner {
   /** The number of line ends within the cells of the current row. */
   #linesInCells = 0;
 
-  constructor({ delimiter, skipsSpace, keepsEmptyLines }: CsvForm) {
+  constructor({ delimiter, quoting, skipsSpace, keepsEmptyLines }: CsvForm) {
+    this.#quoting = quoting;
     this.#delimiter = Buffer.from(delimiter);
     this.#skipsSpace = skipsSpace;
     this.#keepsEmptyLines = keepsEmptyLines;
@@ -123,15 +143,22 @@ export class CsvScanner implements Scanner {
     const { bytes } = cells;
     let open = from;
     while (bytes[open] === SPACE) open++;
-    if (bytes[open] !== QUOTE) return LITERAL;
-    let kind: CellKind = QUOTED;
+    const quoting = this.#quoting;
+    if (bytes[open] !== QUOTE || quoting === "none") return LITERAL;
+    let kind: CellKind = quoting === "json" ? JSON_TEXT : QUOTED;
     let close = open + 1;
     for (; ; close += 2) {
-      while (close < to && bytes[close] !== QUOTE) close++;
+      if (quoting === "double") while (close < to && bytes[close] !== QUOTE) close++;
+      else
+        for (; close < to && bytes[close] !== QUOTE; close++) {
+          if (bytes[close] !== BACKSLASH) continue;
+          kind = quoting === "json" ? JSON_ESCAPED : QUOTED_ESCAPED;
+          close++;
+        }
       if (close + 1 >= to && !isLast) return UNFINISHED;
       if (close >= to) throw this.#fault(open, "a quotation mark begins a cell and none ends it");
       if (bytes[close + 1] !== QUOTE) break;
-      kind = QUOTED_TWICE;
+      if (kind === QUOTED) kind = QUOTED_TWICE;
     }
     let end = close + 1;
     while (bytes[end] === SPACE) end++;

@@ -5,6 +5,8 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { toText } from "../values/plain.ts";
 import { columnReaders } from "../values/rows.ts";
+import { isMissingWord } from "./cell-types.ts";
+import { isTyped, isYear } from "./find-header.ts";
 
 export interface CsvStyle {
   /** The separator. Default: a comma. */
@@ -28,9 +30,11 @@ const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 export function csvHeader({ fields }: Schema, style: CsvStyle = {}): string {
   const cell = cellWriter(style);
   // Names that contain another common separator are quoted, so that a reader does not take it for this file's
-  // separator.
+  // separator. So are names that it would take for the values of a first row.
   const quoted = (name: string) =>
-    /^[^"]*[,;\t|]/.test(cell(name)) ? cell(name).replace(/^[^"].*$/s, '"$&"') : cell(name);
+    /^[^"]*[,;\t|]/.test(cell(name)) || (isTyped(name) && !isYear(name) && !isMissingWord(name))
+      ? cell(name).replace(/^[^"].*$/s, '"$&"')
+      : cell(name);
   return `${fields.map(({ name }) => quoted(name)).join(style.delimiter ?? ",")}\n`;
 }
 

@@ -5,14 +5,24 @@
 import { type Cells, countLines, MISSING, RAW } from "../text/cells.ts";
 import { type Beginning, RowFault } from "../text/scanner.ts";
 import type { TextOptions } from "../text/text-options.ts";
-import { type CsvForm, CsvScanner } from "./csv-scanner.ts";
-import { findHeader, type SampleRow, trimmed } from "./find-header.ts";
+import { type CsvForm, CsvScanner, type Quoting } from "./csv-scanner.ts";
+import { findHeader, kindOfFirst, type SampleRow, trimmed } from "./find-header.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 const ROWS_LOOKED_AT = 200;
 const SPACE = 32;
 /** Excel may write this first line to name the separator. */
 const SEPARATOR_LINE = /^"?sep=(.)"?\r?(?:\n|$)/i;
+const NOTES = {
+  header: undefined,
+  labels:
+    "its first line has numbers and was read as the header: give --header-line 0 if it is a row of data",
+  data: "its first line was read as a row of data: give --header-line 1 if it is the header",
+};
+
+export interface CsvOptions extends Omit<TextOptions, "quoting"> {
+  readonly quoting?: Quoting | undefined;
+}
 
 export interface Dialect extends Beginning {
   readonly form: CsvForm;
@@ -20,11 +30,15 @@ export interface Dialect extends Beginning {
   readonly names: readonly string[];
   /** The line that contains the names; 0 if there is none. */
   readonly headerLine: number;
+  /** The assumption about the first line, if it was in doubt. */
+  readonly note: string | undefined;
 }
 
 interface Sample {
   readonly form: CsvForm;
   readonly rows: readonly SampleRow[];
+  /** The number of all rows in the bytes, of which `rows` has the first ones. */
+  readonly count: number;
   /** The index of the row that names the columns. */
   readonly header: number;
   /** The number of columns with a name or a value. */
@@ -41,7 +55,7 @@ interface Sample {
  * @param isWhole whether these are all its bytes
  * @throws RowFault
  */
-export function findDialect(start: Buffer, isWhole: boolean, options: TextOptions): Dialect {
+export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions): Dialect {
   const [line = "", said] = SEPARATOR_LINE.exec(start.toString("latin1", 0, 16)) ?? [];
   const delimiter = options.delimiter ?? said;
   const text = start.subarray(line.length);
@@ -50,12 +64,18 @@ export function findDialect(start: Buffer, isWhole: boolean, options: TextOption
       ? bestSample(text, isWhole, options)
       : sampleOf(text, isWhole, delimiter, options);
   if (sample === undefined) throw new RowFault(0, "it has no header line");
-  const isNamed = options.headerLine !== 0;
+  const known = options.schema?.fields.map(({ name }) => name) ?? [];
+  const isCertain = sample.header > 0 || sample.rows[0]!.cells.some((cell) => known.includes(cell));
+  const kind = options.headerLine !== undefined || isCertain ? "header" : kindOfFirst(sample.rows);
+  const isNamed = options.headerLine !== 0 && kind !== "data";
   const cells = isNamed ? [...sample.rows[sample.header]!.cells] : [];
   if (isNamed && hasRowNames(sample)) cells.unshift("");
-  const known = options.schema?.fields.map(({ name }) => name) ?? [];
+  // Without a header, the columns of a schema from the user are in the order of the file.
+  const isByPosition = !isNamed && options.schemaOf !== "key" && known.length === sample.width;
+  if (isByPosition && !known.includes("column_1")) cells.push(...known);
   return {
     form: sample.form,
+    note: NOTES[kind],
     names: namesOf(
       cells.slice(0, Math.max(sample.width, trimmed(cells).length)),
       isNamed ? 0 : sample.width,
@@ -74,14 +94,14 @@ function hasHeader(sample: Sample): boolean {
 /** Whether the first column lacks a name because it holds row names, which R writes in quotation marks. */
 function hasRowNames({ rows, header, width }: Sample): boolean {
   const body = rows.slice(header + 1);
-  return rows[header]!.cells.length === width - 1 && body.every(({ isQuoted }) => isQuoted);
+  return rows[header]!.cells.length === width - 1 && body.every(({ quoted }) => quoted[0]);
 }
 
 /**
  * Tries all delimiters and takes the one with the most regular rows. If several are equal, the one with the
  * most columns wins.
  */
-function bestSample(text: Buffer, isWhole: boolean, options: TextOptions): Sample | undefined {
+function bestSample(text: Buffer, isWhole: boolean, options: CsvOptions): Sample | undefined {
   let best: Sample | undefined;
   for (const delimiter of DELIMITERS) {
     const sample = tried(() => sampleOf(text, isWhole, delimiter, options));
@@ -101,15 +121,47 @@ function tried<T>(find: () => T): T | undefined {
   }
 }
 
+/** The ways of quoting that a file with this separator may have, the most common one first. */
+export function quotingsOf(delimiter: string): readonly Quoting[] {
+  return delimiter === "\t" ? ["double", "backslash", "none"] : ["double", "backslash"];
+}
+
+/**
+ * Reads the sample with the first way of quoting that gives the most regular rows.
+ * @throws RowFault of the first way if none fits
+ */
 function sampleOf(
   text: Buffer,
   isWhole: boolean,
   delimiter: string,
-  options: TextOptions,
+  options: CsvOptions,
+): Sample | undefined {
+  const read = (quoting: Quoting): Sample | undefined =>
+    quotedSample(text, isWhole, delimiter, quoting, options);
+  if (options.quoting !== undefined || !text.includes('"')) return read(options.quoting ?? "double");
+  let best: Sample | undefined;
+  for (const quoting of quotingsOf(delimiter)) {
+    if (quoting === "backslash" && !text.includes('\\"')) continue;
+    const sample = tried(() => read(quoting));
+    if (sample === undefined) continue;
+    // A cell with a line end cannot make both of its lines complete rows, but a stray quotation mark can.
+    const hasLostRows = sample.regularity === 1 && sample.width > 1 && sample.count > (best?.count ?? 0);
+    const isMoreRegular = quoting !== "none" && sample.regularity > (best?.regularity ?? 0);
+    if (best === undefined || hasLostRows || isMoreRegular) best = sample;
+  }
+  return best ?? read("double");
+}
+
+function quotedSample(
+  text: Buffer,
+  isWhole: boolean,
+  delimiter: string,
+  quoting: Quoting,
+  options: CsvOptions,
 ): Sample | undefined {
   const bytes = Buffer.allocUnsafe(text.length + 1);
   text.copy(bytes);
-  const scanner = new CsvScanner({ delimiter, skipsSpace: false, keepsEmptyLines: false });
+  const scanner = new CsvScanner({ delimiter, quoting, skipsSpace: false, keepsEmptyLines: false });
   scanner.scan(bytes, text.length, 1, isWhole);
   const { cells } = scanner;
   const count = Math.min(cells.rows, ROWS_LOOKED_AT);
@@ -126,7 +178,8 @@ function sampleOf(
   if (header < 0) throw new RowFault(given!, "there is no line to name the columns");
   const regular = rows.slice(header).filter((row) => row.cells.length === usual).length;
   return {
-    form: { delimiter, skipsSpace: hasSpaces(rows.slice(header)), keepsEmptyLines: width === 1 },
+    count: cells.rows,
+    form: { delimiter, quoting, skipsSpace: hasSpaces(rows.slice(header)), keepsEmptyLines: width === 1 },
     rows,
     header,
     width,
@@ -146,7 +199,7 @@ function rowOf(cells: Cells, row: number): SampleRow {
     cells: places.map((at) => textOf(cells, at)),
     isSpaced: behind.length === 0 ? undefined : behind.every(isSpaced),
     isAfterGap: row > 0 && cells.rowStart[row]! > endOf(cells, row - 1),
-    isQuoted: kind[first]! > RAW,
+    quoted: places.map((at) => kind[at]! > RAW),
   };
 }
 
@@ -180,12 +233,17 @@ function hasSpaces(rows: readonly SampleRow[]): boolean {
  */
 function namesOf(cells: readonly string[], unnamed: number, known: readonly string[]): readonly string[] {
   const names = new Set<string>();
+  const taken = new Set(cells);
+  /** The last number that each name got. */
+  const numbers = new Map<string, number>();
   const given = [...cells, ...Array.from({ length: Math.max(0, unnamed - cells.length) }, () => "")];
   for (const [i, cell] of given.entries()) {
     const name = cell === "" && !known.includes("") ? `column_${i + 1}` : cell;
     let unique = name;
-    for (let n = 2; names.has(unique) || (unique !== cell && given.includes(unique)); n++)
-      unique = `${name}_${n}`;
+    while (names.has(unique) || (unique !== cell && taken.has(unique))) {
+      numbers.set(name, (numbers.get(name) ?? 1) + 1);
+      unique = `${name}_${numbers.get(name)}`;
+    }
     names.add(unique);
   }
   return [...names];

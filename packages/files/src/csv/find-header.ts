@@ -2,7 +2,7 @@
  * Finds the row of a CSV file that names the columns. Titles, dates and empty lines may precede it, possibly
  * with as many cells. The types of the rows below distinguish the header from them.
  */
-import { ANY, typesOf } from "./cell-types.ts";
+import { ANY, BOOL, COMMAS, isMissingWord, POINTS, TIMES, typesOf } from "./cell-types.ts";
 
 export interface SampleRow {
   readonly cells: readonly string[];
@@ -10,8 +10,8 @@ export interface SampleRow {
   readonly isSpaced: boolean | undefined;
   /** Whether an empty line precedes the row. */
   readonly isAfterGap: boolean;
-  /** Whether the first cell is quoted, as row names are in files that R writes. */
-  readonly isQuoted: boolean;
+  /** Whether each cell is quoted. */
+  readonly quoted: readonly boolean[];
 }
 
 /** The maximum number of rows that may precede the header. */
@@ -26,12 +26,83 @@ export function findHeader(rows: readonly SampleRow[], width: number): number {
   // A first row without gaps is the header even if its names are years or numbers.
   if (width < 2 || filled(rows[0]!) >= width || isNames(rows[0]!, width)) return 0;
   for (let at = 1; at < Math.min(rows.length, TITLE_ROWS_MAX); at++) {
-    if (!isNames(rows[at]!, width)) continue;
     const titles = rows.slice(0, at);
+    if (titles.every((row) => filled(row) <= 1) && isHeaderBelowTitles(rows, at, width)) return at;
+    if (!isNames(rows[at]!, width)) continue;
     const isApart = rows[at]!.isAfterGap || titles.every((row) => filled(row) === 1 && row.cells.length > 1);
     return isApart || differsBelow(rows, at) ? at : 0;
   }
   return 0;
+}
+
+/** Whether a row has names that are years or dates, or names for most columns only. */
+function isHeaderBelowTitles(rows: readonly SampleRow[], at: number, width: number): boolean {
+  const row = rows[at]!;
+  if (filled(row) < 2 || 2 * filled(row) <= width) return false;
+  const { names, values } = compare(rows, at);
+  return values.length === 0 ? names > 0 : areLabels(rows, at, values);
+}
+
+/** What the first row is. With "labels" it is a header of numbers, which could also be a row of data. */
+export function kindOfFirst(rows: readonly SampleRow[]): "header" | "labels" | "data" {
+  const { names, values } = compare(rows, 0);
+  if (values.length === 0) return "header";
+  if (areLabels(rows, 0, values)) return names > 0 || areYears(rows[0]!, values) ? "header" : "labels";
+  return values.length > names ? "data" : "labels";
+}
+
+/**
+ * Compares a row with the numbers, dates and truth values below it.
+ *
+ * @returns how many of its cells differ from their column, and the columns in which they do not
+ */
+function compare(
+  rows: readonly SampleRow[],
+  at: number,
+): { readonly names: number; readonly values: number[] } {
+  const { cells, quoted } = rows[at]!;
+  const values: number[] = [];
+  let names = 0;
+  for (const [i, cell] of cells.entries()) {
+    if (!hasValue(cell)) continue;
+    const below = rows.slice(at + 1).filter((row) => hasValue(row.cells[i] ?? ""));
+    const kinds = below.reduce((common, row) => common & kindsOf(row.cells[i]!), ANY);
+    // A single line has nothing to compare with, and is data only if it has no name at all.
+    if (below.length === 0 ? rows.length > 1 || !cells.every(isTyped) : kinds === 0) continue;
+    const isSetApart = quoted[i] && below.some((row) => !row.quoted[i]);
+    if ((kinds & kindsOf(cell)) === 0 || isSetApart) names++;
+    else values.push(i);
+  }
+  return { names, values };
+}
+
+/** Whether the numbers of a row are years above other values, or count the columns. */
+function areLabels(rows: readonly SampleRow[], at: number, columns: readonly number[]): boolean {
+  const row = rows[at]!;
+  if (areYears(row, columns)) return !rows.slice(at + 1).every((below) => areYears(below, columns));
+  const numbers = columns.map((i) => row.cells[i]!.trim());
+  // pandas numbers columns from 0. Months and questions count from 1, after a column with a name.
+  const first = numbers[0] === "0" ? 0 : 1;
+  const isEnough = first === 0 ? numbers.length >= 2 : numbers.length >= 3 && columns[0]! > 0;
+  return isEnough && numbers.every((number, i) => number === String(first + i));
+}
+
+function areYears({ cells }: SampleRow, columns: readonly number[]): boolean {
+  return columns.every((i) => isYear(cells[i] ?? ""));
+}
+
+export function isYear(cell: string): boolean {
+  return /^\s*(?:1[89]|2[01])\d\d\s*$/.test(cell);
+}
+
+/** Which of numbers, times and truth values a cell can be, as bits. Codes such as 007 count as numbers. */
+function kindsOf(cell: string): number {
+  const types = /^\d+$/.test(cell) ? POINTS : typesOf(cell.trim());
+  return (types & (POINTS | COMMAS) ? POINTS : 0) | (types & TIMES ? TIMES : 0) | (types & BOOL);
+}
+
+function hasValue(cell: string): boolean {
+  return cell.trim() !== "" && !isMissingWord(cell.trim());
 }
 
 /** Whether each cell is a name. The first one may be empty, as pandas writes it for its index. */
@@ -62,7 +133,7 @@ function differsBelow(rows: readonly SampleRow[], at: number): boolean {
   });
 }
 
-function isTyped(cell: string): boolean {
+export function isTyped(cell: string): boolean {
   return (typesOf(cell.trim()) & ANY) !== 0;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Decides the types of a CSV file's columns after all cells have been examined. If a column is ambiguous, the
- * other columns decide.
- */
+/** Decides the types of CSV columns after all cells of all files have been examined. */
 import { Bool, DateDay, Float64, Int64, Timestamp, TimeUnit, Utf8 } from "apache-arrow";
 import type { Judgement } from "../text/column-plan.ts";
 import type { TextOptions } from "../text/text-options.ts";
@@ -13,13 +10,12 @@ import {
   FLOAT_POINT,
   POINTS,
   SEEN_CLOCK,
-  SEEN_COMMA,
   SEEN_FAR,
   SEEN_FINE,
   SEEN_FOREIGN_SPECIAL,
   SEEN_NO_ZONE,
   SEEN_NUMBER,
-  SEEN_POINT,
+  SEEN_VALUE,
   SEEN_ZONE,
   TIME_DMY,
   TIME_MDY,
@@ -28,57 +24,56 @@ import {
   WHOLE_POINT,
 } from "./cell-types.ts";
 import type { ColumnTypes } from "./column-types.ts";
+import { type Decimal, findConvention, hasMarks, isAddress, markFor, ownMarkOf } from "./decimal-mark.ts";
 
-type Decimal = "." | ",";
 type Given = Pick<TextOptions, "decimal" | "dates" | "onNote">;
 
-/** @param names the columns' names, for notes */
+/** @returns the judgement of each column, by its name */
 export function settleTypes(
-  columns: readonly ColumnTypes[],
-  names: readonly string[],
+  columns: ReadonlyMap<string, ColumnTypes>,
+  delimiter: string,
   { decimal, dates, onNote }: Given,
-): readonly Judgement[] {
-  const mark = decimal ?? only(columns.map(decimalOf));
-  const order = dates ?? only(columns.map(orderOf));
-  return columns.map((column, i) => {
-    const { fits, seen, isText } = column;
-    const open = (what: string, flag: string) =>
-      onNote?.(
-        `column ${JSON.stringify(names[i])} stays text: ${JSON.stringify(column.example)} ${what}: ${flag}`,
-      );
-    const text = { type: new Utf8(), format: { decimal: mark, dates: order } };
-    if (isText) return text;
+): ReadonlyMap<string, Judgement> {
+  const convention = findConvention([...columns.values()], delimiter, decimal);
+  const order = dates ?? only([...columns.values()].map(orderOf));
+  const judge = (name: string, column: ColumnTypes): Judgement => {
+    const { fits, seen, isText, example } = column;
+    // This format also serves a type that the user or the key has given to a column.
+    const mark = decimal ?? ownMarkOf(column) ?? markFor(column, convention);
+    const isPointOpen = mark === undefined && convention.ofPoints === undefined;
+    const format = { decimal: mark, isPointOpen, dates: order, hasShortYears: dates !== undefined };
+    const text = { type: new Utf8(), format, isEmpty: (seen & SEEN_VALUE) === 0 };
+    const open = (why: string): Judgement => {
+      onNote?.(`column ${JSON.stringify(name)} stays text: ${JSON.stringify(example)} ${why}`);
+      return text;
+    };
+    if (isText || isAddress(column)) return text;
     if (fits & BOOL) return { ...text, type: new Bool() };
     if (fits & (POINTS | COMMAS)) {
-      const found = markOf(column, decimal, mark);
-      if (found === undefined)
-        open("can have its thousands or its fraction behind the mark", "say which with --decimal");
-      return found === undefined ? text : (number(column, found) ?? text);
+      if (!hasMarks(column)) return { ...text, type: numberType(column, ".") };
+      if (mark === undefined)
+        return open("can have its thousands or its fraction behind the mark: say which with --decimal");
+      if (mark === convention.mark || ownMarkOf(column) === undefined)
+        return { ...text, type: numberType(column, mark) };
+      return open(`is a number only with --decimal ${mark}`);
     }
     const found = (fits & TIMES) === TIMES ? (order ?? "ymd") : (orderOf(column) ?? order);
     if (found === undefined)
-      open("can have the day or the month first", "say which with --dates dmy or --dates mdy");
+      return open("can have the day or the month first: say which with --dates dmy or --dates mdy");
     const isRefused = dates !== undefined && found !== dates && (fits & TIMES) !== TIMES;
     const hasBoth = (seen & SEEN_ZONE) !== 0 && (seen & SEEN_NO_ZONE) !== 0;
-    if (found === undefined || isRefused || hasBoth || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;
-    const format = { decimal: mark, dates: found };
-    if ((seen & SEEN_CLOCK) === 0) return { type: new DateDay(), format };
+    if (isRefused || hasBoth || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;
     const unit = seen & SEEN_FINE ? TimeUnit.NANOSECOND : TimeUnit.MICROSECOND;
-    return { type: new Timestamp(unit, seen & SEEN_ZONE ? "UTC" : null), format };
-  });
+    const type = seen & SEEN_CLOCK ? new Timestamp(unit, seen & SEEN_ZONE ? "UTC" : null) : new DateDay();
+    return { type, format: { ...format, dates: found }, isEmpty: false };
+  };
+  return new Map([...columns].map(([name, column]) => [name, judge(name, column)]));
 }
 
 /** The single value on which all decided columns agree; undefined if there is none. */
 function only<T>(found: readonly (T | undefined)[]): T | undefined {
   const said = new Set(found.filter((value) => value !== undefined));
   return said.size === 1 ? [...said][0] : undefined;
-}
-
-/** The decimal mark without which a column cannot be read as numbers. */
-function decimalOf({ fits, seen, isText }: ColumnTypes): Decimal | undefined {
-  if (isText || (seen & (SEEN_POINT | SEEN_COMMA)) === 0) return undefined;
-  if ((fits & COMMAS) === 0 && fits & POINTS) return ".";
-  return (fits & POINTS) === 0 && fits & COMMAS ? "," : undefined;
 }
 
 function orderOf({ fits, isText }: ColumnTypes): DateOrder | undefined {
@@ -88,27 +83,10 @@ function orderOf({ fits, isText }: ColumnTypes): DateOrder | undefined {
   return fits & TIME_DMY ? "dmy" : fits & TIME_MDY ? "mdy" : undefined;
 }
 
-/**
- * @param given the user's choice
- * @param mark the decimal mark of the other columns
- */
-function markOf(
-  column: ColumnTypes,
-  given: Decimal | undefined,
-  mark: Decimal | undefined,
-): Decimal | undefined {
-  const { fits, seen } = column;
-  if (given !== undefined || (seen & (SEEN_POINT | SEEN_COMMA)) === 0) return given ?? ".";
-  const decided = decimalOf(column) ?? mark;
-  // 1.234 is a number with a fraction unless another column shows the opposite. 1,234 may also be more than a
-  // thousand.
-  return decided ?? (fits & POINTS && (seen & SEEN_COMMA) === 0 ? "." : undefined);
-}
-
-function number({ fits, seen }: ColumnTypes, decimal: Decimal): Judgement | undefined {
+function numberType({ fits, seen }: ColumnTypes, decimal: Decimal): Judgement["type"] {
   const [whole, float] = decimal === "." ? [WHOLE_POINT, FLOAT_POINT] : [WHOLE_COMMA, FLOAT_COMMA];
   // A column that contains only words such as inf is text.
-  if ((seen & SEEN_NUMBER) === 0 && seen & SEEN_FOREIGN_SPECIAL) return undefined;
-  if (fits & whole) return { type: new Int64(), format: { decimal } };
-  return fits & float ? { type: new Float64(), format: { decimal } } : undefined;
+  if ((seen & SEEN_NUMBER) === 0 && seen & SEEN_FOREIGN_SPECIAL) return new Utf8();
+  if (fits & whole) return new Int64();
+  return fits & float ? new Float64() : new Utf8();
 }

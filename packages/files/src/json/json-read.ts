@@ -2,7 +2,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { Cells } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
-import type { Layout } from "../text/layout.ts";
+import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
 import { RowFault } from "../text/scanner.ts";
 import type { TextOptions, TextSource } from "../text/text-options.ts";
@@ -19,7 +19,11 @@ export function readJson(
   name: string,
   options: TextOptions = {},
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  return readTable(source, name, options, () => new JsonLayout(options));
+  return readTable(source, name, options, jsonLayout(options));
+}
+
+export function jsonLayout(options: TextOptions): FindLayout {
+  return () => new JsonLayout(options);
 }
 
 /**
@@ -41,10 +45,12 @@ class JsonLayout implements Layout {
   readonly from = 0;
   readonly line = 1;
   readonly headerLine = 0;
+  /** Scanners add to the names. The columns keep their positions when the file is read a second time. */
+  readonly names: string[] = [];
+  #isShared = false;
   readonly #options: TextOptions;
   /** The allowed names; undefined if every name is allowed. */
   #known: ReadonlySet<string> | undefined;
-  #scanner = new JsonScanner();
   readonly #columns: JsonTypes[] = [];
 
   constructor(options: TextOptions) {
@@ -52,14 +58,8 @@ class JsonLayout implements Layout {
     if (options.schema !== undefined) this.#known = new Set(options.schema.fields.map(({ name }) => name));
   }
 
-  get names(): readonly string[] {
-    return this.#scanner.names;
-  }
-
   newScanner(): JsonScanner {
-    // The columns keep their positions when the file is read a second time.
-    this.#scanner = new JsonScanner(this.names);
-    return this.#scanner;
+    return new JsonScanner(this.names);
   }
 
   look(cells: Cells): void {
@@ -84,11 +84,22 @@ class JsonLayout implements Layout {
     );
   }
 
+  share({ json }: Pool): void {
+    this.#isShared = true;
+    for (const [i, column] of this.#columns.entries()) {
+      const pooled = json.get(this.names[i]!) ?? new JsonTypes();
+      pooled.merge(column);
+      json.set(this.names[i]!, pooled);
+      this.#columns[i] = pooled;
+    }
+  }
+
   judge(): readonly Judgement[] {
-    if (this.names.length === 0 && this.#options.schema === undefined)
+    if (this.names.length === 0 && this.#options.schema === undefined && !this.#isShared)
       throw new RowFault(0, "it has no rows to infer a schema from");
     this.#known ??= new Set(this.names);
     const { decimal, dates } = this.#options;
-    return this.names.map((_, i) => ({ type: this.#columns[i]!.type, format: { decimal, dates } }));
+    const format = { decimal, dates, hasShortYears: dates !== undefined };
+    return this.#columns.map(({ type, isEmpty }) => ({ type, isEmpty, format }));
   }
 }

@@ -35,7 +35,7 @@ export class JsonScanner implements Scanner {
   readonly cells = new Cells();
   line = 1;
   /** The names of the columns found so far. */
-  readonly names: string[] = [];
+  readonly names: string[];
   readonly #places = new Map<string, number>();
   readonly #nameBytes: Buffer[] = [];
   #isList = false;
@@ -47,9 +47,12 @@ export class JsonScanner implements Scanner {
   #lines = 1;
   #to = 0;
 
-  /** @param names the columns that are known from the beginning */
-  constructor(names: readonly string[] = []) {
-    for (const name of names) this.#addName(name);
+  /**
+   * @param names the columns that are known from the beginning. The scanner adds further ones to this array.
+   */
+  constructor(names: string[] = []) {
+    this.names = names;
+    for (const name of names.splice(0)) this.#addName(name);
   }
 
   scan(bytes: Buffer, to: number, line: number, isLast: boolean): number {

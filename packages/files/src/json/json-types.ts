@@ -55,6 +55,29 @@ export class JsonTypes {
     }
   }
 
+  /** Adds what the same column of another file has shown. */
+  merge(other: JsonTypes): void {
+    this.#numbers &= other.#numbers;
+    this.#hasNumber ||= other.#hasNumber;
+    this.#hasBool ||= other.#hasBool;
+    this.#hasText ||= other.#hasText;
+    this.#hasOtherText ||= other.#hasOtherText;
+    if (other.#items !== undefined) {
+      this.#items ??= new JsonTypes();
+      this.#items.merge(other.#items);
+    }
+    if (other.#fields === undefined) return;
+    this.#fields ??= new Map();
+    for (const [name, part] of other.#fields) {
+      if (!this.#fields.has(name)) this.#fields.set(name, new JsonTypes());
+      this.#fields.get(name)!.merge(part);
+    }
+  }
+
+  get isEmpty(): boolean {
+    return !(this.#hasNumber || this.#hasBool || this.#hasText || this.#items || this.#fields);
+  }
+
   get type(): DataType {
     const { items, fields } = { items: this.#items, fields: this.#fields };
     const isNumber = this.#hasNumber && !this.#hasOtherText;

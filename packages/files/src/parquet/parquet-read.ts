@@ -1,121 +1,229 @@
 /**
- * Reads Parquet as RecordBatches, one row group at a time. It uses parquet-wasm, the Rust implementation of
- * Arrow, which supports all encodings and types, keeps every digit, and has no further dependencies.
+ * Reads Parquet as RecordBatches. This module reads the footer and checks the pages. parquet-wasm then
+ * decodes each row group as a small file of its own, whose footer avoids the library's known faults.
  */
-import { batchForIpc } from "@khonsu/core";
-import { checkRows, toRecordBatch } from "@khonsu/core/values";
-import { RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
-import type { ParquetFile } from "parquet-wasm";
-import type { PlainFile } from "../source/plain-file.ts";
-import { fromStored } from "./parquet-types.ts";
+import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/values";
+import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
+import { batchOfColumns, fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
+import { checkPages } from "./check-pages.ts";
+import {
+  type Chunk,
+  COLUMN,
+  countOf,
+  ELEMENT,
+  encodeFooter,
+  FILE,
+  GROUP,
+  groupAt,
+  MAGIC,
+  metadataOf,
+  type RandomAccess,
+  REPEATED,
+  readChunk,
+  readFooter,
+  type TopColumn,
+  topColumns,
+  withMetadata,
+} from "./footer.ts";
+import { asBytes, exceedsNanoseconds, fromInt96, fromInterval, isInt96, isInterval } from "./legacy-types.ts";
+import { withLibrary } from "./library.ts";
+import {
+  ARROW_SCHEMA,
+  CREATED_BY,
+  decodeNote,
+  encodeNote,
+  OWN_SCHEMA,
+  schemaOf,
+  withoutNotes,
+} from "./noted-schema.ts";
+import { decodableSchema, fromStored } from "./parquet-types.ts";
+import { ThriftStruct, thrift } from "./thrift.ts";
 
 export interface ParquetReadOptions {
-  /** The maximum number of rows in a batch. Default: 65,536. */
+  /** The maximum number of rows in a batch. With 0 only the schema is read. Default: 65,536. */
   readonly rowsPerBatch?: number | undefined;
   /** Gets the number of bytes that have been read. */
   readonly onRead?: ((bytes: number) => void) | undefined;
 }
 
-/**
- * The metadata keys under which writers store the schema of the rows, as the schema message of an Arrow
- * stream in base64.
- */
-export const ARROW_SCHEMA = "ARROW:schema";
-export const OWN_SCHEMA = "khonsu:schema";
-/**
- * The writer's name in files of Khonsu. Other programs may copy Khonsu's metadata into files of their own, so
- * the name is checked.
- */
-export const CREATED_BY = "khonsu version 1";
-
-/**
- * The upper limit for the rows of a batch. Each batch is copied from the memory of WebAssembly to that of
- * JavaScript.
- */
+/** Each batch is copied from the memory of WebAssembly to that of JavaScript. */
 const ROWS_MAX = 2 ** 17;
+/** A larger row group is decoded in several steps. */
+const STEP_BYTES = 2 ** 26;
 
 /**
  * @returns at least one batch; it is empty if there are no rows
  * @throws Error that says what is wrong
  */
 export async function* parquetBatches(
-  file: PlainFile,
+  file: RandomAccess,
   { rowsPerBatch = 65_536, onRead }: ParquetReadOptions = {},
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  // The library is loaded only by programs that read or write Parquet.
-  const { ParquetFile } = await import("parquet-wasm");
-  let read = 0;
-  const onBytes = (bytes: number) => {
-    read += bytes;
-    onRead?.(Math.min(read, file.size));
-  };
-  const parquet = await ParquetFile.fromFile(new FilePart(file, 0, file.size, onBytes) as unknown as Blob);
-  try {
-    const noted = notedSchema(parquet);
-    const take = (stream: Uint8Array) => {
-      const [batch] = [...RecordBatchReader.from(stream)];
-      // apache-arrow omits the buffers and children of a batch without rows.
-      const rows = batch?.numRows ? batch : batchForIpc(new RecordBatch(schemaOf(stream), undefined));
-      const checked = toRecordBatch(noted === undefined ? rows : fromStored(rows, noted.schema, noted.isOwn));
-      if (checked.numRows > 0) checkRows(checked);
-      return checked;
-    };
-    const stream = await parquet.stream({ batchSize: Math.min(rowsPerBatch, ROWS_MAX) });
-    let batches = 0;
-    for await (const batch of stream as ReadableStream<{ intoIPCStream(): Uint8Array }>) {
-      batches++;
-      yield take(batch.intoIPCStream());
-    }
-    if (batches === 0) yield take(parquet.schema().intoIPCStream());
-  } finally {
-    parquet.free();
+  const footer = await readFooter(file);
+  const columns = topColumns(footer);
+  const notes = metadataOf(footer);
+  const isOwn = footer.text(FILE.createdBy) === CREATED_BY;
+  const stored = decodeNote(notes.get(ARROW_SCHEMA));
+  const noted = isOwn ? decodeNote(notes.get(OWN_SCHEMA)) : stored;
+  const metadata = withoutNotes([...notes, ...(stored?.metadata ?? [])]);
+  const leaves = columns.flatMap((column) => column.leaves.map(({ element }) => element));
+  const far = noted === undefined ? await findFarTimes(file, footer, columns) : new Set();
+  const hint = stored && encodeNote(decodableSchema(stored));
+  const batchSize = Math.min(rowsPerBatch, ROWS_MAX);
+  for await (const batch of decode(file, footer, columns, { hint, batchSize, onRead })) {
+    const converted = mapLeaves(batch, leaves, noted, (data, model, element) => {
+      if (isInt96(element)) return fromInt96(data, model, far.has(element));
+      return isInterval(element) ? fromInterval(data, model) : data;
+    });
+    const { schema, data, numRows } = noted === undefined ? converted : fromStored(converted, noted, isOwn);
+    const rows = toRecordBatch(batchOfColumns(new Schema(schema.fields, metadata), data.children, numRows));
+    if (numRows > 0) checkRows(rows);
+    yield rows;
   }
-}
-
-function notedSchema(parquet: ParquetFile): { readonly schema: Schema; readonly isOwn: boolean } | undefined {
-  const file = parquet.metadata().fileMetadata();
-  const notes = file.keyValueMetadata() as ReadonlyMap<string, string | undefined>;
-  const isOwn = file.createdBy() === CREATED_BY;
-  const text = notes.get(isOwn ? OWN_SCHEMA : ARROW_SCHEMA);
-  if (text === undefined) return undefined;
-  try {
-    return { schema: schemaOf(Buffer.from(text, "base64")), isOwn };
-  } catch {
-    // The columns have types even without this metadata.
-    return undefined;
-  }
-}
-
-function schemaOf(stream: Uint8Array): Schema {
-  return RecordBatchReader.from(stream).open().schema;
+  onRead?.(file.size);
 }
 
 /**
- * A part of a file with the members of a `Blob` that parquet-wasm uses. Node's own blobs of files are
- * experimental and do not report how much was read.
+ * The INT96 leaves that need microseconds. All batches get one type, so these columns are read in advance.
  */
-class FilePart {
-  readonly size: number;
-  readonly #file: PlainFile;
-  readonly #start: number;
-  readonly #onBytes: (bytes: number) => void;
-
-  constructor(file: PlainFile, start: number, size: number, onBytes: (bytes: number) => void) {
-    this.size = size;
-    this.#file = file;
-    this.#start = start;
-    this.#onBytes = onBytes;
+async function findFarTimes(
+  file: RandomAccess,
+  footer: ThriftStruct,
+  all: readonly TopColumn[],
+): Promise<ReadonlySet<ThriftStruct>> {
+  const far = new Set<ThriftStruct>();
+  const columns = all.filter(({ leaves }) => leaves.some(({ element }) => isInt96(element)));
+  if (columns.length === 0) return far;
+  const leaves = columns.flatMap((column) => column.leaves.map(({ element }) => element));
+  for await (const batch of decode(file, footer, columns, { batchSize: ROWS_MAX })) {
+    mapLeaves(batch, leaves, undefined, (data, _, element) => {
+      if (isInt96(element) && exceedsNanoseconds(data)) far.add(element);
+      return data;
+    });
   }
+  return far;
+}
 
-  slice(start = 0, end = this.size): FilePart {
-    const last = Math.min(end, this.size);
-    const first = Math.min(start, last);
-    return new FilePart(this.#file, this.#start + first, last - first, this.#onBytes);
+/** The leaves of a batch are in the order of those in the file's schema. */
+function mapLeaves(
+  batch: RecordBatch,
+  leaves: readonly ThriftStruct[],
+  noted: Schema | undefined,
+  mapping: (data: Data, model: Parameters<Mapping>[1], element: ThriftStruct) => Data,
+): RecordBatch {
+  let next = 0;
+  const mapLeaf: Mapping = (data, model, { name }) => {
+    if (Types.isDictionary(data.type) || Types.isStruct(data.type) || fieldsOf(data.type).length > 0)
+      return data;
+    try {
+      return mapping(data, model, leaves[next++]!);
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      throw new Error(`column ${JSON.stringify(name)}: ${error.message}`, { cause: error });
+    }
+  };
+  return mapColumns(batch, mapLeaf, noted);
+}
+
+interface Decoding extends Pick<ParquetReadOptions, "onRead"> {
+  /** The Arrow types that the library should decode to. */
+  readonly hint?: string | undefined;
+  readonly batchSize: number;
+}
+
+/** At least one batch of these columns. */
+async function* decode(
+  file: RandomAccess,
+  footer: ThriftStruct,
+  columns: readonly TopColumn[],
+  { hint, batchSize, onRead }: Decoding,
+): AsyncGenerator<RecordBatch, void, undefined> {
+  const root = footer.struct(FILE.schema, 0)!.with({ [ELEMENT.children]: thrift.i32(columns.length) });
+  const schema = thrift.structs([root, ...columns.flatMap(({ elements }) => elements.map(asBytes))]);
+  const head = withMetadata(
+    new ThriftStruct({ [FILE.version]: thrift.i32(1), [FILE.schema]: schema }),
+    new Map(hint === undefined ? [] : [[ARROW_SCHEMA, hint]]),
+  );
+  // The row groups decide. Some writers leave the number of rows of the whole file at zero.
+  const groups = footer.structs(FILE.groups).filter((group) => countOf(group, GROUP.rows) > 0);
+  const total = groups.reduce((sum, group) => sum + countOf(group, GROUP.rows), 0);
+  if (total < countOf(footer, FILE.rows))
+    throw new Error("its row groups have fewer rows than its footer says");
+  if (total === 0 || batchSize === 0) {
+    const empty = fileOf(head, 0, []);
+    yield emptyBatch(schemaOf(withLibrary(({ readSchema }) => readSchema(empty).intoIPCStream())));
+    return;
   }
+  let read = 0;
+  for (const group of groups) {
+    const rows = countOf(group, GROUP.rows);
+    const bytes = fileOf(head, rows, await checkedChunks(file, group, columns));
+    read += bytes.length;
+    onRead?.(Math.min(read, file.size));
+    yield* decodeGroup(bytes, rows, rowsPerStep(group, bytes.length), batchSize);
+  }
+}
 
-  async arrayBuffer(): Promise<ArrayBuffer> {
-    const { buffer } = await this.#file.read(this.#start, this.size);
-    this.#onBytes(this.size);
-    return buffer;
+async function checkedChunks(
+  file: RandomAccess,
+  group: ThriftStruct,
+  columns: readonly TopColumn[],
+): Promise<Chunk[]> {
+  const chunks: Chunk[] = [];
+  for (const { elements, leaves } of columns) {
+    const name = elements[0]!.text(ELEMENT.name) ?? "";
+    const isFlat = elements.length === 1 && elements[0]!.number(ELEMENT.repetition) !== REPEATED;
+    for (const { element, index } of leaves) {
+      const { column, bytes } = await readChunk(file, group, index);
+      checkPages({ column, bytes }, name);
+      if (isFlat && column.number(COLUMN.values) !== group.number(GROUP.rows))
+        throw new Error(
+          `column ${JSON.stringify(name)} is damaged: it has another number of rows than its row group`,
+        );
+      const changes = {
+        [COLUMN.type]: asBytes(element).fields[ELEMENT.type],
+        [COLUMN.statistics]: undefined,
+      };
+      chunks.push({ column: column.with(changes), bytes });
+    }
+  }
+  return chunks;
+}
+
+function fileOf(head: ThriftStruct, rows: number, chunks: readonly Chunk[]): Uint8Array {
+  const groups = rows === 0 ? [] : [groupAt(MAGIC.length, rows, chunks)];
+  const footer = head.with({ [FILE.rows]: thrift.i64(rows), [FILE.groups]: thrift.structs(groups) });
+  return Buffer.concat([MAGIC, ...chunks.map(({ bytes }) => bytes), encodeFooter(footer)]);
+}
+
+/** Each step copies the whole group into the library, so a step decodes at least as many bytes as that. */
+function rowsPerStep(group: ThriftStruct, fileBytes: number): number {
+  const rows = countOf(group, GROUP.rows);
+  const decoded = Math.max(group.number(GROUP.bytes) ?? 0, 8 * rows * group.structs(GROUP.chunks).length, 1);
+  return Math.min(rows, Math.max(1024, Math.ceil((rows * Math.max(STEP_BYTES, fileBytes)) / decoded)));
+}
+
+function* decodeGroup(
+  bytes: Uint8Array,
+  rows: number,
+  step: number,
+  batchSize: number,
+): Generator<RecordBatch> {
+  for (let offset = 0; offset < rows; offset += step) {
+    const limit = Math.min(step, rows - offset);
+    const streams = withLibrary(({ readParquet }) => {
+      const table = readParquet(bytes, limit === rows ? { batchSize } : { batchSize, offset, limit });
+      const copies = table.recordBatches().map((batch) => batch.intoIPCStream());
+      table.free();
+      return copies;
+    });
+    const batches = streams.flatMap((stream) => [...RecordBatchReader.from(stream)]);
+    const found = batches.reduce((sum, { numRows }) => sum + numRows, 0);
+    if (found !== limit)
+      throw new Error(`it is damaged: a row group has ${offset + found} rows instead of ${rows}`);
+    for (const batch of batches) {
+      nameFields(batch.schema);
+      yield batch;
+    }
   }
 }

@@ -4,34 +4,32 @@
  * programs would read them as plain numbers.
  */
 import {
-  Data,
+  Binary,
+  type Data,
   type DataType,
   DateDay,
   DateUnit,
   Dictionary,
-  type Field,
-  FixedSizeList,
-  IntervalUnit,
-  LargeList,
-  List,
-  Map_,
-  makeData,
+  Field,
+  Int32,
   Precision,
-  RecordBatch,
+  type RecordBatch,
   Schema,
-  Struct,
   TimeMillisecond,
   Timestamp,
   TimeUnit,
   Type,
   DataType as Types,
+  Utf8,
   Vector,
 } from "apache-arrow";
 import { FileError } from "../file-error.ts";
+import { buildColumn } from "../values/build-column.ts";
+import { isNarrow, withIndices } from "../values/dictionaries.ts";
+import { fieldsOf, type Mapping, mapColumns, mapType } from "../values/map-columns.ts";
+import { readerOf } from "../values/read-value.ts";
 import { typeText } from "../values/type-text.ts";
-
-/** Returns the new type for a value's type, or the same type if it needs no change. */
-type Mapping = (type: DataType, wanted: DataType | undefined) => DataType;
+import { isMonthDayNano, toInterval, withValues } from "./legacy-types.ts";
 
 /** @throws FileError `KHONSU_FILE_INVALID` that names a column whose type Parquet cannot hold */
 export function checkStorable({ fields }: Schema): void {
@@ -47,7 +45,6 @@ export function checkStorable({ fields }: Schema): void {
 
 function findLost(type: DataType): DataType | undefined {
   if (Types.isUnion(type)) return type;
-  if (Types.isInterval(type)) return type.unit === IntervalUnit.MONTH_DAY_NANO ? type : undefined;
   if (Types.isDictionary(type)) return isStorableInDictionary(type.dictionary) ? undefined : type;
   return fieldsOf(type).find((field) => findLost(field.type) !== undefined)?.type;
 }
@@ -55,7 +52,8 @@ function findLost(type: DataType): DataType | undefined {
 function isStorableInDictionary(type: DataType): boolean {
   const isPlain = fieldsOf(type).length === 0 && !Types.isDictionary(type);
   const isHalf = Types.isFloat(type) && type.precision === Precision.HALF;
-  const isOther = Types.isBool(type) || Types.isDecimal(type) || Types.isFixedSizeBinary(type);
+  const isOther =
+    Types.isBool(type) || Types.isDecimal(type) || Types.isFixedSizeBinary(type) || isMonthDayNano(type);
   return isPlain && !isHalf && !isOther && findLost(type) === undefined;
 }
 
@@ -64,27 +62,69 @@ function isStorableInDictionary(type: DataType): boolean {
  * @throws FileError `KHONSU_FILE_INVALID` for a value that the new type cannot hold
  */
 export function toStored(batch: RecordBatch): RecordBatch {
-  return convertBatch(batch, undefined, storedAs);
+  return convertBatch(batch, undefined, (data) => {
+    const { type } = data;
+    if (isMonthDayNano(type)) return toInterval(data);
+    if (!Types.isDictionary(type)) return withType(data, storedAs(type));
+    // Row groups may differ in the width of their indices, and the file has one schema.
+    const wide = isNarrow(type) ? withIndices(data, new Int32()) : data;
+    return withDictionaryOf(wide, withoutView(type.dictionary));
+  });
+}
+
+/**
+ * The noted types as the library can decode them. It fails on some dictionaries, and on narrow indices if a
+ * row group has more values than they can number.
+ */
+export function decodableSchema({ fields }: Schema): Schema {
+  const decodable = (type: DataType): DataType => {
+    if (!Types.isDictionary(type)) return type;
+    if (!isStorableInDictionary(type.dictionary) || Types.isNull(type.dictionary)) return type.dictionary;
+    const indices = type.indices.bitWidth < 32 ? new Int32() : type.indices;
+    return new Dictionary(withoutView(type.dictionary), indices, type.id, type.isOrdered);
+  };
+  return new Schema(fields.map((field) => field.clone({ type: mapType(field.type, decodable) })));
 }
 
 /**
  * Converts the rows of a file back to the types that its writer noted.
  *
- * @param isOwn whether this module chose the types in the file. If not, only time zones are restored, as
- *   pyarrow does.
+ * @param isOwn whether this module chose the types in the file. If not, times keep their units, as in
+ *   pyarrow.
  */
 export function fromStored(batch: RecordBatch, noted: Schema, isOwn: boolean): RecordBatch {
-  return convertBatch(batch, noted, (type, wanted) => {
-    if (wanted === undefined || wanted.typeId !== type.typeId) return type;
-    const target = isOwn ? wanted : storedAs(wanted);
-    const isSame = typeText(target) === typeText(type);
-    const isStored = typeText(storedAs(target)) === typeText(type);
-    if (Types.isTimestamp(type) && Types.isTimestamp(target)) {
-      const unit = (storedAs(target) as Timestamp).unit;
-      return isSame || unit !== type.unit ? type : target;
-    }
-    return isSame || !isStored ? type : target;
+  return convertBatch(batch, noted, (data, wanted) => {
+    const { type } = data;
+    if (wanted === undefined || wanted.typeId !== type.typeId || fieldsOf(type).length > 0) return data;
+    if (!Types.isDictionary(wanted)) return withType(data, restored(type, isOwn ? wanted : storedAs(wanted)));
+    const isView = withoutView(wanted.dictionary) !== wanted.dictionary;
+    return withIndices(isView ? withDictionaryOf(data, wanted.dictionary) : data, wanted.indices);
   });
+}
+
+function restored(type: DataType, target: DataType): DataType {
+  if (typeText(target) === typeText(type)) return type;
+  if (Types.isTimestamp(type) && Types.isTimestamp(target))
+    return (storedAs(target) as Timestamp).unit === type.unit ? target : type;
+  return typeText(storedAs(target)) === typeText(type) ? target : type;
+}
+
+function withoutView(type: DataType): DataType {
+  if (type.typeId === Type.Utf8View) return new Utf8();
+  return type.typeId === Type.BinaryView ? new Binary() : type;
+}
+
+/** A dictionary column whose values have another layout of text or bytes. */
+function withDictionaryOf(data: Data, type: DataType): Data {
+  const { dictionary, indices, id, isOrdered } = data.type as Dictionary;
+  if (dictionary === type) return data;
+  const values = data.dictionary!.data.flatMap((chunk) => {
+    const read = readerOf(chunk);
+    return Array.from({ length: chunk.length }, (_, row) => read(row));
+  });
+  const changed = data.clone(new Dictionary(type, indices, id, isOrdered));
+  changed.dictionary = new Vector([buildColumn(new Field("", type, true), values)]);
+  return changed;
 }
 
 function storedAs(type: DataType): DataType {
@@ -95,63 +135,20 @@ function storedAs(type: DataType): DataType {
 }
 
 function convertBatch(batch: RecordBatch, noted: Schema | undefined, mapping: Mapping): RecordBatch {
-  const { fields, metadata } = batch.schema;
-  const columns = batch.data.children.map((column, i) => {
-    const { name } = fields[i]!;
+  const explained: Mapping = (data, wanted, column) => {
     try {
-      return convert(column, fieldOf(noted?.fields, name, i)?.type, mapping);
+      return mapping(data, wanted, column);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      const which = `column ${JSON.stringify(name)} of type ${typeText(column.type)}`;
+      const which = `column ${JSON.stringify(column.name)} of type ${typeText(column.type)}`;
       throw new FileError("KHONSU_FILE_INVALID", `Parquet cannot hold ${which}: ${error.message}`, error);
     }
-  });
-  if (columns.every((column, i) => column === batch.data.children[i])) return batch;
-  const schema = new Schema(
-    fields.map((field, i) => field.clone({ type: columns[i]!.type })),
-    metadata,
-  );
-  const type = new Struct(schema.fields);
-  return new RecordBatch(schema, makeData({ type, length: batch.numRows, nullCount: 0, children: columns }));
+  };
+  return mapColumns(batch, explained, noted);
 }
 
-function fieldOf(fields: readonly Field[] | undefined, name: string, i: number): Field | undefined {
-  return fields?.[i]?.name === name ? fields[i] : undefined;
-}
-
-/** Converts a column. Returns the same column if nothing changes. */
-function convert(data: Data, wanted: DataType | undefined, mapping: Mapping): Data {
-  const { type, length, offset, nullCount } = data;
-  if (Types.isDictionary(type)) {
-    const values = Types.isDictionary(wanted) ? wanted.dictionary : undefined;
-    const chunks = data.dictionary!.data.map((chunk) => convert(chunk, values, mapping));
-    if (chunks.every((chunk, i) => chunk === data.dictionary!.data[i])) return data;
-    const changed = new Dictionary(chunks[0]!.type, type.indices, type.id, type.isOrdered);
-    return new Data(changed, offset, length, nullCount, data as never, [], new Vector(chunks));
-  }
-  const fields = fieldsOf(type);
-  if (fields.length > 0) {
-    const inner = wanted === undefined ? [] : fieldsOf(wanted);
-    const children = data.children.map((child, i) => convert(child, inner[i]?.type, mapping));
-    if (children.every((child, i) => child === data.children[i])) return data;
-    const changed = fields.map((field, i) => field.clone({ type: children[i]!.type }));
-    return new Data(withFields(type, changed), offset, length, nullCount, data as never, children);
-  }
-  const target = mapping(type, wanted);
-  if (target === type) return data;
-  const values = convertValues(data, target);
-  return new Data(target, offset, length, nullCount, [undefined, values, data.nullBitmap] as never);
-}
-
-function fieldsOf(type: DataType): readonly Field[] {
-  return (type.children ?? []) as readonly Field[];
-}
-
-function withFields(type: DataType, fields: Field[]): DataType {
-  if (Types.isStruct(type)) return new Struct(fields);
-  if (Types.isMap(type)) return new Map_(fields[0] as Map_["children"][0], type.keysSorted);
-  if (Types.isFixedSizeList(type)) return new FixedSizeList(type.listSize, fields[0]!);
-  return type.typeId === Type.LargeList ? new LargeList(fields[0]!) : new List(fields[0]!);
+function withType(data: Data, target: DataType): Data {
+  return target === data.type ? data : withValues(data, target, convertValues(data, target));
 }
 
 /** @throws RangeError for a value that the other type cannot hold */

@@ -1,16 +1,51 @@
-/** Writes RecordBatches as a Parquet file, one row group at a time. */
-import { ReadableStream } from "node:stream/web";
+/**
+ * Writes RecordBatches as a Parquet file. parquet-wasm encodes each row group as a file of its own. This
+ * module joins their column chunks and writes the footer.
+ */
 import { batchForIpc } from "@khonsu/core";
-import { type RecordBatch, Schema } from "apache-arrow";
+import { concatWidening } from "@khonsu/core/values";
+import { type Data, type DataType, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
-import { CREATED_BY, OWN_SCHEMA } from "./parquet-read.ts";
+import { FileError, reasonOf } from "../file-error.ts";
+import { fieldsOf } from "../values/map-columns.ts";
+import { dictionaryChunk, hasCategories } from "./dictionary-chunk.ts";
+import {
+  type Chunk,
+  COLUMN,
+  ELEMENT,
+  encodeFooter,
+  FILE,
+  groupAt,
+  INTERVAL,
+  isLeaf,
+  MAGIC,
+  metadataOf,
+  OPTIONAL,
+  type RandomAccess,
+  readChunk,
+  readFooter,
+  topColumns,
+  withMetadata,
+} from "./footer.ts";
+import { isMonthDayNano } from "./legacy-types.ts";
+import { withLibrary } from "./library.ts";
+import { CREATED_BY, encodeNote, OWN_SCHEMA, withoutNotes } from "./noted-schema.ts";
 import { checkStorable, toStored } from "./parquet-types.ts";
+import { type ThriftStruct, thrift } from "./thrift.ts";
 
 export type ParquetCompression = "snappy" | "zstd" | "gzip" | "lz4" | "none";
 
-/** The same size as in DuckDB. Parallel readers each get a part, and a group fits into memory. */
+const CODECS = {
+  snappy: "SNAPPY",
+  zstd: "ZSTD",
+  gzip: "GZIP",
+  lz4: "LZ4_RAW",
+  none: "UNCOMPRESSED",
+} as const;
+/** The same size as in DuckDB. Parallel readers each get a part. */
 const GROUP_ROWS = 122_880;
-const BATCH_ROWS = 2 ** 16;
+/** Wide rows make shorter groups, since a group is encoded in memory. */
+const GROUP_BYTES = 2 ** 26;
 
 /**
  * The bytes of the batches, which must have the same schema.
@@ -22,73 +57,118 @@ export async function* parquetBytes(
   batches: AsyncIterable<RecordBatch>,
   compression: ParquetCompression = "snappy",
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const iterator = batches[Symbol.asyncIterator]();
-  const first = await iterator.next();
-  if (first.done) return;
-  checkStorable(first.value.schema);
-  const { Compression, Table, transformParquetStream, WriterPropertiesBuilder } = await import(
-    "parquet-wasm"
-  );
-  const codecs = {
-    snappy: Compression.SNAPPY,
-    zstd: Compression.ZSTD,
-    gzip: Compression.GZIP,
-    lz4: Compression.LZ4_RAW,
-    none: Compression.UNCOMPRESSED,
-  };
-  const properties = new WriterPropertiesBuilder()
-    .setCompression(codecs[compression])
-    .setMaxRowGroupSize(GROUP_ROWS)
-    .setCreatedBy(CREATED_BY)
-    .setKeyValueMetadata(new Map([[OWN_SCHEMA, schemaNote(first.value.schema)]]))
-    .build();
-  const slices = slicesOf(first.value, iterator);
-  let failure: unknown;
-  const rows = new ReadableStream(
-    {
-      async pull(controller) {
-        try {
-          const next = await slices.next();
-          if (next.done) return controller.close();
-          const table = Table.fromIPCStream(streamOf(next.value));
-          for (const batch of table.recordBatches()) controller.enqueue(batch);
-          table.free();
-        } catch (error) {
-          failure = error;
-          controller.error(error);
-        }
-      },
-    },
-    { highWaterMark: 1 },
-  );
+  const groups: ThriftStruct[] = [];
+  let head: ThriftStruct | undefined;
+  let position = MAGIC.length;
+  let rows = 0;
+  for await (const batch of rowGroups(batches)) {
+    checkStorable(batch.schema);
+    const stored = batchForIpc(toStored(batchForIpc(batch)));
+    const file = encode(stored, compression);
+    const footer = await readFooter(file);
+    const intervals = batch.schema.fields.flatMap(({ type }) => leavesOf(type)).map(isMonthDayNano);
+    if (head === undefined) yield MAGIC;
+    head ??= headOf(footer, batch.schema, intervals);
+    if (batch.numRows === 0) continue;
+    const chunks = await chunksOf(file, footer, stored, intervals);
+    groups.push(groupAt(position, batch.numRows, chunks));
+    rows += batch.numRows;
+    for (const { bytes } of chunks) {
+      position += bytes.length;
+      yield bytes;
+    }
+  }
+  if (head !== undefined)
+    yield encodeFooter(head.with({ [FILE.rows]: thrift.i64(rows), [FILE.groups]: thrift.structs(groups) }));
+}
+
+/** The rows of each group. Batches without rows give one empty group, for their schema. */
+async function* rowGroups(batches: AsyncIterable<RecordBatch>): AsyncGenerator<RecordBatch> {
+  let gathered: RecordBatch[] = [];
+  let isFirst = true;
+
+  let [rows, bytes] = [0, 0];
+  for await (const batch of batches) {
+    if (isFirst && batch.numRows === 0) gathered.push(batch);
+    isFirst = false;
+    const rowBytes = batch.numRows === 0 ? 0 : batch.data.byteLength / batch.numRows;
+    for (let at = 0; at < batch.numRows; ) {
+      const room = Math.min(GROUP_ROWS - rows, Math.max(1024, Math.ceil((GROUP_BYTES - bytes) / rowBytes)));
+      const slice = batch.slice(at, Math.min(batch.numRows, at + room));
+      gathered.push(slice);
+      at += slice.numRows;
+      rows += slice.numRows;
+      bytes += slice.numRows * rowBytes;
+      if (rows < GROUP_ROWS && bytes < GROUP_BYTES) continue;
+      yield concatWidening(gathered);
+      [gathered, rows, bytes] = [[], 0, 0];
+    }
+  }
+  if (gathered.length > 0) yield concatWidening(gathered);
+}
+
+function encode(batch: RecordBatch, compression: ParquetCompression): RandomAccess {
+  const writer = arrowWriter("stream");
+  writer.write(batch);
+  const stream = writer.finish().toUint8Array(true);
   try {
-    yield* (await transformParquetStream(rows as never, properties)) as unknown as AsyncIterable<Uint8Array>;
+    const bytes = withLibrary(
+      ({ Compression, EnabledStatistics, Table, WriterPropertiesBuilder, writeParquet }) => {
+        const properties = new WriterPropertiesBuilder()
+          .setCompression(Compression[CODECS[compression]])
+          .setMaxRowGroupSize(GROUP_ROWS)
+          .setStatisticsEnabled(EnabledStatistics.Chunk)
+          .setCreatedBy(CREATED_BY);
+        return writeParquet(Table.fromIPCStream(stream), properties.build());
+      },
+    );
+    return { size: bytes.length, read: async (at, length) => bytes.subarray(at, at + length) };
   } catch (error) {
-    throw failure ?? error;
-  }
-  if (failure !== undefined) throw failure;
-}
-
-async function* slicesOf(first: RecordBatch, rest: AsyncIterator<RecordBatch>): AsyncGenerator<RecordBatch> {
-  for (let batch = first; ; ) {
-    for (let at = 0; at < Math.max(1, batch.numRows); at += BATCH_ROWS)
-      yield toStored(batchForIpc(batch.slice(at, at + BATCH_ROWS)));
-    const next = await rest.next();
-    if (next.done) return;
-    batch = next.value;
+    const message = `Cannot write the table as Parquet: ${reasonOf(error)}. Write Arrow instead`;
+    throw new FileError("KHONSU_FILE_INVALID", message, error);
   }
 }
 
-function streamOf(batch: RecordBatch): Uint8Array {
-  const writer = arrowWriter("stream");
-  writer.write(batchForIpc(batch));
-  writer.finish();
-  return writer.toUint8Array(true);
+function leavesOf(type: DataType): readonly DataType[] {
+  const fields = fieldsOf(type);
+  return fields.length === 0 ? [type] : fields.flatMap((field) => leavesOf(field.type));
 }
 
-function schemaNote(schema: Schema): string {
-  const writer = arrowWriter("stream");
-  writer.reset(undefined, new Schema(schema.fields));
-  writer.finish();
-  return Buffer.from(writer.toUint8Array(true)).toString("base64");
+/** @param intervals whether each leaf is an interval that the library got as bytes */
+function headOf(footer: ThriftStruct, schema: Schema, intervals: readonly boolean[]): ThriftStruct {
+  let leaf = 0;
+  const elements = footer
+    .structs(FILE.schema)
+    .map((element) =>
+      isLeaf(element) && intervals[leaf++]
+        ? element.with({ [ELEMENT.convertedType]: thrift.i32(INTERVAL) })
+        : element,
+    );
+  const metadata = new Map([...withoutNotes(schema.metadata), ...metadataOf(footer)]);
+  metadata.set(OWN_SCHEMA, encodeNote(new Schema(schema.fields)));
+  return withMetadata(footer.with({ [FILE.schema]: thrift.structs(elements) }), metadata);
+}
+
+async function chunksOf(
+  file: RandomAccess,
+  footer: ThriftStruct,
+  batch: RecordBatch,
+  intervals: readonly boolean[],
+): Promise<Chunk[]> {
+  const chunks: Chunk[] = [];
+  for (const [i, { leaves }] of topColumns(footer).entries()) {
+    const data = batch.data.children[i]!;
+    for (const { element, index } of leaves) {
+      const { column, bytes } = await readChunk(file, footer.struct(FILE.groups, 0)!, index);
+      const isOptional = element.number(ELEMENT.repetition) === OPTIONAL;
+      if (hasCategories(data)) chunks.push(dictionaryChunk(data as Data<Dictionary>, isOptional, column));
+      // Intervals have no order, and so no minimum or maximum.
+      else
+        chunks.push({
+          column: intervals[index] ? column.with({ [COLUMN.statistics]: undefined }) : column,
+          bytes,
+        });
+    }
+  }
+  return chunks;
 }

@@ -2,9 +2,14 @@
  * Detects the format of a file from its first bytes or, if these do not show it, from the end of its name.
  */
 import { FileError } from "../file-error.ts";
+import { isZstd } from "./zstd.ts";
 
 export type InputFormat = "arrow" | "csv" | "json" | "parquet";
 export type Wrapping = "gzip" | "zstd";
+
+/** The name that stands for standard input and output. */
+export const STANDARD = "-";
+export const STDIN_NAME = "standard input";
 
 /** The number of bytes from the beginning that are enough to detect the format. */
 export const START_BYTES = 4096;
@@ -32,10 +37,9 @@ const NOT_READ: readonly (readonly [start: string, what: string])[] = [
   ],
   ["PARE", "it is an encrypted Parquet file: save it without encryption"],
   [
-    "PK\x03\x04",
-    "it is a ZIP archive, as Excel workbooks are too: unpack it, or save the sheet of a workbook as CSV",
+    "\xd0\xcf\x11\xe0",
+    "it is an old or encrypted Excel workbook: save it as .xlsx without a password, or as CSV",
   ],
-  ["\xd0\xcf\x11\xe0", "it is an old Excel workbook: save its sheet as CSV"],
   ["SQLite format 3\0", "it is an SQLite database: export the table as CSV"],
   ["BZh", "it is compressed with bzip2: unpack it, or take gzip or Zstandard"],
   ["\xfd7zXZ\0", "it is compressed with xz: unpack it, or take gzip or Zstandard"],
@@ -50,8 +54,16 @@ const NOT_READ: readonly (readonly [start: string, what: string])[] = [
 
 export function wrappingOf(start: Uint8Array): Wrapping | undefined {
   if (start[0] === 0x1f && start[1] === 0x8b) return "gzip";
-  const isZstd = start[0] === 0x28 && start[1] === 0xb5 && start[2] === 0x2f && start[3] === 0xfd;
-  return isZstd ? "zstd" : undefined;
+  return isZstd(start) ? "zstd" : undefined;
+}
+
+/** Whether the bytes begin a ZIP archive, with or without files. Excel workbooks are such archives. */
+export function isZip(start: Uint8Array): boolean {
+  return ["PK\x03\x04", "PK\x05\x06"].includes(Buffer.from(start).toString("latin1", 0, 4));
+}
+
+export function hasDataEnding(path: string): boolean {
+  return formatOfName(path) !== undefined || /\.(?:xlsx|xlsm|zip)$/i.test(path);
 }
 
 /** The compression of the whole file that its name asks for. */
@@ -63,10 +75,9 @@ export function wrappingOfName(path: string): Wrapping | undefined {
 /**
  * Detects the format of a file from its decompressed beginning.
  *
- * @param path undefined if there is no name to go by
  * @throws FileError `KHONSU_FILE_INVALID` for a known format that cannot be read
  */
-export function formatOfStart(start: Uint8Array, path: string | undefined, name: string): InputFormat {
+export function formatOfStart(start: Uint8Array, name: string): InputFormat {
   const text = Buffer.from(start).toString("latin1");
   // A text file may begin with the same letters, but such bytes do not follow them.
   const isBinary = (letters: string) =>
@@ -79,7 +90,7 @@ export function formatOfStart(start: Uint8Array, path: string | undefined, name:
       : text.startsWith(letters),
   );
   if (notRead !== undefined) throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${name}: ${notRead[1]}`);
-  const told = path === undefined ? undefined : formatOfName(path);
+  const told = formatOfName(name);
   if (told !== undefined) return told;
   // UTF-16 has zeros between the letters.
   const visible = text.replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, "").replaceAll("\0", "");

@@ -1,11 +1,11 @@
 /** Opens a file or standard input and removes the compression of the whole file. */
-import { createReadStream, createWriteStream } from "node:fs";
+import { createReadStream } from "node:fs";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { FileError, reasonOf } from "../file-error.ts";
-import type { TextSource } from "../text/text-options.ts";
+import { bytesOf, type TextSource } from "../text/text-options.ts";
 import { START_BYTES, type Wrapping, wrappingOf } from "./formats.ts";
 import { unwrapped } from "./wrap.ts";
 
@@ -23,7 +23,7 @@ export interface Input {
 }
 
 /** @param reading how many times the bytes were read from the beginning before */
-type OnRead = ((bytes: number, reading: number) => void) | undefined;
+export type OnRead = ((bytes: number, reading: number) => void) | undefined;
 
 /** A file that is compressed twice is rare. More levels may be an attack on the reader's memory. */
 const WRAPPINGS_MAX = 2;
@@ -33,12 +33,21 @@ const WRAPPINGS_MAX = 2;
  *   decompressed
  */
 export async function openFile(path: string, onRead: OnRead): Promise<Input> {
-  const size = await sizeOf(path);
+  const read = () => createReadStream(path, { highWaterMark: 2 ** 18 });
+  return openBytes({ name: path, path, size: await sizeOf(path), read }, onRead);
+}
+
+/** Opens bytes that can be read repeatedly. */
+export async function openBytes(
+  raw: Pick<Input, "name" | "path"> & { readonly size: number; read(): AsyncIterable<Uint8Array> },
+  onRead: OnRead,
+): Promise<Input> {
+  const { name, path, size } = raw;
   const wrappings: Wrapping[] = [];
   const read = (onBytes?: (bytes: number) => void) =>
     wrappings.reduce(
-      (source: AsyncIterable<Uint8Array>, each) => unwrapped(source, each, path),
-      observed(createReadStream(path, { highWaterMark: 2 ** 18 }), onBytes),
+      (source: AsyncIterable<Uint8Array>, each) => unwrapped(source, each, name),
+      observed(raw.read(), name, onBytes),
     );
   let readings = 0;
   const bytes = () => {
@@ -50,7 +59,7 @@ export async function openFile(path: string, onRead: OnRead): Promise<Input> {
     await all.return();
     const wrapping = wrappingOf(start);
     if (wrapping === undefined || wrappings.length === WRAPPINGS_MAX)
-      return { name: path, start, bytes, size, ...(wrappings.length === 0 && { path }) };
+      return { name, start, bytes, size, ...(wrappings.length === 0 && path !== undefined && { path }) };
     wrappings.push(wrapping);
   }
 }
@@ -61,7 +70,7 @@ export async function openStream(
   name: string,
   onRead: OnRead,
 ): Promise<Input> {
-  let { start, all } = await peek(observed(source, (bytes) => onRead?.(bytes, 0)));
+  let { start, all } = await peek(observed(source, name, (bytes) => onRead?.(bytes, 0)));
   for (let i = 0; i < WRAPPINGS_MAX; i++) {
     const wrapping = wrappingOf(start);
     if (wrapping === undefined) break;
@@ -77,29 +86,41 @@ export async function openStream(
  * @throws FileError `KHONSU_FILE_FAILED` if there is no room for it; the errors of `read`
  */
 export async function* asFile<T>(
-  { path, name, bytes }: Input,
+  input: Input,
   read: (path: string) => AsyncGenerator<T, void, undefined>,
 ): AsyncGenerator<T, void, undefined> {
-  if (path !== undefined) {
-    yield* read(path);
-    return;
+  await using copy = input.path === undefined ? await TemporaryCopy.of(input) : undefined;
+  yield* read(input.path ?? copy!.path);
+}
+
+/** A file with the bytes of an input, which only this user can read. */
+export class TemporaryCopy implements AsyncDisposable {
+  readonly path: string;
+
+  private constructor(path: string) {
+    this.path = path;
   }
-  const directory = await mkdtemp(join(tmpdir(), "khonsu-input-"));
-  try {
-    const copy = join(directory, "input");
-    await pipeline(typeof bytes === "function" ? bytes() : bytes, createWriteStream(copy)).catch(
-      (error: unknown) => {
-        if (error instanceof FileError) throw error;
-        throw new FileError(
-          "KHONSU_FILE_FAILED",
-          `Cannot keep ${name} in ${directory}: ${reasonOf(error)}`,
-          error,
-        );
-      },
-    );
-    yield* read(copy);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
+
+  /** @throws FileError `KHONSU_FILE_FAILED` if there is no room for it; the errors of the input */
+  static async of({ name, bytes }: Input): Promise<TemporaryCopy> {
+    let copy: TemporaryCopy | undefined;
+    try {
+      copy = new TemporaryCopy(join(await mkdtemp(join(tmpdir(), "khonsu-input-")), "input"));
+      await pipeline(bytesOf(bytes), (await open(copy.path, "w")).createWriteStream());
+      return copy;
+    } catch (error) {
+      await copy?.[Symbol.asyncDispose]();
+      if (error instanceof FileError) throw error;
+      throw new FileError(
+        "KHONSU_FILE_FAILED",
+        `Cannot keep ${name} in ${tmpdir()}: ${reasonOf(error)}`,
+        error,
+      );
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await rm(dirname(this.path), { recursive: true, force: true });
   }
 }
 
@@ -137,13 +158,19 @@ async function peek(source: AsyncIterable<Uint8Array>): Promise<{
 
 async function* observed(
   source: AsyncIterable<Uint8Array>,
+  name: string,
   onRead: ((bytes: number) => void) | undefined,
 ): AsyncGenerator<Uint8Array> {
   let read = 0;
-  for await (const bytes of source) {
-    read += bytes.length;
-    onRead?.(read);
-    yield bytes;
+  try {
+    for await (const bytes of source) {
+      read += bytes.length;
+      onRead?.(read);
+      yield bytes;
+    }
+  } catch (error) {
+    if (!(error instanceof Error && "syscall" in error)) throw error;
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${name}: ${reasonOf(error)}`, error);
   }
 }
 

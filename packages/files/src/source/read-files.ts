@@ -2,141 +2,122 @@
  * Reads several files as one table. The schemas are compared, and the types of text columns decided, before
  * the first row is returned.
  */
-import {
-  type DataType,
-  Field,
-  Float64,
-  type RecordBatch,
-  Schema,
-  Timestamp,
-  TimeUnit,
-  DataType as Types,
-  Utf8,
-} from "apache-arrow";
+import { type RecordBatch, Schema, TimeUnit } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import { fitBatch } from "../values/fit-batch.ts";
-import { schemaText, typeText } from "../values/type-text.ts";
-import { type Head, headOf, type InputOptions, readBatches } from "./read-input.ts";
+import { schemaText } from "../values/type-text.ts";
+import { commonSchema, type Head, withoutStaleCopies } from "./common-schema.ts";
+import { listFiles } from "./list-files.ts";
+import { type FilesOptions, type InputFile, type PartitionSource, Sources } from "./open-sources.ts";
+import { ConstantColumns, partitionRows } from "./partitions.ts";
+import type { Target } from "./table-source.ts";
 
-export interface FilesOptions extends Omit<InputOptions, "onRead" | "onNote"> {
-  /** Gets the number of bytes that have been read of a file. */
-  readonly onRead?: ((bytes: number, path: string) => void) | undefined;
-  readonly onNote?: ((note: string, path: string) => void) | undefined;
-}
-
-interface Column {
-  readonly field: Field;
-  /** The file that the column comes from. */
-  readonly path: string;
-  /** Whether the type was inferred from text, which can also be read as another type. */
-  readonly isFound: boolean;
-  /** Whether no value was found in the column. */
-  readonly isEmpty: boolean;
-}
+export type { FilesOptions };
 
 /**
- * The rows of all files. If `schema` is that of a key, they are converted to it.
+ * The rows of all files, with the columns that the names of their folders give them. If there is a `schema`,
+ * they are converted to it.
  *
- * @param paths at least one
+ * @param paths at least one file, ZIP archive or folder
  * @returns at least one batch, all with the same schema
  * @throws FileError as `readBatches`; `KHONSU_FILE_INVALID` with the file and the column if the files do not
  *   match, before the first batch
  */
 export async function* readFiles(
   paths: readonly string[],
-  { onRead, onNote, ...options }: FilesOptions = {},
+  options: FilesOptions = {},
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  const isFor = options.schemaOf === "key" ? options.schema : undefined;
-  const schema = isFor ?? (paths.length > 1 ? await commonSchema(paths, options) : undefined);
-  for (const path of paths) {
-    const batches = readBatches(path, {
-      ...options,
-      ...(options.schema === undefined && schema !== undefined && { schema, schemaOf: "key" }),
-      onRead: (bytes) => onRead?.(bytes, path),
-      onNote: (note) => onNote?.(note, path),
+  yield* readListed(await listFiles(paths, options.onNote), options);
+}
+
+/**
+ * As `readFiles`, for the result of `listFiles`.
+ * @internal
+ */
+export async function* readListed(
+  files: readonly InputFile[],
+  options: FilesOptions,
+): AsyncGenerator<RecordBatch, void, undefined> {
+  await using sources = new Sources(options);
+  await sources.open(files);
+  const { all } = sources;
+  const { schema, schemaOf, isPartial } = options;
+  if (all.length === 1 && all[0]!.partition.size === 0)
+    return yield* all[0]!.batches({ schema, schemaOf, isPartial });
+  const heads: Head[] = [];
+  for (const source of all) heads.push(await source.head());
+  const inFolders = folderColumns(all, heads, schema, (note) => sources.note(note, files[0]!.path));
+  const names = [...new Set(inFolders.flat())];
+  const partitions = all.map(({ partition }) => partition);
+  let whole = schema;
+  if (whole === undefined) {
+    const rows =
+      names.length === 0 ? undefined : await partitionRows(partitions, names, { dates: options.dates });
+    const extended = heads.map((head, i) => {
+      const fields = rows?.schema.fields.filter(({ name }) => inFolders[i]!.includes(name)) ?? [];
+      return {
+        ...head,
+        columns: [...head.columns, ...fields.map((field) => ({ field, isInferred: true, isEmpty: false }))],
+      };
     });
-    for await (const batch of batches) {
+    whole = withoutStaleCopies(await schemaOfAll(all, extended), heads[0]!);
+  }
+  const target: Target =
+    schema === undefined ? { schemaOf: "key", isPartial: true, owner: "the table" } : { schemaOf, isPartial };
+  const types = { schema: whole.select(names), schemaOf: target.schemaOf, dates: options.dates };
+  const values = names.length === 0 ? undefined : await partitionRows(partitions, names, types);
+  for (const [i, source] of all.entries()) {
+    const added = inFolders[i]!;
+    const constants =
+      added.length === 0 ? undefined : new ConstantColumns(values!.slice(i, i + 1).select([...added]));
+    const own =
+      constants === undefined ? whole : new Schema(whole.fields.filter(({ name }) => !added.includes(name)));
+    for await (const batch of source.batches({ ...target, schema: own })) {
       // Without this check, every file without rows would add an empty batch.
-      if (schema === undefined) yield batch;
-      else if (batch.numRows > 0 || path === paths[0])
-        yield fitBatch(batch, schema, { name: path, isPartial: isFor === undefined || options.isPartial });
+      if (batch.numRows > 0 || i === 0)
+        yield fitBatch(constants?.addTo(batch) ?? batch, whole, { name: source.name });
     }
   }
 }
 
-async function commonSchema(paths: readonly string[], options: InputOptions): Promise<Schema> {
-  let columns: Map<string, Column> | undefined;
-  let isOpen = true;
-  for (const path of paths) {
-    const head = await headOf(path, options);
-    const found = columnsOf(path, head, options);
-    // JSON lines may omit names whose value is null.
-    const mayLack = head.format === "json";
-    if (columns === undefined) {
-      columns = found;
-      isOpen = mayLack;
-      continue;
-    }
-    for (const [name, column] of found) {
-      const known = columns.get(name);
-      if (known === undefined && !isOpen)
-        throw differs(path, `it has a column ${JSON.stringify(name)}, which ${paths[0]} does not have`);
-      columns.set(name, known === undefined ? column : merged(known, column));
-    }
-    const missing = [...columns.keys()].find((name) => !found.has(name));
-    if (missing !== undefined && !mayLack)
-      throw differs(
-        path,
-        `it has no column ${JSON.stringify(missing)}, which ${columns.get(missing)!.path} has`,
-      );
-    isOpen &&= mayLack;
-  }
-  return new Schema([...columns!.values()].map(({ field }) => field));
-}
-
-function columnsOf(path: string, { format, first }: Head, options: InputOptions): Map<string, Column> {
-  const isFound = (format === "csv" || format === "json") && options.schema === undefined;
-  return new Map(
-    first.schema.fields.map((field, i) => {
-      const isEmpty = isFound && first.data.children[i]!.nullCount === first.numRows;
-      return [field.name, { field, path, isFound, isEmpty }];
-    }),
+/**
+ * The partition columns that each file does not contain itself. A given schema may omit one that has the same
+ * value for all files.
+ */
+function folderColumns(
+  sources: readonly PartitionSource[],
+  heads: readonly Head[],
+  schema: Schema | undefined,
+  onNote: (note: string) => void,
+): readonly (readonly string[])[] {
+  const isWanted = (name: string, source: PartitionSource): boolean => {
+    if (schema === undefined || schema.fields.some((field) => field.name === name)) return true;
+    const column = `column ${JSON.stringify(name)}, which the names of the folders have`;
+    if (source.partition.get(name) !== sources[0]!.partition.get(name))
+      throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${source.name}: the schema has no ${column}`);
+    onNote(`the schema has no ${column}: it was left out`);
+    return false;
+  };
+  return sources.map((source, i) =>
+    [...source.partition.keys()].filter(
+      (name) => !heads[i]!.columns.some(({ field }) => field.name === name) && isWanted(name, source),
+    ),
   );
 }
 
-/** @throws FileError if no type can hold both */
-function merged(a: Column, b: Column): Column {
-  const isNullable = a.field.nullable || b.field.nullable;
-  const withType = (column: Column, type: DataType = column.field.type) => ({
-    ...column,
-    field: new Field(column.field.name, type, isNullable, column.field.metadata),
-    isFound: a.isFound && b.isFound,
-  });
-  if (schemaText(new Schema([a.field])) === schemaText(new Schema([b.field]))) return withType(a);
-  if (typeText(a.field.type) === typeText(b.field.type)) return withType(a);
-  if (a.isEmpty) return withType(b);
-  if (b.isEmpty || (b.isFound && !a.isFound)) return withType(a);
-  if (a.isFound && !b.isFound) return withType(b);
-  const type = a.isFound ? widerType(a.field.type, b.field.type) : undefined;
-  if (type !== undefined) return withType(a, type);
-  const [here, there] = [typeText(b.field.type), typeText(a.field.type)];
-  throw differs(b.path, `its column ${JSON.stringify(b.field.name)} is ${here}, and ${there} in ${a.path}`);
-}
-
-/** The type that text with values of both types would get. */
-function widerType(a: DataType, b: DataType): DataType | undefined {
-  const isNumber = (type: DataType) => Types.isInt(type) || Types.isFloat(type);
-  if (isNumber(a) && isNumber(b)) return new Float64();
-  const zone = (type: DataType) => (Types.isTimestamp(type) ? (type.timezone ?? "") : "");
-  const isTime = (type: DataType) => Types.isDate(type) || Types.isTimestamp(type);
-  if (isTime(a) && isTime(b) && zone(a) === zone(b)) {
-    const isFine = [a, b].some((type) => Types.isTimestamp(type) && type.unit === TimeUnit.NANOSECOND);
-    return new Timestamp(isFine ? TimeUnit.NANOSECOND : TimeUnit.MICROSECOND, zone(a) || null);
+/** Times in nanoseconds end in 2262. If a file with another unit has later ones, all get microseconds. */
+async function schemaOfAll(sources: readonly PartitionSource[], heads: readonly Head[]): Promise<Schema> {
+  const [fine, coarse] = [
+    commonSchema(heads, TimeUnit.NANOSECOND),
+    commonSchema(heads, TimeUnit.MICROSECOND),
+  ];
+  if (schemaText(fine) === schemaText(coarse)) return fine;
+  try {
+    for (const source of sources)
+      for await (const _ of source.batches({ schema: fine, schemaOf: "key", isPartial: true }));
+    return fine;
+  } catch (error) {
+    if (error instanceof FileError && error.code === "KHONSU_FILE_INVALID") return coarse;
+    throw error;
   }
-  const isNested = [a, b].some((type) => (type.children ?? []).length > 0);
-  return isNested ? undefined : new Utf8();
-}
-
-function differs(path: string, why: string): FileError {
-  return new FileError("KHONSU_FILE_INVALID", `Cannot read ${path} with the other files: ${why}`);
 }

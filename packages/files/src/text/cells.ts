@@ -19,8 +19,10 @@ export const JSON_TEXT = 6;
 export const JSON_ESCAPED = 7;
 /** An array or an object, as it is written. */
 export const JSON_NESTED = 8;
+/** A quoted cell of CSV that contains escapes with a backslash. */
+export const QUOTED_ESCAPED = 9;
 
-export type CellKind = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
+export type CellKind = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
 
 /**
  * The rows of a block. The object is reused for the next block, so a caller must copy what it wants to keep.
@@ -85,6 +87,7 @@ export class Cells {
     const text = this.bytes.toString("utf8", this.start[at], this.end[at]);
     const kind = this.kind[at];
     if (kind === QUOTED_TWICE) return text.replaceAll('""', '"');
+    if (kind === QUOTED_ESCAPED) return text.replace(/\\(["\\\r\n])|"(")/g, "$1$2");
     return kind === JSON_ESCAPED ? String(JSON.parse(`"${text}"`)) : text;
   }
 }

@@ -18,5 +18,7 @@ export interface ColumnPlan {
 /** What the cells of a file's column have shown. */
 export interface Judgement {
   readonly type: Field["type"];
+  /** Whether all cells are missing values, so that the column fits any type. */
+  readonly isEmpty: boolean;
   readonly format: CellFormat;
 }

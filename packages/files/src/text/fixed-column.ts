@@ -10,12 +10,15 @@ import {
   DataType as Types,
 } from "apache-arrow";
 import { isMissingWord } from "../csv/cell-types.ts";
+import type { CellFormat } from "../values/cell-format.ts";
 import { type FixedValues, fixedValues, ValueError } from "../values/fixed-value.ts";
 import type { Cells } from "./cells.ts";
 import { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import {
+  COMMA,
   longNumber,
+  POINT,
   quickDays,
   quickMillionths,
   quickNumber,
@@ -45,11 +48,7 @@ export class FixedColumn extends ColumnBuilder {
     super(plan, capacity);
     const { type } = plan.field;
     this.#values = fixedValues(type, capacity, plan.format);
-    // In a file with decimal commas, 1.234 may be more than a thousand.
-    this.#quickSet =
-      plan.format.decimal === "," && Types.isFloat(type)
-        ? () => false
-        : quickSetOf(type, this.#values.buffer, plan.format.isNamed === true);
+    this.#quickSet = quickSetOf(type, this.#values.buffer, plan.format);
   }
 
   protected take(cells: Cells, at: number, row: number): boolean {
@@ -73,10 +72,10 @@ export class FixedColumn extends ColumnBuilder {
   }
 }
 
-function quickSetOf(type: DataType, buffer: ArrayBufferView, isChecked: boolean): QuickSet {
+function quickSetOf(type: DataType, buffer: ArrayBufferView, format: CellFormat): QuickSet {
   if (Types.isInt(type)) return type.bitWidth === 64 ? quickInt64(buffer, type.isSigned) : quickInt(buffer);
-  if (Types.isFloat(type) && type.precision === Precision.DOUBLE)
-    return quickFloat64(buffer as Float64Array, isChecked);
+  if (Types.isFloat(type) && type.precision === Precision.DOUBLE && !format.isPointOpen)
+    return quickFloat64(buffer as Float64Array, format);
   if (Types.isDate(type) && type.unit === 0) return quickDate(buffer as Int32Array);
   if (Types.isTimestamp(type) && type.unit !== TimeUnit.NANOSECOND) return quickTimestamp(type, buffer);
   if (type.typeId === Type.Bool) return quickBool(buffer as Uint8Array);
@@ -115,10 +114,11 @@ function quickInt(buffer: ArrayBufferView): QuickSet {
   };
 }
 
-function quickFloat64(values: Float64Array, isChecked: boolean): QuickSet {
+function quickFloat64(values: Float64Array, { decimal, isNamed = false }: CellFormat): QuickSet {
+  const mark = decimal === "," ? COMMA : POINT;
   return (bytes, from, to, row) => {
-    const quick = quickNumber(bytes, from, to);
-    const value = Number.isNaN(quick) ? longNumber(bytes, from, to, isChecked) : quick;
+    const quick = quickNumber(bytes, from, to, mark);
+    const value = Number.isNaN(quick) ? longNumber(bytes, from, to, isNamed, mark) : quick;
     if (Number.isNaN(value)) return false;
     values[row] = value;
     return true;

@@ -1,8 +1,16 @@
 /** What CSV and JSON each tell the reader of text files: the columns, and how rows are found and examined. */
+import type { ColumnTypes } from "../csv/column-types.ts";
+import type { JsonTypes } from "../json/json-types.ts";
 import type { Cells } from "./cells.ts";
 import type { Judgement } from "./column-plan.ts";
 import type { Beginning, Scanner } from "./scanner.ts";
-import type { TextOptions } from "./text-options.ts";
+
+/** What the columns of all files of one input have shown, by name. */
+export class Pool {
+  /** Files with another separator come from another program, and may have other conventions. */
+  readonly csv = new Map<string, Map<string, ColumnTypes>>();
+  readonly json = new Map<string, JsonTypes>();
+}
 
 /** The layout of a text file, detected from its first bytes. */
 export interface Layout extends Beginning {
@@ -17,9 +25,13 @@ export interface Layout extends Beginning {
   look(cells: Cells): void;
   /** @throws RowFault for rows with other columns */
   check(cells: Cells): void;
+  /** Another way to read the file, for when this one has failed. */
+  readonly fallback?: FindLayout | undefined;
+  /** Joins the findings with those of other files, so that `judge` considers all of them. */
+  share(pool: Pool): void;
   /** The types that fit all examined rows. */
   judge(): readonly Judgement[];
 }
 
 /** @throws RowFault */
-export type FindLayout = (start: Buffer, isWhole: boolean, options: TextOptions) => Layout;
+export type FindLayout = (start: Buffer, isWhole: boolean) => Layout;

@@ -2,33 +2,41 @@
  * Decides the columns of the batches that a file is converted to: the file's own columns, or those of a
  * schema, matched by name.
  */
-import { Field } from "apache-arrow";
+import { Field, Schema } from "apache-arrow";
+import { typeText } from "../values/type-text.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import type { Layout } from "./layout.ts";
 import { RowFault } from "./scanner.ts";
 import type { TextOptions } from "./text-options.ts";
 
-/** @throws RowFault if the columns of the file and of the schema differ */
-export function planColumns(layout: Layout, options: TextOptions): readonly ColumnPlan[] {
+/**
+ * @param isComplete whether all rows were examined
+ * @throws RowFault if the columns of the file and of the schema differ
+ */
+export function planColumns(
+  layout: Layout,
+  options: TextOptions,
+  isComplete: boolean,
+): readonly ColumnPlan[] {
   const { names, headerLine, isRectangular } = layout;
   const judged = layout.judge();
-  const { schema, schemaOf = "user", isPartial = !isRectangular } = options;
+  const { schemaOf = "user", isPartial = !isRectangular } = options;
   const owner = schemaOf === "user" ? "schema" : "key";
-  if (schema === undefined)
-    return names.map((name, at) => ({
-      field: new Field(name, judged[at]!.type, true),
-      at,
-      format: judged[at]!.format,
-    }));
+  const schema =
+    options.schema ?? new Schema(names.map((name, at) => new Field(name, judged[at]!.type, true)));
+  const places = new Map(names.map((name, at) => [name, at]));
   const plans = schema.fields.map((field) => {
-    const at = names.indexOf(field.name);
+    const at = places.get(field.name) ?? -1;
     if (at < 0 && !(isPartial && (field.nullable || !isRectangular)))
       throw new RowFault(
         headerLine,
         `there is no column ${JSON.stringify(field.name)}, which the ${owner} has`,
       );
-    const { decimal, dates } = judged[at]?.format ?? {};
-    return { field, at, format: { decimal, dates, isNamed: schemaOf === "user" } };
+    const found = judged[at];
+    // All cells were found to keep their value in this type, so the conversion need not check that again.
+    const isChecked = isComplete && found !== undefined && typeText(found.type) === typeText(field.type);
+    const isNamed = isChecked || (options.schema !== undefined && schemaOf === "user");
+    return { field, at, format: { ...found?.format, isNamed } };
   });
   const known = new Set(schema.fields.map(({ name }) => name));
   const unknown = names.find((name) => !known.has(name));

@@ -6,7 +6,8 @@
 import { daysSince1970, isDay } from "../values/moment-text.ts";
 
 const MINUS = 45;
-const POINT = 46;
+export const POINT = 46;
+export const COMMA = 44;
 const ZERO = 48;
 /** A double can hold every number with this many digits. */
 const DIGITS_MAX = 15;
@@ -31,22 +32,22 @@ export function quickWhole(bytes: Uint8Array, from: number, to: number): number 
 }
 
 /**
- * A number of up to 15 digits, with or without a point. Its digits and the power of ten are exact, so their
- * quotient is the nearest double.
+ * A number of up to 15 digits, with or without a decimal mark. Its digits and the power of ten are exact, so
+ * their quotient is the nearest double.
  */
-export function quickNumber(bytes: Uint8Array, from: number, to: number): number {
+export function quickNumber(bytes: Uint8Array, from: number, to: number, mark = POINT): number {
   const isNegative = bytes[from] === MINUS;
   let i = isNegative ? from + 1 : from;
   // The point may take one more byte.
   if (to - i < 1 || to - i > DIGITS_MAX) return Number.NaN;
-  if (bytes[i] === ZERO && i + 1 < to && bytes[i + 1] !== POINT) return Number.NaN;
-  if (bytes[i] === POINT || bytes[to - 1] === POINT) return Number.NaN;
+  if (bytes[i] === ZERO && i + 1 < to && bytes[i + 1] !== mark) return Number.NaN;
+  if (bytes[i] === mark || bytes[to - 1] === mark) return Number.NaN;
   let value = 0;
   let point = to;
   for (; i < to; i++) {
     const digit = bytes[i]! - ZERO;
     if (digit >= 0 && digit <= 9) value = value * 10 + digit;
-    else if (bytes[i] === POINT && point === to) point = i + 1;
+    else if (bytes[i] === mark && point === to) point = i + 1;
     else return Number.NaN;
   }
   const size = value / POWERS[to - point]!;
@@ -54,24 +55,31 @@ export function quickNumber(bytes: Uint8Array, from: number, to: number): number
 }
 
 /**
- * A longer number with a point, such as 0.8444218515250481.
+ * A longer number with a decimal mark, such as 0.8444218515250481.
  *
  * @param isChecked whether it is known that a double keeps all digits. If not, the number must be the one
  *   that JavaScript prints for its double, as most programs print floats.
  */
-export function longNumber(bytes: Buffer, from: number, to: number, isChecked: boolean): number {
+export function longNumber(
+  bytes: Buffer,
+  from: number,
+  to: number,
+  isChecked: boolean,
+  mark = POINT,
+): number {
   if (to - from <= DIGITS_MAX || to - from > PRINTED_MAX) return Number.NaN;
   const first = bytes[from] === MINUS ? from + 1 : from;
   let point = 0;
   for (let i = first; i < to; i++) {
     const digit = bytes[i]! - ZERO;
     if (digit >= 0 && digit <= 9) continue;
-    if (bytes[i] !== POINT || point !== 0) return Number.NaN;
+    if (bytes[i] !== mark || point !== 0) return Number.NaN;
     point = i;
   }
   const isPadded = bytes[first] === ZERO && point !== first + 1;
   if (point <= first || point === to - 1 || isPadded) return Number.NaN;
-  const text = bytes.toString("latin1", from, to);
+  const written = bytes.toString("latin1", from, to);
+  const text = mark === POINT ? written : written.replace(",", ".");
   const value = Number(text);
   // Where the doubles around the value are closer together than numbers with as many places, none is lost.
   const isDense = Math.abs(value) * 2 ** -52 * 10 ** (to - point - 1) < 1;

@@ -17,7 +17,7 @@ import type { TextOptions, TextSource } from "./text-options.ts";
 
 interface Findings {
   readonly layout: Layout;
-  readonly plans: readonly ColumnPlan[];
+  readonly encoding: string | undefined;
   /** The number of rows, if all were examined. */
   readonly rows: number | undefined;
 }
@@ -38,64 +38,115 @@ export async function* readTable(
   options: TextOptions,
   findLayout: FindLayout,
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  const replay = typeof source === "function" ? undefined : new Replay(source);
-  const open = replay === undefined ? (source as () => AsyncIterable<Uint8Array>) : () => replay.open();
-  let encoding = options.encoding === undefined ? undefined : checkEncoding(options.encoding);
-  try {
-    const look = () => findTypes(toUtf8(open(), encoding), options, findLayout, replay);
-    let found: Findings;
-    try {
-      found = await look();
-    } catch (error) {
-      if (!(error instanceof EncodingFault) || encoding !== undefined) throw error;
-      encoding = otherEncoding(error, options.onNote);
-      found = await look();
-    }
-    replay?.release();
-    const isGuess = found.rows === undefined && options.schema === undefined;
-    try {
-      yield* convert(toUtf8(open(), encoding), found, options.rowsPerBatch ?? ROWS);
-    } catch (error) {
-      if (!isGuess || !(error instanceof RowFault && error.message.startsWith("column"))) throw error;
-      const hint =
-        "the types are those of the first rows, since the file comes only once: name them with --schema";
-      throw new RowFault(error.line, `${error.message} (${hint})`);
-    }
-  } catch (error) {
-    if (!(error instanceof RowFault)) throw error;
-    const place = error.line > 0 ? `${name}, line ${error.line}` : name;
-    throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${place}: ${error.message}`, error);
-  } finally {
-    await replay?.close();
-  }
+  await using text = new TextFile(source, name);
+  await text.examine(options, findLayout);
+  yield* text.batches(options);
 }
 
-async function findTypes(
-  source: AsyncIterable<Uint8Array>,
-  options: TextOptions,
-  findLayout: FindLayout,
-  replay: Replay | undefined,
-): Promise<Findings> {
-  const { start, isWhole, all } = await beginningOf(source);
-  const layout = findLayout(start, isWhole, options);
-  const perBatch = options.rowsPerBatch ?? ROWS;
-  const enough = Math.max(options.inferRows ?? ROWS, perBatch);
-  let rows = 0;
-  for await (const cells of scanBlocks(all, layout.newScanner(), layout)) {
-    layout.check(cells);
-    layout.look(cells);
-    rows += cells.rows;
-    // A single batch needs the number of all rows, so all of them are counted here.
-    if (perBatch === Number.MAX_SAFE_INTEGER) continue;
-    const isEnough = replay !== undefined && (rows >= enough || replay.heldBytes > HELD_BYTES_MAX);
-    // If the types are given, the first rows are enough to find the form of numbers and dates.
-    if (isEnough || options.schema !== undefined)
-      return { layout, plans: planColumns(layout, options), rows: undefined };
+/** The two passes over a file. Between them, the findings of several files can be joined. */
+export class TextFile implements AsyncDisposable {
+  readonly #name: string;
+  readonly #replay: Replay | undefined;
+  readonly #open: () => AsyncIterable<Uint8Array>;
+  #found: Findings | undefined;
+
+  constructor(source: TextSource, name: string) {
+    const replay = typeof source === "function" ? undefined : new Replay(source);
+    this.#name = name;
+    this.#replay = replay;
+    this.#open = replay === undefined ? (source as () => AsyncIterable<Uint8Array>) : () => replay.open();
   }
-  const plans = planColumns(layout, options);
-  // All cells were found to keep their value in these types, so the conversion need not check that again.
-  const checked = plans.map((plan) => ({ ...plan, format: { ...plan.format, isNamed: true } }));
-  return { layout, plans: options.schema === undefined ? checked : plans, rows };
+
+  /** @throws FileError `KHONSU_FILE_INVALID` with the line */
+  async examine(options: TextOptions, findLayout: FindLayout): Promise<Layout> {
+    let encoding = options.encoding === undefined ? undefined : checkEncoding(options.encoding);
+    let first: RowFault | undefined;
+    for (let find: FindLayout | undefined = findLayout; find !== undefined; ) {
+      let layout: Layout | undefined;
+      try {
+        const bytes = toUtf8(this.#open(), encoding);
+        const { start, isWhole, all } = await beginningOf(bytes);
+        try {
+          layout = find(start, isWhole);
+          this.#found = { layout, encoding, rows: await this.#look(all, layout, options) };
+          return layout;
+        } finally {
+          await bytes.return();
+        }
+      } catch (error) {
+        if (!(error instanceof RowFault)) throw error;
+        if (error instanceof EncodingFault && encoding === undefined) {
+          encoding = this.#explained(() => otherEncoding(error, options.onNote));
+          continue;
+        }
+        first ??= error;
+        find = layout?.fallback;
+      }
+    }
+    throw this.#failure(first!);
+  }
+
+  /**
+   * The second pass, which can be made once.
+   *
+   * @param options may have another schema than those of `examine`
+   * @throws FileError `KHONSU_FILE_INVALID` with the line
+   */
+  async *batches(options: TextOptions): AsyncGenerator<RecordBatch, void, undefined> {
+    const found = this.#found!;
+    const plans = this.#explained(() => planColumns(found.layout, options, found.rows !== undefined));
+    this.#replay?.release();
+    try {
+      yield* convert(toUtf8(this.#open(), found.encoding), found, plans, options.rowsPerBatch ?? ROWS);
+    } catch (error) {
+      if (!(error instanceof RowFault)) throw error;
+      const isGuess =
+        found.rows === undefined && options.schema === undefined && error.message.startsWith("column");
+      const hint =
+        "the types are those of the first rows, since the file comes only once: name them with --schema";
+      throw this.#failure(isGuess ? new RowFault(error.line, `${error.message} (${hint})`) : error);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#replay?.close();
+  }
+
+  /** @returns the number of rows, if all were examined */
+  async #look(
+    bytes: AsyncIterable<Uint8Array>,
+    layout: Layout,
+    options: TextOptions,
+  ): Promise<number | undefined> {
+    const perBatch = options.rowsPerBatch ?? ROWS;
+    const enough = Math.max(options.inferRows ?? ROWS, perBatch);
+    let rows = 0;
+    for await (const cells of scanBlocks(bytes, layout.newScanner(), layout)) {
+      layout.check(cells);
+      layout.look(cells);
+      rows += cells.rows;
+      // A single batch needs the number of all rows, so all of them are counted here.
+      if (perBatch === Number.MAX_SAFE_INTEGER) continue;
+      if (this.#replay !== undefined && (rows >= enough || this.#replay.heldBytes > HELD_BYTES_MAX))
+        return undefined;
+      // With given types JSON leaves nothing open. Any row of CSV may show the form of numbers and dates.
+      if (options.schema !== undefined && !layout.isRectangular) return undefined;
+    }
+    return rows;
+  }
+
+  #explained<T>(run: () => T): T {
+    try {
+      return run();
+    } catch (error) {
+      throw error instanceof RowFault ? this.#failure(error) : error;
+    }
+  }
+
+  #failure(fault: RowFault): FileError {
+    const place = fault.line > 0 ? `${this.#name}, line ${fault.line}` : this.#name;
+    return new FileError("KHONSU_FILE_INVALID", `Cannot read ${place}: ${fault.message}`, fault);
+  }
 }
 
 /** Reads the first bytes, and returns them together with a stream that still begins with them. */
@@ -125,7 +176,8 @@ async function beginningOf(source: AsyncIterable<Uint8Array>) {
 
 async function* convert(
   source: AsyncIterable<Uint8Array>,
-  { layout, plans, rows }: Findings,
+  { layout, rows }: Findings,
+  plans: readonly ColumnPlan[],
   rowsPerBatch: number,
 ): AsyncGenerator<RecordBatch> {
   const schema = new Schema(plans.map(({ field }) => field));
@@ -148,6 +200,7 @@ async function* convert(
   for await (const cells of scanBlocks(source, layout.newScanner(), layout)) {
     layout.check(cells);
     for (let from = 0; from < cells.rows; ) {
+      if (size === 0) throw new RowFault(cells.lineOf(from), "the file grew while it was read");
       const to = Math.min(cells.rows, from + size - gathered);
       for (const column of columns) column.add(cells, from, to);
       gathered += to - from;
@@ -157,5 +210,7 @@ async function* convert(
       begin();
     }
   }
+  if (rows !== undefined && done + gathered < rows)
+    throw new RowFault(0, "the file shrank while it was read");
   if (gathered > 0 || done === 0) yield finish();
 }

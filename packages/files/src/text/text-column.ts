@@ -1,6 +1,6 @@
 /** Builds a column of text. It copies the bytes of all cells into one buffer. */
 import { type Data, makeData, Type } from "apache-arrow";
-import { type Cells, JSON_ESCAPED, JSON_NESTED, QUOTED_TWICE } from "./cells.ts";
+import { type Cells, JSON_ESCAPED, JSON_NESTED, QUOTED_ESCAPED, QUOTED_TWICE } from "./cells.ts";
 import { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 
@@ -24,7 +24,7 @@ export class TextColumn extends ColumnBuilder {
     const kind = cells.kind[at]!;
     const size = to - from;
     if (this.#length + 3 * size > this.#bytes.length) this.#grow(cells, at, row, size);
-    if (kind === QUOTED_TWICE || kind === JSON_ESCAPED)
+    if (kind === QUOTED_TWICE || kind === QUOTED_ESCAPED || kind === JSON_ESCAPED)
       this.#length += this.#bytes.write(cells.textAt(at), this.#length);
     else if (kind === JSON_NESTED)
       this.#length += copyCompact(cells.bytes, from, to, this.#bytes, this.#length);

@@ -21,11 +21,16 @@ export interface TextOptions {
   readonly delimiter?: string | undefined;
   /** The line of a CSV file that names the columns, counted from 1; 0 if there is none. */
   readonly headerLine?: number | undefined;
+  /**
+   * How a quoted cell of CSV contains a quotation mark: written twice, or after a backslash. With "none" no
+   * cell is quoted, and quotation marks are text.
+   */
+  readonly quoting?: "double" | "backslash" | "none" | undefined;
   /** A label of the WHATWG encoding standard, such as `windows-1252`. */
   readonly encoding?: string | undefined;
   /** The decimal mark of numbers. */
   readonly decimal?: "." | "," | undefined;
-  /** The order of day, month and year in dates such as 01/02/2024. */
+  /** The order of day, month and year in dates such as 01/02/2024. With it, years may have two digits. */
   readonly dates?: "dmy" | "mdy" | "ymd" | undefined;
   /** Who chose the types of `schema`. Default: "user". */
   readonly schemaOf?: SchemaOwner | undefined;

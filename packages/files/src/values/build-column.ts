@@ -64,6 +64,7 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
     case Type.BinaryView:
       return makeData({ type, ...base, ...viewBuffers(type, values, at) } as Parameters<typeof makeData>[0]);
     case Type.List:
+    case Type.LargeList:
     case Type.Map:
       return listColumn(type as List, input, base, at, path);
     case Type.FixedSizeList:
@@ -72,6 +73,8 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
       return structColumn(type, input, base, at, path);
     case Type.Dictionary:
       return dictionaryColumn(type as Dictionary, input, base, path);
+    case Type.Union:
+      throw new RowError(0, `${path} is a union, which takes only rows of the same type`);
     default:
       return makeData({ type, ...base, data: fixedBuffer(type, input, at) } as Parameters<
         typeof makeData
@@ -126,7 +129,7 @@ function byteBuffers(
   values: readonly Plain[],
   at: Complain,
 ): { data: Uint8Array; valueOffsets: Int32Array | BigInt64Array } {
-  const isText = [Type.Utf8, Type.LargeUtf8, Type.Utf8View].includes(type.typeId);
+  const isText = isTextType(type);
   const pieces = values.map((value, i) => {
     if (value === null) return Buffer.alloc(0);
     if (typeof value === "object" && !isText) throw at(i, "is not bytes in base64");
@@ -165,6 +168,10 @@ function viewBuffers(
   return { views, variadicBuffers: [data] };
 }
 
+export function isTextType({ typeId }: DataType): boolean {
+  return typeId === Type.Utf8 || typeId === Type.LargeUtf8 || typeId === Type.Utf8View;
+}
+
 function offsetsOf(lengths: readonly number[]): Int32Array {
   const offsets = new Int32Array(lengths.length + 1);
   for (const [i, length] of lengths.entries()) offsets[i + 1] = offsets[i]! + length;
@@ -194,7 +201,10 @@ function listColumn(
     { values: content, rowOf: (i) => owner[i]!, format },
     `an item of ${path}`,
   );
-  return makeData({ type, ...base, valueOffsets: offsetsOf(lists.map(({ length }) => length)), child });
+  const offsets = offsetsOf(lists.map(({ length }) => length));
+  const valueOffsets =
+    (type as DataType).typeId === Type.LargeList ? BigInt64Array.from(offsets, BigInt) : offsets;
+  return makeData({ type, ...base, valueOffsets, child } as Parameters<typeof makeData>[0]);
 }
 
 /** A map's entries are pairs in plain values and structs in Arrow. */

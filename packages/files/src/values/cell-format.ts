@@ -6,6 +6,12 @@ export interface CellFormat {
   /** The decimal mark of numbers. Default: a point. */
   readonly decimal?: "." | "," | undefined;
   /**
+   * Whether the file leaves open if the point in 12.500 separates thousands. Such a number is then refused.
+   */
+  readonly isPointOpen?: boolean | undefined;
+  /** Whether years may have two digits. They follow the order of `dates`. */
+  readonly hasShortYears?: boolean | undefined;
+  /**
    * The order of dates that do not begin with the year. Without it, 01/02/2024 is refused as ambiguous, but
    * 31/01/2024 is accepted.
    */

@@ -14,6 +14,7 @@ import {
   splitMoment,
   timeOf,
   two,
+  withCentury,
 } from "./moment-text.ts";
 
 const PER_SECOND: Readonly<Record<TimeUnit, bigint>> = {
@@ -122,6 +123,8 @@ function fromDigits(text: string, unit: TimeUnit): bigint {
 
 /** Advice for a date that can be read in two orders. */
 function openOrder(text: string): string | undefined {
+  if (withCentury(text, "dmy") !== text)
+    return "has a year of two digits: give its order with --dates dmy, --dates mdy or --dates ymd";
   if (ordersOf(splitMoment(text)[0]).length < 2) return undefined;
   return "can be read with the day or the month first: say which with --dates dmy or --dates mdy";
 }

@@ -2,10 +2,23 @@
  * Converts rows to another schema, column by column. A value that the new type cannot represent without
  * change is refused.
  */
-import { assertSchemaFits } from "@khonsu/core/values";
-import { type Data, type Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { isUtf8 } from "node:buffer";
+import { assertSchemaFits, retypeBatch } from "@khonsu/core/values";
+import {
+  type Data,
+  type DataType,
+  type Field,
+  type RecordBatch,
+  Schema,
+  Type,
+  DataType as Types,
+} from "apache-arrow";
 import { FileError } from "../file-error.ts";
-import { buildColumn, RowError } from "./build-column.ts";
+import type { PlainRow } from "./build-batch.ts";
+import { buildColumn, isTextType, RowError } from "./build-column.ts";
+import { withIndices } from "./dictionaries.ts";
+import { batchOfColumns, fieldsOf } from "./map-columns.ts";
+import type { Plain } from "./plain.ts";
 import { columnReaders } from "./rows.ts";
 
 export interface FitOptions {
@@ -13,10 +26,16 @@ export interface FitOptions {
   readonly name?: string | undefined;
   /** Whether nullable columns may be missing. Default: true. */
   readonly isPartial?: boolean | undefined;
+  /** The name of the schema in messages. Default: "the key". */
+  readonly owner?: string | undefined;
+  /**
+   * Whether text for a column of bytes is base64, as in CSV and JSON, or stands for its UTF-8. Default: true.
+   */
+  readonly isBase64?: boolean | undefined;
 }
 
 /**
- * Converts the rows. Columns are matched by name, in any order.
+ * Converts the rows. Columns are matched by name, in any order. Bytes become text only if they are UTF-8.
  *
  * @throws FileError `KHONSU_FILE_INVALID` for a column that the schema does not have, or for a value that
  *   does not fit, with its row
@@ -24,43 +43,109 @@ export interface FitOptions {
 export function fitBatch(
   batch: RecordBatch,
   schema: Schema,
-  { name = "the rows", isPartial = true }: FitOptions = {},
+  { name = "the rows", isPartial = true, owner = "the key", isBase64 = true }: FitOptions = {},
 ): RecordBatch {
-  const fields = batch.schema.fields;
+  const names = batch.schema.fields.map((field) => field.name);
   const fault = (why: string) => new FileError("KHONSU_FILE_INVALID", `Cannot add ${name}: ${why}`);
-  const unknown = fields.find((field) => !schema.fields.some((wanted) => wanted.name === field.name));
-  if (unknown !== undefined) throw fault(`the key has no column ${JSON.stringify(unknown.name)}`);
-  const children = schema.fields.map((field) => {
-    const at = fields.findIndex((found) => found.name === field.name);
+  const wanted = new Set(schema.fields.map((field) => field.name));
+  const unknown = names.find((found) => !wanted.has(found));
+  if (unknown !== undefined) throw fault(`${owner} has no column ${JSON.stringify(unknown)}`);
+  const isInOrder = names.every((found, i) => found === schema.fields[i]?.name);
+  const repeated = isInOrder ? undefined : names.find((found, i) => names.indexOf(found) < i);
+  if (repeated !== undefined) throw fault(`two columns are named ${JSON.stringify(repeated)}`);
+  const children = schema.fields.map((field, i) => {
+    const at = names[i] === field.name ? i : names.indexOf(field.name);
     if (at < 0 && !(isPartial && field.nullable))
-      throw fault(`there is no column ${JSON.stringify(field.name)}, which the key has`);
+      throw fault(`there is no column ${JSON.stringify(field.name)}, which ${owner} has`);
     try {
-      return at < 0 ? buildColumn(field, Array(batch.numRows).fill(null)) : columnOf(batch, at, field);
+      return at < 0
+        ? buildColumn(field, Array(batch.numRows).fill(null))
+        : columnOf(batch, at, field, isBase64);
     } catch (error) {
       if (error instanceof RowError) throw fault(`row ${error.row + 1}, ${error.message}`);
       throw error;
     }
   });
-  const data = makeData({ type: new Struct(schema.fields), length: batch.numRows, nullCount: 0, children });
-  return new RecordBatch(schema, data);
+  return batchOfColumns(schema, children, batch.numRows);
 }
 
 /** @throws RowError */
-function columnOf(batch: RecordBatch, at: number, field: Field): Data {
-  const found = batch.schema.fields[at]!;
-  if (isSame(found, field)) return batch.data.children[at]!;
-  const read = columnReaders(batch)[at]!;
-  return buildColumn(
-    field,
-    Array.from({ length: batch.numRows }, (_, row) => read(row)),
-  );
+function columnOf(batch: RecordBatch, at: number, field: Field, isBase64: boolean): Data {
+  const found = batch.data.children[at]!;
+  const isBoth = Types.isDictionary(found.type) && Types.isDictionary(field.type);
+  const data = isBoth ? withIndices(found, field.type.indices) : found;
+  const own = new Schema([field.clone({ type: data.type, nullable: data.nullCount > 0 })]);
+  const column = batchOfColumns(own, [data], batch.numRows);
+  const schema = new Schema([field]);
+  if (fits(own, schema)) return retypeBatch(column, { schema }).data.children[0]!;
+  const read = columnReaders(column)[0]!;
+  const recode = recoderOf(data.type, field.type, isBase64);
+  const values = Array.from({ length: batch.numRows }, (_, row) => {
+    try {
+      return recode === undefined ? read(row) : recode(read(row));
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      throw new RowError(row, `column ${JSON.stringify(field.name)}: ${error.message}`);
+    }
+  });
+  return buildColumn(field, values);
 }
 
-function isSame(found: Field, wanted: Field): boolean {
+function fits(found: Schema, wanted: Schema): boolean {
   try {
-    assertSchemaFits(new Schema([wanted]), new Schema([found]), "");
+    assertSchemaFits(wanted, found, "");
     return true;
   } catch {
     return false;
   }
+}
+
+/** @throws RangeError */
+type Recoder = (value: Plain) => Plain;
+
+/** Converts between text and bytes at any depth, since plain values have bytes in base64. */
+function recoderOf(from: DataType, to: DataType, isBase64: boolean): Recoder | undefined {
+  if (Types.isDictionary(from)) return recoderOf(from.dictionary, to, isBase64);
+  if (Types.isDictionary(to)) return recoderOf(from, to.dictionary, isBase64);
+  const recode = isBytesType(from)
+    ? fromBytes(to)
+    : (fromText(from, to, isBase64) ?? nested(from, to, isBase64));
+  return recode && ((value) => (value === null ? null : recode(value)));
+}
+
+function fromBytes(to: DataType): Recoder | undefined {
+  if (isBytesType(to)) return undefined;
+  return (value) => {
+    const bytes = Buffer.from(value as string, "base64");
+    if (!isUtf8(bytes)) throw new RangeError("its bytes are not text in UTF-8");
+    return bytes.toString();
+  };
+}
+
+function fromText(from: DataType, to: DataType, isBase64: boolean): Recoder | undefined {
+  if (isBase64 || !isTextType(from) || !isBytesType(to)) return undefined;
+  return (value) => Buffer.from(value as string).toString("base64");
+}
+
+function nested(from: DataType, to: DataType, isBase64: boolean): Recoder | undefined {
+  if (Types.isStruct(from) !== Types.isStruct(to) || Types.isMap(from) !== Types.isMap(to)) return undefined;
+  const isMap = Types.isMap(from);
+  const [sources, targets] = [from, to].map((type) => fieldsOf(isMap ? fieldsOf(type)[0]!.type : type));
+  const parts = sources!.map(({ name, type }, i) => {
+    const target = Types.isStruct(from) ? targets!.find((field) => field.name === name) : targets![i];
+    return target && recoderOf(type, target.type, isBase64);
+  });
+  if (parts.every((part) => part === undefined)) return undefined;
+  const part = (value: Plain, i: number): Plain => (parts[i] === undefined ? value : parts[i](value));
+  if (Types.isStruct(from)) {
+    const partsOf = (value: Plain) =>
+      sources!.map(({ name }, i) => [name, part((value as PlainRow)[name]!, i)]);
+    return (value) => Object.fromEntries(partsOf(value));
+  }
+  return (value) =>
+    (value as readonly Plain[]).map((item) => (isMap ? (item as readonly Plain[]).map(part) : part(item, 0)));
+}
+
+export function isBytesType({ typeId }: DataType): boolean {
+  return [Type.Binary, Type.LargeBinary, Type.BinaryView, Type.FixedSizeBinary].includes(typeId);
 }

@@ -8,6 +8,8 @@ import {
   type FixedSizeBinary,
   type Float,
   type Int,
+  type Interval,
+  IntervalUnit,
   Precision,
   type Time,
   type Timestamp,
@@ -18,6 +20,7 @@ import {
 } from "apache-arrow";
 import type { CellFormat } from "./cell-format.ts";
 import { parseDate, parseDuration, parseTime, parseTimestamp } from "./civil-time.ts";
+import { withCentury } from "./moment-text.ts";
 import {
   doubleOf,
   keepsDigits,
@@ -86,10 +89,14 @@ function valuesOf(type: DataType, length: number, format: CellFormat): Values {
     }
     case Type.Timestamp: {
       const { unit, timezone } = type as Timestamp;
-      return counts(64, length, (value) => parseTimestamp(value, unit, Boolean(timezone), format.dates));
+      return counts(64, length, (value) =>
+        parseTimestamp(dated(value, format), unit, Boolean(timezone), format.dates),
+      );
     }
     case Type.Duration:
       return counts(64, length, (value) => parseDuration(value, (type as Duration).unit));
+    case Type.Interval:
+      return intervals(type as Interval, length);
     case Type.FixedSizeBinary:
       return fixedBytes(type as FixedSizeBinary, length);
     default:
@@ -108,9 +115,9 @@ function bits(length: number): Values {
 }
 
 /** The parts of a number, given as a number or as text. */
-function partsOf(value: Plain, { decimal }: CellFormat): NumberParts | undefined {
+function partsOf(value: Plain, { decimal, isPointOpen = false }: CellFormat): NumberParts | undefined {
   if (typeof value === "string")
-    return decimal === undefined ? openParts(value) : numberParts(value, decimal);
+    return decimal === undefined ? openParts(value, isPointOpen) : numberParts(value, decimal);
   if (typeof value !== "number" && typeof value !== "bigint") return undefined;
   return numberParts(Object.is(value, -0) ? "-0" : String(value));
 }
@@ -118,11 +125,14 @@ function partsOf(value: Plain, { decimal }: CellFormat): NumberParts | undefined
 /**
  * @throws ValueError for text such as 1,234, which may mean more than a thousand or a little more than one
  */
-function openParts(text: string): NumberParts | undefined {
+function openParts(text: string, isPointOpen: boolean): NumberParts | undefined {
   const point = numberParts(text, ".");
-  const comma = text.includes(",") ? numberParts(text, ",") : undefined;
+  const hasComma = text.includes(",");
+  const comma = hasComma || (isPointOpen && text.includes(".")) ? numberParts(text, ",") : undefined;
   if (point !== undefined && comma !== undefined)
-    throw new ValueError("can have its thousands or its fraction behind the comma: say which with --decimal");
+    throw new ValueError(
+      `can have its thousands or its fraction behind the ${hasComma ? "comma" : "point"}: say which with --decimal`,
+    );
   return point ?? comma;
 }
 
@@ -218,8 +228,15 @@ function unscaled(value: Plain, precision: number, scale: number, format: CellFo
 }
 
 function dates({ unit }: Date_, length: number, format: CellFormat): Values {
-  if (unit === DateUnit.DAY) return counts(32, length, (text) => parseDate(text, format.dates));
-  return counts(64, length, (text) => parseTimestamp(text, TimeUnit.MILLISECOND, false, format.dates));
+  if (unit === DateUnit.DAY)
+    return counts(32, length, (text) => parseDate(dated(text, format), format.dates));
+  return counts(64, length, (text) =>
+    parseTimestamp(dated(text, format), TimeUnit.MILLISECOND, false, format.dates),
+  );
+}
+
+function dated(text: string, { dates, hasShortYears }: CellFormat): string {
+  return hasShortYears && dates !== undefined ? withCentury(text, dates) : text;
 }
 
 function counts(bitWidth: 32 | 64, length: number, parse: (text: string) => bigint): Values {
@@ -230,6 +247,28 @@ function counts(bitWidth: 32 | 64, length: number, parse: (text: string) => bigi
     const count = parse(String(value));
     if (BigInt.asIntN(bitWidth, count) !== count) throw new ValueError("is out of range");
     buffer[i] = buffer instanceof Int32Array ? Number(count) : count;
+  };
+  return { buffer, set };
+}
+
+const INTERVAL = /^P(?:(-?\d{1,10})M)?(?:(-?\d{1,10})D)?(?:T(-?)([\d.]+)S)?$/;
+
+function intervals({ unit }: Interval, length: number): Values {
+  const width = unit === IntervalUnit.YEAR_MONTH ? 1 : unit === IntervalUnit.DAY_TIME ? 2 : 4;
+  const buffer = new Int32Array(length * width);
+  const set = (i: number, value: Plain) => {
+    const [found, months = "0", days = "0", sign = "", seconds = "0"] = INTERVAL.exec(String(value)) ?? [];
+    if (found === undefined) throw new ValueError("is not an interval such as P14M3DT1.5S");
+    const time = parseDuration(
+      `${sign}PT${seconds}S`,
+      width === 2 ? TimeUnit.MILLISECOND : TimeUnit.NANOSECOND,
+    );
+    const halves = width === 4 ? [BigInt.asIntN(32, time), time >> 32n] : [time];
+    const words = [months, days, ...halves].map(Number);
+    const kept = words.splice(width === 2 ? 1 : 0, width);
+    if (words.some((word) => word !== 0) || kept.some((word) => word !== (word | 0)))
+      throw new ValueError("does not fit the parts of the column's intervals");
+    buffer.set(kept, i * width);
   };
   return { buffer, set };
 }

@@ -19,7 +19,8 @@ export function commonMetadata(a: Metadata, b: Metadata): Metadata {
 }
 
 /**
- * Removes a `RangeIndex` of pandas, which labels rows by their position. It is wrong for rows in another order.
+ * Removes a `RangeIndex` of pandas, which labels rows by their position. It is wrong for rows in another
+ * order.
  *
  * @returns `metadata` itself if it has none
  * @internal

@@ -79,6 +79,21 @@ function dateIn(date: string, order: DateOrder): number | undefined {
   return month === null ? undefined : daysFrom(month[3]!, monthOf(month[1]!), month[2]!);
 }
 
+/** With points all parts have two digits, since 1.2.10 is more often a version. */
+const SHORT_YEAR_LAST = /^(\d\d?([-/])\d\d?\2|\d\d\.\d\d\.|\d\d?[ -][a-z]{3,9}[ -])(\d\d)(?=$|T|,? )/i;
+const SHORT_YEAR_FIRST = /^()()(\d\d)(?=(?:-\d\d?-\d\d?|\/\d\d?\/\d\d?|\.\d\d\.\d\d)(?:$|T|,? ))/;
+
+/**
+ * Completes a year of two digits as POSIX `strptime` does: 69 to 99 are 1969 to 1999, the others from 2000
+ * on.
+ */
+export function withCentury(text: string, order: DateOrder): string {
+  return text.replace(
+    order === "ymd" ? SHORT_YEAR_FIRST : SHORT_YEAR_LAST,
+    (_, before: string, _mark: string, year: string) => `${before}${Number(year) < 69 ? 20 : 19}${year}`,
+  );
+}
+
 /** A date such as 20240331. It counts as a date only if the column's type says so. */
 export function compactDays(digits: string): number | undefined {
   const found = COMPACT.exec(digits);

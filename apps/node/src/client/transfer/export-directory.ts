@@ -6,9 +6,11 @@
  * snapshots, so two keys may show the store at different moments.
  */
 
+import { createReadStream } from "node:fs";
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { concatBatches } from "@khonsu/core";
+import { text as textOf } from "node:stream/consumers";
+import { concatWidening } from "@khonsu/core/values";
 import { FileError, readBatches, writeBatches } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import type { ExportFlags } from "../../commands/transfer-flags.ts";
@@ -159,6 +161,17 @@ async function readList(
   }
 }
 
+/** The path of the list of keys if `path` is a directory that `export --split` made. */
+export async function listOfExport(path: string): Promise<string | undefined> {
+  const list = join(path, LIST);
+  try {
+    const start = await textOf(createReadStream(list, { end: 12 }));
+    return start === '{"selection":' ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * The keys of an exported directory with their rows, one at a time.
  *
@@ -174,6 +187,6 @@ export async function* readExported(
   for (const { key, file } of entries) {
     const batches: RecordBatch[] = [];
     for await (const batch of readBatches(join(directory, file))) batches.push(batch);
-    yield new Map([[`${prefix}${key.slice(before.length)}`, concatBatches(batches)]]);
+    yield new Map([[`${prefix}${key.slice(before.length)}`, concatWidening(batches)]]);
   }
 }

@@ -16,9 +16,13 @@ export interface ImportNote {
   readonly source: string;
   /** How many parts are committed, counted from the first one. */
   readonly parts: number;
+  /**
+   * How many rows of the next part are committed, as `lengthOf` counts them. Older notes lack this column.
+   */
+  readonly rows: number;
 }
 
-const SCHEMA = parseSchema("source: utf8, parts: int64");
+const SCHEMA = parseSchema("source: utf8, parts: int64, rows: int64");
 
 /** The note's key does not begin with the prefix, so that a scan of the imported keys does not return it. */
 export function noteKey(prefix: string): string {
@@ -28,11 +32,13 @@ export function noteKey(prefix: string): string {
 export async function readNote(tx: TransactionContext, prefix: string): Promise<ImportNote | undefined> {
   const batch = await tx.read(noteKey(prefix));
   const [row] = batch === undefined ? [] : rowsOf(batch);
-  return row === undefined ? undefined : { source: String(row.source), parts: Number(row.parts) };
+  return row === undefined
+    ? undefined
+    : { source: String(row.source), parts: Number(row.parts), rows: Number(row.rows ?? 0) };
 }
 
-export function writeNote(tx: TransactionContext, prefix: string, { source, parts }: ImportNote): void {
-  tx.write(noteKey(prefix), batchOfRows([{ source, parts }], SCHEMA));
+export function writeNote(tx: TransactionContext, prefix: string, { source, parts, rows }: ImportNote): void {
+  tx.write(noteKey(prefix), batchOfRows([{ source, parts, rows }], SCHEMA));
 }
 
 /** A short text that identifies the content of the files and how they are split. */
@@ -48,7 +54,7 @@ export async function sourceOf(paths: readonly string[], how: readonly unknown[]
 
 export function otherImport(prefix: string): CommandError {
   return new CommandError(
-    `Another import to ${JSON.stringify(prefix)}, of another file or split otherwise, was interrupted or runs: run that one again, or begin anew with --restart`,
+    `Another import to ${JSON.stringify(prefix)}, of another file or split otherwise, was interrupted or runs: run that one again, or start again with --restart`,
     { code: "KHONSU_IMPORT_MISMATCH" },
   );
 }

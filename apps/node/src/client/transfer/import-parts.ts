@@ -1,14 +1,14 @@
 /**
- * Writes parts one after the other. Each part has a transaction of its own, which also updates the note of
- * the import's progress.
+ * Writes parts one after the other. A part has one transaction, or several if it is too large for one. Each
+ * transaction also updates the note of the import's progress.
  */
 import type { TransactionContext } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
 import { fitBatch } from "@khonsu/files/values";
-import type { RecordBatch } from "apache-arrow";
 import { CommandError, codeOf, reasonOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { type ImportNote, noteKey, otherImport, readNote, writeNote } from "./import-note.ts";
+import { lengthOf, type Part, piecesOf } from "./pieces.ts";
 
 export interface ImportOptions {
   /** The prefix of all imported keys. */
@@ -16,6 +16,8 @@ export interface ImportOptions {
   /** What to do if a key already exists. */
   readonly exists: "fail" | "replace" | "append";
   readonly restart?: true;
+  /** Runs after the last part, while an interruption can still be resumed. It gets the written keys. */
+  readonly finish?: ((keys: ReadonlySet<string>) => Promise<void>) | undefined;
 }
 
 export interface Imported {
@@ -25,8 +27,7 @@ export interface Imported {
   readonly skipped: number;
 }
 
-/** The rows that a part writes, by key. */
-export type Part = ReadonlyMap<string, RecordBatch>;
+export type { Part };
 
 /** After these errors the outcome of a commit is unknown. The note shows whether the part is in the store. */
 const UNKNOWN = new Set([
@@ -36,6 +37,12 @@ const UNKNOWN = new Set([
   "KHONSU_UNAVAILABLE",
 ]);
 const ATTEMPTS_MAX = 10;
+const TOO_LARGE = new Set(["KHONSU_FRAME_TOO_LARGE", "KHONSU_TRANSACTION_TOO_LARGE"]);
+/** Half of a node's default `limits.messageBytes`. Pieces shrink if a node refuses them. */
+const PIECE_BYTES = 2 ** 22;
+const PIECE_BYTES_MIN = 2 ** 16;
+
+type Position = Pick<ImportNote, "parts" | "rows">;
 
 /**
  * @param source identifies these parts; undefined if they cannot be read a second time. Then no note is
@@ -85,8 +92,9 @@ class Import {
    * appended.
    */
   readonly #written = new Set<string>();
-  /** How many parts earlier runs have committed. */
-  #done = 0;
+  /** How much is committed, by this run and earlier ones. */
+  #done: Position = { parts: 0, rows: 0 };
+  #pieceBytes = PIECE_BYTES;
   #part = 0;
   #rows = 0;
   #skipped = 0;
@@ -106,25 +114,53 @@ class Import {
     const { prefix, restart } = this.#options;
     await this.#store.transact(async (tx) => {
       const note = await readNote(tx, prefix);
-      this.#done = 0;
+      this.#done = { parts: 0, rows: 0 };
       if (note === undefined) return;
       if (restart) tx.delete(noteKey(prefix));
-      else if (note.source === this.#source) this.#done = note.parts;
+      else if (note.source === this.#source) this.#done = note;
       else throw otherImport(prefix);
     });
   }
 
   async add(part: Part): Promise<void> {
-    const rows = [...part.values()].reduce((sum, { numRows }) => sum + numRows, 0);
-    if (this.#part < this.#done) this.#skipped += rows;
-    else await this.#commit(part);
+    const length = lengthOf(part.values());
+    this.#skip(part, this.#part < this.#done.parts ? length : this.#done.rows);
+    while (length > 0 && this.#done.parts === this.#part) {
+      try {
+        for (const { part: piece, end } of piecesOf(part, this.#done.rows, this.#pieceBytes)) {
+          const next = end === length ? { parts: this.#part + 1, rows: 0 } : { parts: this.#part, rows: end };
+          await this.#commit(piece, next);
+          this.#done = next;
+          for (const [key, { numRows }] of piece) this.#count(key, numRows);
+        }
+      } catch (error) {
+        if (!TOO_LARGE.has(codeOf(error) ?? "") || this.#pieceBytes <= PIECE_BYTES_MIN) throw error;
+        this.#pieceBytes /= 8;
+      }
+    }
+    if (length > 0) this.#part++;
+  }
+
+  /** Counts the rows before the position `end`, which an earlier run has committed. */
+  #skip(part: Part, end: number): void {
+    let at = 0;
+    for (const [key, batch] of part) {
+      if (at >= end) return;
+      const rows = Math.min(batch.numRows, end - at);
+      this.#skipped += rows;
+      this.#count(key, rows);
+      at += lengthOf([batch]);
+    }
+  }
+
+  #count(key: string, rows: number): void {
     this.#rows += rows;
-    this.#part++;
-    for (const key of part.keys()) this.#written.add(key);
+    this.#written.add(key);
   }
 
   async end(): Promise<void> {
-    const { prefix } = this.#options;
+    const { prefix, finish } = this.#options;
+    await finish?.(this.#written);
     if (this.#source === undefined || this.#part === 0) return;
     await this.#store.transact((tx) => tx.delete(noteKey(prefix)));
   }
@@ -145,7 +181,7 @@ class Import {
     const next = ofFile
       ? `once the file is mended, ${anew}`
       : this.#source === undefined
-        ? `standard input cannot be resumed, so keep it as a file and ${anew}`
+        ? `standard input and pipes cannot be resumed, so keep it as a file and ${anew}`
         : "the same command goes on behind them";
     const message = `${reasonOf(error)}. The first ${this.#rows} rows are in: ${next}`;
     return ofFile
@@ -153,11 +189,12 @@ class Import {
       : new CommandError(message, { ...(code && { code }), cause: error });
   }
 
-  async #commit(part: Part): Promise<void> {
+  /** @param next the position after these rows */
+  async #commit(part: Part, next: Position): Promise<void> {
     let fits = true;
     for (let attempt = 1; ; attempt++) {
       try {
-        await this.#store.transact((tx) => this.#write(tx, part, fits));
+        await this.#store.transact((tx) => this.#write(tx, part, next, fits));
         return;
       } catch (error) {
         const code = codeOf(error);
@@ -182,29 +219,30 @@ class Import {
    * @param fits whether the rows have the column types of the keys that they are appended to. Otherwise the
    *   keys are read for their types.
    */
-  async #write(tx: TransactionContext, part: Part, fits: boolean): Promise<void> {
+  async #write(tx: TransactionContext, part: Part, next: Position, fits: boolean): Promise<void> {
     const { prefix, exists } = this.#options;
     if (this.#source !== undefined) {
       const note = await readNote(tx, prefix);
       // An earlier attempt, whose outcome was unknown, has committed.
-      if (isNoteOf(note, this.#source, this.#part + 1)) return;
-      const isNext = this.#part === 0 ? note === undefined : isNoteOf(note, this.#source, this.#part);
+      if (isNoteOf(note, this.#source, next)) return;
+      const isFirst = this.#done.parts === 0 && this.#done.rows === 0;
+      const isNext = isFirst ? note === undefined : isNoteOf(note, this.#source, this.#done);
       if (!isNext) throw otherImport(prefix);
-      writeNote(tx, prefix, { source: this.#source, parts: this.#part + 1 });
+      writeNote(tx, prefix, { source: this.#source, ...next });
     }
     for (const [key, rows] of part) {
       // Equal rows of a file are separate rows, so they are not merged by a key column.
       if (exists === "append" || this.#written.has(key)) {
         const there = fits ? undefined : await tx.read(key);
-        const fitting = there === undefined ? rows : fitBatch(rows, there.schema);
+        const fitting = there === undefined ? rows : fitBatch(rows, there.schema, { isBase64: false });
         tx.append(key, fitting, { keyColumn: null });
       } else tx.write(key, rows, exists === "fail" ? { ifAbsent: true } : {});
     }
   }
 }
 
-function isNoteOf(note: ImportNote | undefined, source: string, parts: number): boolean {
-  return note !== undefined && note.source === source && note.parts === parts;
+function isNoteOf(note: ImportNote | undefined, source: string, { parts, rows }: Position): boolean {
+  return note !== undefined && note.source === source && note.parts === parts && note.rows === rows;
 }
 
 function keyExists(part: Part, cause: unknown): CommandError {

@@ -1,52 +1,29 @@
-/**
- * Finds the files that an import reads: those with the given names, and those that match a pattern. A shell
- * passes a quoted pattern on unchanged.
- */
+/** Expands the patterns among the arguments of an import. A shell passes a quoted pattern on unchanged. */
 import { stat } from "node:fs/promises";
-import { FileError, STANDARD } from "@khonsu/files";
+import { FileError } from "@khonsu/files";
 import { glob, isDynamicPattern } from "tinyglobby";
-import { reasonOf } from "../../failure.ts";
-
-export interface InputFile {
-  readonly path: string;
-  readonly isDirectory: boolean;
-  /** The size in bytes; undefined if it cannot be known. */
-  readonly size: number | undefined;
-}
 
 /**
- * The files in the given order. The files of a pattern are sorted by name.
+ * The paths in the given order. The matches of a pattern are sorted by name. They are files and
+ * folders.
  *
- * @throws FileError `KHONSU_FILE_FAILED` if a file does not exist, if a pattern matches nothing, or if an
- *   input cannot be combined with others
+ * @throws FileError `KHONSU_FILE_FAILED` if a pattern matches nothing
  */
-export async function findFiles(paths: readonly string[]): Promise<readonly InputFile[]> {
-  const found: InputFile[] = [];
-  for (const path of paths) found.push(...(await findEach(path)));
-  const alone = found.length > 1 && found.find(({ path, isDirectory }) => isDirectory || path === STANDARD);
-  if (alone) throw failed(alone.path, "it is imported on its own, not with other files");
-  return found;
-}
-
-async function findEach(path: string): Promise<readonly InputFile[]> {
-  if (path === STANDARD) return [{ path, isDirectory: false, size: undefined }];
-  try {
-    return [await describe(path)];
-  } catch (error) {
-    if (!isDynamicPattern(path)) throw failed(path, reasonOf(error), error);
+export async function expandPatterns(paths: readonly string[]): Promise<readonly string[]> {
+  const found: (readonly string[])[] = [];
+  for (const path of paths) {
+    const isPattern = isDynamicPattern(path) && (await stat(path).catch(() => undefined)) === undefined;
+    found.push(isPattern ? await matchesOf(path) : [path]);
   }
-  const matches = await glob(path, { expandDirectories: false });
-  if (matches.length === 0) throw failed(path, "no file fits this pattern");
-  return Promise.all(matches.sort().map(describe));
+  return found.flat();
 }
 
-async function describe(path: string): Promise<InputFile> {
-  const found = await stat(path);
-  const isDirectory = found.isDirectory();
-  // The duration of a directory's import depends on its keys and not on its size.
-  return { path, isDirectory, size: isDirectory ? undefined : found.size };
-}
-
-function failed(path: string, why: string, cause?: unknown): FileError {
-  return new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${why}`, cause);
+async function matchesOf(pattern: string): Promise<readonly string[]> {
+  const options = { expandDirectories: false, onlyFiles: false, absolute: pattern.startsWith("/") };
+  const matches = await glob(pattern, options);
+  if (matches.length === 0)
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file fits this pattern`);
+  // The name of a folder ends with a slash. `**` matches both a folder and its files.
+  const parents = new Set(matches.map((path) => path.slice(0, path.lastIndexOf("/", path.length - 2) + 1)));
+  return matches.filter((path) => !parents.has(path)).sort();
 }

@@ -3,10 +3,10 @@
  * of a part by key.
  */
 
-import { concatBatches } from "@khonsu/core";
+import { concatWidening, gatherRows } from "@khonsu/core/values";
 import { FileError } from "@khonsu/files";
-import { columnReaders, toText } from "@khonsu/files/values";
-import type { RecordBatch } from "apache-arrow";
+import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/values";
+import { type RecordBatch, Schema } from "apache-arrow";
 
 /** Every part has `rows` rows, except for the last one. */
 export async function* partsOf(
@@ -22,11 +22,11 @@ export async function* partsOf(
       count += slice.numRows;
       at += slice.numRows;
       if (count < rows) continue;
-      yield concatBatches(gathered);
+      yield concatWidening(gathered);
       [gathered, count] = [[], 0];
     }
   }
-  if (count > 0) yield concatBatches(gathered);
+  if (count > 0) yield concatWidening(gathered);
 }
 
 /** The key of a part by its number. With eight digits, the order of the keys is that of the rows. */
@@ -53,7 +53,7 @@ export function groupBy(
     );
   }
   const read = columnReaders(batch)[at]!;
-  const runs = new Map<string, RecordBatch[]>();
+  const runs = new Map<string, { readonly source: 0; readonly start: number; readonly length: number }[]>();
   for (let start = 0; start < batch.numRows; ) {
     const value = toText(read(start));
     if (value === null)
@@ -64,9 +64,14 @@ export function groupBy(
     let end = start + 1;
     while (end < batch.numRows && toText(read(end)) === value) end++;
     const known = runs.get(value);
-    if (known === undefined) runs.set(value, [batch.slice(start, end)]);
-    else known.push(batch.slice(start, end));
+    const run = { source: 0, start, length: end - start } as const;
+    if (known === undefined) runs.set(value, [run]);
+    else known.push(run);
     start = end;
   }
-  return new Map([...runs].map(([value, slices]) => [`${prefix}${value}`, concatBatches(slices)]));
+  const schema = new Schema(batch.schema.fields, new Map(withoutRowNumbers(batch.schema.metadata)));
+  const model = { schema, metadata: batch.metadata };
+  return new Map(
+    [...runs].map(([value, ranges]) => [`${prefix}${value}`, gatherRows(model, [batch], ranges)]),
+  );
 }

@@ -1,17 +1,19 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` made. */
 import { checkKey } from "@khonsu/core";
-import { readFiles, STANDARD, STDIN_NAME } from "@khonsu/files";
+import { FileError, type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files";
+import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
 import type { Schema } from "apache-arrow";
 import { type TextFlags, textFlags } from "../../commands/text-flags.ts";
 import type { ImportFlags } from "../../commands/transfer-flags.ts";
 import type { Progress } from "../../demo/progress.ts";
 import type { StoreClient } from "../store-client.ts";
-import { readExported } from "./export-directory.ts";
+import { listOfExport, readExported } from "./export-directory.ts";
 import { noteKey, sourceOf } from "./import-note.ts";
 import { type Imported, importParts, type Part } from "./import-parts.ts";
-import { findFiles, type InputFile } from "./input-files.ts";
+import { expandPatterns } from "./input-files.ts";
 import { groupBy, keyOfPart, partsOf } from "./parts.ts";
+import { deleteLaterParts, findOtherKey } from "./replaced-keys.ts";
 
 type Options = Pick<
   ImportFlags,
@@ -19,7 +21,7 @@ type Options = Pick<
 >;
 
 /**
- * @param paths files and patterns of files, or one directory of `export --split`, or `-`
+ * @param paths files, folders, patterns and `-`, or one directory of `export --split`
  * @throws CommandError `KHONSU_IMPORT_MISMATCH`, `KHONSU_KEY_EXISTS`; FileError; the errors of a transaction.
  *   Committed parts stay, and running the same import again continues after them.
  */
@@ -30,25 +32,75 @@ export async function runImport(
   progress: Progress,
 ): Promise<Imported> {
   checkKey(noteKey(options.prefix));
-  const files = await findFiles(typeof paths === "string" ? [paths] : paths);
-  const title = titleOf(files);
-  const source = await noteOf(files, options);
+  const expanded = await expandPatterns(typeof paths === "string" ? [paths] : paths);
+  const [first] = expanded as [string];
+  const list = await exportAmong(expanded);
+  const files = list === undefined ? await listFiles(expanded, note) : [];
   const sizes = files.map(({ size }) => size);
-  const total = sizes.every((size) => size !== undefined) ? sum(sizes) : undefined;
-  const phase = progress.begin(`Importing ${title}`, total);
-  const [{ path, isDirectory }] = files as [InputFile];
-  const parts = isDirectory
-    ? readExported(path, options.prefix)
-    : readParts(files, options, await schemaThere(store, options), (bytes) => phase.update(bytes));
+  const total = list === undefined && sizes.every((size) => size !== undefined) ? sum(sizes) : undefined;
+  const source = await noteOf(
+    list === undefined ? files : [{ path: list, size: 0, partition: new Map() }],
+    options,
+  );
+  const phase = progress.begin(`Importing ${list === undefined ? titleOf(files) : first}`, total);
+  const parts =
+    list === undefined
+      ? readParts(files, options, await schemaThere(store, options), (bytes) => phase.update(bytes))
+      : readExported(first, options.prefix);
+  const isNumbered = list === undefined && options.by === undefined;
+  const finish = (keys: ReadonlySet<string>): Promise<void> =>
+    finishReplacing(store, options.prefix, keys, isNumbered);
   try {
-    return await importParts(store, parts, source, options);
+    return await importParts(store, parts, source, {
+      ...options,
+      ...(options.exists === "replace" && { finish }),
+    });
   } finally {
     phase.end();
   }
 }
 
-function titleOf(files: readonly InputFile[]): string {
-  const [first] = files as [InputFile];
+function note(text: string, path: string): void {
+  process.stderr.write(`${printable(`${path}: ${text}`)}\n`);
+}
+
+/** The list of keys if the only path is a directory of `export --split`. */
+async function exportAmong(paths: readonly string[]): Promise<string | undefined> {
+  for (const path of paths) {
+    const list = await listOfExport(path);
+    if (list === undefined) continue;
+    if (paths.length === 1) return list;
+    throw new FileError(
+      "KHONSU_FILE_FAILED",
+      `Cannot read ${path}: it is imported on its own, not with other files`,
+    );
+  }
+  return undefined;
+}
+
+/**
+ * Numbered parts are one table, so the rest of a longer one is deleted. Named keys are replaced one by one,
+ * for example a day at a time, so the others stay.
+ */
+async function finishReplacing(
+  store: StoreClient,
+  prefix: string,
+  keys: ReadonlySet<string>,
+  isNumbered: boolean,
+): Promise<void> {
+  if (isNumbered) {
+    const deleted = await deleteLaterParts(store, prefix, keys.size);
+    if (deleted > 0)
+      note(`deleted ${deleted} more ${deleted === 1 ? "key" : "keys"} of the earlier import`, prefix);
+    return;
+  }
+  const other = await findOtherKey(store, prefix, keys);
+  if (other !== undefined)
+    note(`keys that this import does not have keep their rows, such as ${JSON.stringify(other)}`, prefix);
+}
+
+function titleOf(files: readonly ListedFile[]): string {
+  const [first] = files as [ListedFile];
   if (first.path === STANDARD) return STDIN_NAME;
   return files.length === 1 ? first.path : `${files.length} files`;
 }
@@ -60,14 +112,19 @@ function sum(numbers: readonly number[]): number {
 /**
  * A text that identifies these files and how they are split; undefined for input that cannot be read twice.
  */
-async function noteOf(files: readonly InputFile[], options: Options): Promise<string | undefined> {
-  if (files.some(({ path }) => path === STANDARD)) return undefined;
+async function noteOf(files: readonly ListedFile[], options: Options): Promise<string | undefined> {
+  if (files.some(({ size }) => size === undefined)) return undefined;
   const { rows, by, exists, inputFormat, schema, delimiter } = options;
   const { delimiter: _, ...others } = textFlags(options);
   const said = [rows, by ?? null, exists, inputFormat ?? null, schema ?? null, delimiter ?? null];
+  const partitions = files.map(({ partition }) => [...partition]);
   return sourceOf(
-    files.map(({ path, isDirectory }) => (isDirectory ? `${path}/keys.jsonl` : path)),
-    Object.keys(others).length === 0 ? said : [...said, JSON.stringify(others)],
+    files.map(({ path }) => path),
+    [
+      ...said,
+      ...(Object.keys(others).length === 0 ? [] : [JSON.stringify(others)]),
+      ...(partitions.flat().length === 0 ? [] : [partitions]),
+    ],
   );
 }
 
@@ -86,7 +143,7 @@ async function schemaThere(store: StoreClient, { prefix, exists, by }: Options):
 
 /** @param into the columns of the existing keys; text is converted directly to their types */
 async function* readParts(
-  files: readonly InputFile[],
+  files: readonly ListedFile[],
   options: Options,
   into: Schema | undefined,
   onRead: (bytes: number) => void,
@@ -97,17 +154,18 @@ async function* readParts(
     named === undefined && into !== undefined
       ? ({ schema: into, schemaOf: "key", isPartial: true } as const)
       : { schema: named };
-  const paths = files.map(({ path }) => path);
+  let total = 0;
   const read = new Map<string, number>();
-  const batches = readFiles(paths, {
+  const batches = readListed(files, {
     ...textFlags(options),
     ...types,
     format,
     onRead: (bytes, path) => {
+      total += bytes - (read.get(path) ?? 0);
       read.set(path, bytes);
-      onRead(sum([...read.values()]));
+      onRead(total);
     },
-    onNote: (note, path) => process.stderr.write(`${path}: ${note}\n`),
+    onNote: note,
   });
   let number = 0;
   for await (const part of partsOf(batches, rows)) {
