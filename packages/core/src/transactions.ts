@@ -19,7 +19,7 @@ export {
   type UpsertPolicy,
   upsertPolicy,
 } from "./store/options.ts";
-export { ChangedRow, DELETED } from "./table/row-chunk.ts";
+export { ChangedRow, DELETED } from "./table/changed-row.ts";
 export type { RowWrite } from "./table/row-write.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy } from "./transaction/conflict-resolution.ts";

@@ -385,6 +385,27 @@ const waitingMutants: readonly Mutant[] = [
 /** The rules of docs/spec/isolation.md for single rows of a table, each left out. */
 const rowsMutants: readonly Mutant[] = [
   {
+    name: "rw-16-undo-not-read",
+    description: "An old version reads the newest values of a row.",
+    file: source("table/row-chunk.ts"),
+    search: "if (this.#isNewer(place, stamp)) this.#undoInto(",
+    replace: "if (stamp < 0) this.#undoInto(",
+  },
+  {
+    name: "rw-17-not-frozen",
+    description: "Columns that were handed out are written again.",
+    file: source("table/row-chunk.ts"),
+    search: "    this.#writable = undefined;\n    return this.#columns;",
+    replace: "    return this.#columns;",
+  },
+  {
+    name: "rw-18-branch-sees-other-writes",
+    description: "A new version reads the writes of a transaction that did not commit.",
+    file: source("table/table-contents.ts"),
+    search: "return isLast ? before.chunks :",
+    replace: "return isLast || stamp > 0 ? before.chunks :",
+  },
+  {
     name: "rw-1-row-read-without-name",
     description: "A row that was read does not count as read.",
     file: source("row-api/row-names.ts"),

@@ -2,6 +2,7 @@
  * Reads, writes and copies runs of bits. Arrow packs validity and booleans in this way, least significant bit
  * first. Source and target may begin at any bit. If both begin at a whole byte, whole bytes are copied.
  */
+import type { Data } from "apache-arrow";
 
 /** Copies `count` bits. The target bits must be zero before. */
 export function copyBits(
@@ -52,4 +53,11 @@ export function clearBit(bitmap: Uint8Array, bit: number): void {
 /** A zeroed bitmap for `count` bits, padded to 64 bits as the format recommends. */
 export function newBitmap(count: number): Uint8Array {
   return new Uint8Array(Math.ceil(count / 64) * 8);
+}
+
+/** Whether a row of a column without children is null. */
+export function isNullAt(column: Data, row: number): boolean {
+  // The getter `nullCount` tests for unions on each call. It caches the count in this field.
+  const known = (column as unknown as { readonly _nullCount: number })._nullCount;
+  return (known < 0 ? column.nullCount : known) > 0 && !isBitSet(column.nullBitmap, column.offset + row);
 }

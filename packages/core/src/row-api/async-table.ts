@@ -4,7 +4,7 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { RowType } from "../row-codec/row-type.ts";
-import type { ChangedRow } from "../table/row-chunk.ts";
+import type { ChangedRow } from "../table/changed-row.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { chunksOf, type StoredValue } from "../table/stored-value.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";

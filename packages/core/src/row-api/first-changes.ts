@@ -6,7 +6,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import { encodeBatches } from "../ipc/ipc.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
-import { DELETED } from "../table/row-chunk.ts";
+import { DELETED } from "../table/changed-row.ts";
 import { Rows } from "../table/rows.ts";
 import { findRows } from "../table/rows-by-key.ts";
 import type { StoredValue } from "../table/stored-value.ts";

@@ -7,7 +7,7 @@ import type { RowChanges, RowTableContext } from "../transaction/transaction-con
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { readExactRow, readRow, readRows } from "./row-access.ts";
 import { assignmentsOf, deletionOf, updateOf, upsertOf } from "./row-changes.ts";
-import { changeRows, visibleValue } from "./row-writes.ts";
+import { changeRow, visibleValue } from "./row-writes.ts";
 
 export class KeyedTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
   readonly #state: TransactionState;
@@ -89,6 +89,6 @@ export class KeyedTable<R extends object, K extends keyof R & string> implements
 
   #write(write: RowWrite): void {
     const { keyColumn, schema } = this.#type;
-    changeRows(this.#state, this.#name, keyColumn, schema, [write], this.#policy);
+    changeRow(this.#state, this.#name, keyColumn, schema, write, this.#policy);
   }
 }

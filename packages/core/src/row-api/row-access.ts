@@ -3,8 +3,8 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { RowType } from "../row-codec/row-type.ts";
+import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { ChangedRow, DELETED } from "../table/row-chunk.ts";
 import { Rows } from "../table/rows.ts";
 import { chunksOf, type StoredValue, tableOver } from "../table/stored-value.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";

@@ -4,9 +4,9 @@ import { makeBatch } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { RowType } from "../row-codec/row-type.ts";
+import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import { IncomingRows } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { ChangedRow, DELETED } from "../table/row-chunk.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { assertUnique } from "../table/rows.ts";
 

@@ -4,10 +4,11 @@
  * that are named here stand there too.
  */
 
+import { appended, NONE } from "../isolation/growing-list.ts";
 import { anyRowOf, nameOfRow, namesOf, type RowKey } from "../isolation/row-names.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { ANY_COMMIT } from "../isolation/write-validation.ts";
-import { DELETED } from "../table/row-chunk.ts";
+import { DELETED } from "../table/changed-row.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-resolution.ts";
@@ -28,8 +29,9 @@ export function noteRowRead(state: TransactionState, table: string, row: RowKey)
     readRowNames(state, { table, row });
     state.firstRowReads ??= new Map();
     if (!state.firstRowReads.has(table)) state.firstRowReads.set(table, state.host.manager.lastCommit);
-  } else if (state.rowReads === undefined) state.rowReads = [{ table, row }];
-  else state.rowReads.push({ table, row });
+  } else {
+    state.rowReads = appended(state.rowReads, { table, row });
+  }
 }
 
 function readRowNames(state: TransactionState, { table, row }: RowRead): void {
@@ -59,7 +61,8 @@ export function readAllNames({ active, host, writes }: TransactionState, table: 
  */
 export function lookUpReads(state: TransactionState): void {
   const { active } = state;
-  for (const read of state.rowReads?.splice(0) ?? []) readRowNames(state, read);
+  for (const read of state.rowReads) readRowNames(state, read);
+  state.rowReads = NONE;
   if (active.level === "read-committed" || active.reads === undefined) return;
   for (const { key, value } of active.reads.versions) if (value instanceof Rows) readAllNames(state, key);
 }

@@ -3,6 +3,7 @@
  * have no names: if the value is not yet a table by this key column (RW-9 in docs/spec/isolation.md).
  */
 import type { Schema } from "apache-arrow";
+import { appended, NONE } from "../isolation/growing-list.ts";
 import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
@@ -30,7 +31,29 @@ export function namedTable(state: TransactionState, key: string, keyColumn: stri
   return value instanceof Rows && value.keyColumn === keyColumn ? value : undefined;
 }
 
-/** @param schema that of the rows */
+/** As `changeRows`, with less allocation for a row that continues the changes of the same table. */
+export function changeRow(
+  state: TransactionState,
+  key: string,
+  keyColumn: string,
+  schema: Schema,
+  write: RowWrite,
+  policy: ConflictPolicy,
+): void {
+  const former = state.entry(key);
+  const old = former?.policy === policy ? former.operation : undefined;
+  const isPlain = state.writes.savepoints === 0 && state.active.level !== "read-committed";
+  if (isPlain && old instanceof RowsOperation && old.schema === schema && old.keyColumn === keyColumn) {
+    old.add(new RowChange(write, policy, undefined));
+  } else {
+    changeRows(state, key, keyColumn, schema, [write], policy);
+  }
+}
+
+/**
+ * @param schema that of the rows
+ * @param writes at least one
+ */
 export function changeRows(
   state: TransactionState,
   key: string,
@@ -45,17 +68,17 @@ export function changeRows(
   let table = isNamed ? namedTable(state, key, keyColumn) : undefined;
   table?.checkSchema(schema, key);
   const isReadCommitted = state.active.level === "read-committed";
-  const changes = new Array<RowChange>(writes.length);
+  let changes: readonly RowChange[] = NONE;
   for (let i = 0; i < writes.length; i++) {
     const write = writes[i]!;
     const baselines = isReadCommitted ? baselinesOf(state, key, write, old) : undefined;
-    changes[i] = new RowChange(write, policy, baselines);
+    changes = appended(changes, new RowChange(write, policy, baselines));
     if (baselines?.row === ANY_COMMIT && wasReadWithoutName(state, key, write, old)) table = undefined;
   }
   const operation =
     table === undefined
-      ? wholeWrite(state, former, key, keyColumn, schema, changes)
-      : (old?.with(changes, schema) ?? new RowsOperation(key, keyColumn, schema, changes));
+      ? wholeWrite(state, former, key, keyColumn, schema, changes as RowChange[])
+      : (old?.with(changes, schema) ?? new RowsOperation(key, keyColumn, schema, changes as RowChange[]));
   const entry = new WriteEntry(key, operation, former?.expected, policy);
   entry.baseline = table === undefined ? wholeBaseline(state, key, former) : former?.baseline;
   entry.isReadBack = former?.isReadBack === true;

@@ -9,9 +9,9 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
+import { type ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { isSameKey } from "../table/key-places.ts";
-import { type ChangedRow, DELETED } from "../table/row-chunk.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
@@ -64,11 +64,11 @@ export class RowsOperation {
    * of the transaction share the list, and each has its own length: a savepoint goes back to a shorter one.
    */
   readonly #changes: RowChange[];
-  readonly #length: number;
+  #length: number;
   #lastByKey: Map<KeyValue, RowChange> | undefined = undefined;
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
-  #last: { readonly base: StoredValue | undefined; readonly result: StoredValue | undefined } | undefined =
-    undefined;
+  #lastBase: StoredValue | undefined | null = null;
+  #lastResult: StoredValue | undefined = undefined;
 
   constructor(table: string, keyColumn: string, schema: Schema, changes: RowChange[]) {
     this.#table = table;
@@ -96,6 +96,18 @@ export class RowsOperation {
     next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
     this.#lastByKey = undefined;
     return next;
+  }
+
+  /**
+   * Adds a change to this operation itself. Only allowed if no savepoint can return to its present state.
+   *
+   * @internal
+   */
+  add(change: RowChange): void {
+    if (this.#changes.length > this.#length) this.#changes.length = this.#length;
+    this.#length = this.#changes.push(change);
+    if (change.key !== null) this.#lastByKey?.set(change.key, change);
+    this.#lastBase = null;
   }
 
   /** The last change of the row with this key. */
@@ -149,10 +161,11 @@ export class RowsOperation {
       const kept = changes.filter((change) => !isIgnored(change));
       return this.#apply(base, kept);
     }
-    if (this.#last === undefined || this.#last.base !== base) {
-      this.#last = { base, result: this.#apply(base, changes) };
+    if (this.#lastBase !== base) {
+      this.#lastResult = this.#apply(base, changes);
+      this.#lastBase = base;
     }
-    return this.#last.result;
+    return this.#lastResult;
   }
 
   /** Whether it does more than delete rows. */

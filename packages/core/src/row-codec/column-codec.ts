@@ -3,7 +3,7 @@
  * their type's codec.
  */
 import { type Data, DataType, type Field, Precision } from "apache-arrow";
-import { isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
 import { checkType } from "../arrow/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
@@ -68,7 +68,7 @@ export function columnCodec({ name, type, nullable }: Field): ColumnCodec {
       return makeColumn(type, given.length, nulls, [offsets, values, bitmap]);
     },
     read: (column, row) => {
-      if (column.nullCount > 0 && !isBitSet(column.nullBitmap, column.offset + row)) return null;
+      if (isNullAt(column, row)) return null;
       return codec.read(column, row);
     },
     isExact: (value) => value === null || (codec.isExact?.(value) ?? true),

@@ -27,14 +27,16 @@ export function byVector(type: DataType): ValueCodec {
     });
     return column;
   };
+  // A number of milliseconds cannot hold every value of a finer unit.
+  const isWholeMilliseconds =
+    DataType.isDate(type) || (DataType.isTimestamp(type) && type.unit <= TimeUnit.MILLISECOND);
   const read = (column: Data, row: number): unknown => new Vector([column]).get(row);
   return {
     ...vectorValues(type),
     keep: (value) => read(columnOf([value]), 0),
     fill: (values) => [undefined, columnOf(values).values],
     read,
-    // A number of milliseconds cannot hold every timestamp, for example.
-    isExact: (value) => ArrayBuffer.isView(value),
+    isExact: (value) => ArrayBuffer.isView(value) || (isWholeMilliseconds && Number.isSafeInteger(value)),
   };
 }
 

@@ -1,8 +1,8 @@
 /**
  * Collects rows that stand in columns, in batches or as plain objects, and writes them to one new batch.
- * Chunks that have changed rows get new columns in this way.
+ * It copies them in `write`, so no chunk may be written between `add` and that call.
  */
-import type { Data, RecordBatch } from "apache-arrow";
+import type { Data, Field, RecordBatch } from "apache-arrow";
 import { batchOf } from "../arrow/concat.ts";
 import { gatherColumns } from "../arrow/gather.ts";
 import { withFields } from "../arrow/index-types.ts";
@@ -10,7 +10,9 @@ import { makeBatch } from "../arrow/make-batch.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
-import { type ChangedRow, type Chunk, type Columns, DELETED } from "./row-chunk.ts";
+import { type ChangedRow, DELETED } from "./changed-row.ts";
+import { visitRows } from "./chunk-places.ts";
+import type { Chunk } from "./row-chunk.ts";
 import type { TableShape } from "./table-shape.ts";
 
 export class Gathering {
@@ -18,7 +20,7 @@ export class Gathering {
   readonly #ranges: RowRange[] = [];
   /** The columns of each source. Those of plain rows are made at the end. */
   readonly #sources: (readonly Data[])[] = [];
-  readonly #numbers = new Map<RecordBatch, number>();
+  readonly #numbers = new Map<readonly Data[], number>();
   readonly #plain: KeptRow[] = [];
   #plainSource = -1;
 
@@ -27,46 +29,47 @@ export class Gathering {
   }
 
   /**
-   * Adds the rows of a chunk.
+   * Adds the newest rows of a chunk.
    *
    * @param from a place before which all rows are left out
    * @returns how many rows it has
    */
   addChunk(chunk: Chunk, from = 0): number {
     let rows = 0;
-    const onColumns = (columns: Columns, start: number, length: number) => {
-      this.addRows(columns.batch, start, length);
+    const onColumns = (start: number, length: number) => {
+      this.addRows(chunk.columns, start, length);
       rows += length;
     };
-    const onChanged = (row: ChangedRow) => {
+    const onBeside = (row: ChangedRow) => {
       this.add(row);
       rows++;
     };
-    chunk.visit(onColumns, onChanged, from);
+    visitRows(chunk, onColumns, onBeside, from);
     return rows;
   }
 
-  /** Adds the row at a place of a chunk, and returns whether there is one. */
-  addPlace(chunk: Chunk, place: number): boolean {
-    const changed = chunk.changedAt(place);
-    if (changed === DELETED) return false;
-    if (changed !== undefined) {
-      this.add(changed);
+  /** Adds the row at a place of a chunk as of a version, and returns whether there is one. */
+  addPlace(chunk: Chunk, place: number, stamp: number): boolean {
+    const beside = chunk.besideAt(place, stamp);
+    if (beside === DELETED) return false;
+    if (beside !== undefined) {
+      this.add(beside);
       return true;
     }
-    const row = chunk.columnRowAt(place);
-    if (row < 0) return false;
-    this.addRows(chunk.columns!.batch, row, 1);
+    const index = chunk.indexOf(place);
+    if (index < 0) return false;
+    const older = chunk.olderColumns(place, stamp);
+    this.addRows(older ?? chunk.columns, older === undefined ? index : 0, 1);
     return true;
   }
 
-  addRows(batch: RecordBatch, start: number, length: number): void {
-    pushRange(this.#ranges, this.#numberOf(batch), start, length);
+  addRows(columns: readonly Data[], start: number, length: number): void {
+    pushRange(this.#ranges, this.#numberOf(columns), start, length);
   }
 
   add({ source, row }: ChangedRow): void {
     if (row >= 0) {
-      this.addRows(source as RecordBatch, row, 1);
+      this.addRows((source as RecordBatch).data.children, row, 1);
       return;
     }
     if (this.#plainSource < 0) this.#plainSource = this.#sources.push([]) - 1;
@@ -101,12 +104,20 @@ export class Gathering {
     return makeBatch(schema, struct, columns[0]!.length, columns);
   }
 
-  #numberOf(batch: RecordBatch): number {
-    let number = this.#numbers.get(batch);
+  #numberOf(columns: readonly Data[]): number {
+    let number = this.#numbers.get(columns);
     if (number === undefined) {
-      number = this.#sources.push(batch.data.children) - 1;
-      this.#numbers.set(batch, number);
+      number = this.#sources.push(columns) - 1;
+      this.#numbers.set(columns, number);
     }
     return number;
   }
+}
+
+/** One column of the chunks in new buffers. It has no dictionary, and no row is beside the columns. */
+export function gatherColumn(field: Field, chunks: readonly Chunk[], position: number): Data {
+  const ranges: RowRange[] = [];
+  for (const [i, { first, rows }] of chunks.entries()) pushRange(ranges, i, first, rows);
+  const sources = chunks.map(({ columns }) => columns[position]!);
+  return gatherColumns([field], [sources], ranges, "keep").columns[0]!;
 }

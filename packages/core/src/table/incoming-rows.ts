@@ -3,7 +3,7 @@ import type { RecordBatch } from "apache-arrow";
 import { type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
-import { ChangedRow } from "./row-chunk.ts";
+import { ChangedRow } from "./changed-row.ts";
 
 export class IncomingRows {
   readonly batch: RecordBatch;

@@ -63,6 +63,11 @@ export class KeyPlaces {
   /** The last key that was found: a row that is changed has mostly just been read. */
   #lastKey: KeyValue | undefined = undefined;
   #lastPlace = 0;
+  /**
+   * Place minus key, while the last keys that were found agree on it; otherwise NaN. Serial keys are
+   * then found without the hash tables, which saves a cache miss.
+   */
+  #offset = Number.NaN;
 
   private constructor(tables: readonly HashTable[], bits: number) {
     this.#tables = tables;
@@ -82,6 +87,10 @@ export class KeyPlaces {
   /** The place of the version's row with this key, or -1. */
   find(key: KeyValue, version: KeyedPlaces): number {
     if (this.#lastKey === key && version.keyAt(this.#lastPlace) === key) return this.#lastPlace;
+    if (typeof key === "number") {
+      const guess = key + this.#offset;
+      if (guess >= 0 && (guess | 0) === guess && version.keyAt(guess | 0) === key) return guess | 0;
+    }
     const hash = hashOf(key);
     const { places, tags } = this.#tables[this.#tableOf(hash)]!;
     const mask = places.length - 1;
@@ -90,6 +99,10 @@ export class KeyPlaces {
       if (tags[at] !== tag) continue;
       const place = places[at]! - 1;
       if (!isSameKey(version.keyAt(place), key)) continue;
+      const last = this.#lastKey;
+      const isSerial =
+        typeof key === "number" && typeof last === "number" && place - key === this.#lastPlace - last;
+      this.#offset = isSerial ? place - key : Number.NaN;
       this.#lastKey = key;
       this.#lastPlace = place;
       return place;

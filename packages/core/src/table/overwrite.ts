@@ -11,7 +11,9 @@ import { assertAddressable } from "../arrow/copy-buffers.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { utf8 } from "../row-codec/bytes-codec.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
-import { type Chunk, DELETED } from "./row-chunk.ts";
+import { DELETED } from "./changed-row.ts";
+import { isAsciiAt } from "./in-place.ts";
+import type { Chunk } from "./row-chunk.ts";
 
 const NONE = new Uint8Array(0);
 
@@ -23,20 +25,24 @@ interface Changes {
 
 /** The new columns of the chunk; undefined if its rows have to be gathered. */
 export function overwrite(schema: Schema, chunk: Chunk): Data[] | undefined {
-  const { columns, ranks, start, rows } = chunk;
-  if (columns === undefined || ranks !== undefined || !isSimple(schema)) return undefined;
+  const { ranks, first: start, rows } = chunk;
+  if (rows === 0 || ranks !== undefined || !isSimple(schema)) return undefined;
   const changes = changesOf(chunk);
   if (changes === undefined) return undefined;
+  const columns = chunk.freeze();
+  // A view of a larger buffer must be copied, so that the buffer can be freed.
+  const mayShare = chunk.origins.every((origin) => origin === undefined || origin.length === rows);
   return schema.fields.map(({ name, type }, i) => {
-    const column = columns.batch.data.children[i]!;
+    const column = columns[i]!;
+    const isOwn = mayShare || chunk.origins[i] === undefined;
     const values = changes.rows.map((row) => row[name]);
-    const validity = validityOf(column, start, rows, changes.places, values);
+    const validity = validityOf(column, start, rows, changes.places, values, mayShare);
     const nullCount = validity === NONE ? 0 : validity === column.nullBitmap ? column.nullCount : -1;
     if (!DataType.isUtf8(type)) {
-      const numbers = numbersOf(column, start, rows, changes.places, values);
+      const numbers = numbersOf(column, start, rows, changes.places, values, isOwn);
       return makeColumn(type, rows, nullCount, [undefined, numbers, validity]);
     }
-    const [offsets, bytes] = textOf(column, start, rows, changes.places, values as (string | null)[]);
+    const [offsets, bytes] = textOf(column, start, rows, changes.places, values as (string | null)[], isOwn);
     return makeColumn(type, rows, nullCount, [offsets, bytes, validity]);
   });
 }
@@ -61,7 +67,7 @@ function changesOf(chunk: Chunk): Changes | undefined {
   const places: number[] = [];
   const rows: KeptRow[] = [];
   let isInPlace = true;
-  chunk.eachChanged((row, place) => {
+  chunk.eachBeside((row, place) => {
     isInPlace &&= row !== DELETED && row.row < 0 && place < chunk.rows;
     places.push(place);
     rows.push(row.source as KeptRow);
@@ -75,10 +81,11 @@ function validityOf(
   rows: number,
   places: readonly number[],
   values: readonly unknown[],
+  isOwn: boolean,
 ): Uint8Array {
   const hadNulls = column.nullCount > 0;
   if (!hadNulls && !values.includes(null)) return NONE;
-  if (hadNulls && start === 0 && column.offset === 0 && column.length === rows) {
+  if (hadNulls && isOwn && column.offset === 0) {
     const old = column.nullBitmap;
     if (places.every((place, i) => isBitSet(old, place) === (values[i] !== null))) return old;
   }
@@ -98,11 +105,12 @@ function numbersOf(
   rows: number,
   places: readonly number[],
   values: readonly unknown[],
+  isOwn: boolean,
 ): unknown {
   const old: BufferArray = column.values;
   const zero = old instanceof BigInt64Array || old instanceof BigUint64Array ? 0n : 0;
-  const isOwn = start === 0 && old.length === rows;
-  if (isOwn && places.every((place, i) => Object.is(old[place], values[i] ?? zero))) return old;
+  if (isOwn && old.length === rows && places.every((place, i) => Object.is(old[place], values[i] ?? zero)))
+    return old;
   const numbers = newArray(column.type, rows);
   numbers.set(old.subarray(start, start + rows) as never);
   for (let i = 0; i < places.length; i++) numbers[places[i]!] = (values[i] ?? zero) as never;
@@ -116,12 +124,11 @@ function textOf(
   rows: number,
   places: readonly number[],
   values: readonly (string | null)[],
+  isOwn: boolean,
 ): readonly [Int32Array, Uint8Array] {
   const old = column.valueOffsets as Int32Array;
-  const isOwn = start === 0 && old.length === rows + 1 && old[0] === 0;
-  const isSame = (place: number, i: number) =>
-    isTextAt(column.values, old[place]!, old[place + 1]!, values[i]!);
-  if (isOwn && places.every(isSame)) return [old, column.values];
+  const isSame = (place: number, i: number) => isAsciiAt(column, place, values[i] ?? "");
+  if (isOwn && old.length === rows + 1 && old[0] === 0 && places.every(isSame)) return [old, column.values];
   const texts = values.map((text) => (text === null ? NONE : utf8(text)));
   let size = old[start + rows]! - old[start]!;
   for (let i = 0; i < places.length; i++) {
@@ -148,15 +155,4 @@ function textOf(
   }
   copyUpTo(rows);
   return [offsets, bytes];
-}
-
-/** Whether the bytes are those of the text. Only text of ASCII characters is compared. */
-function isTextAt(bytes: Uint8Array, from: number, to: number, text: string | null): boolean {
-  if (text === null) return from === to;
-  if (text.length !== to - from) return false;
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code > 127 || code !== bytes[from + i]) return false;
-  }
-  return true;
 }

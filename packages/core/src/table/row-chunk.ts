@@ -1,206 +1,288 @@
 /**
- * The rows of some thousand neighbouring places of a table. Most of them stand in columns; those that were
- * changed since the columns were written stand beside them in a log.
+ * One generation of a chunk: the rows of some thousand neighbouring places of a table.
  *
- * What a chunk holds never changes. How it holds it does: `renewal.ts` gives it new columns, for all
- * versions of the table that share the chunk.
+ * The columns hold the newest values. A write changes numbers in place, and puts any other row beside the
+ * columns. Either way it adds the old state to the undo log, under the stamp of the version that it makes. So
+ * all versions of the table can share the chunk, and each reads it as of its own stamp (Neumann, Mühlbauer
+ * and Kemper, SIGMOD 2015).
+ *
+ * - RW-16: the rows that a version reads never change.
+ * - RW-17: a generation writes only to arrays that it has allocated, and that nothing else refers to. Handing
+ *   the columns out or sharing them with another generation freezes them: the next write copies that column.
+ *
+ * Nothing points to a later generation, so a version that is kept holds one generation of each chunk.
  */
-
-import type { RecordBatch } from "apache-arrow";
-import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
+import { Data, type RecordBatch } from "apache-arrow";
+import { type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
-import { ChangeLog } from "./change-log.ts";
+import type { RowFormat } from "../row-codec/row-format.ts";
+import { type ChangedRow, DELETED } from "./changed-row.ts";
+import { fitsInPlace, type InPlaceColumn } from "./in-place.ts";
+import { BESIDE, UndoLog } from "./undo-log.ts";
 
-/** Columns that chunks share. Each chunk has a part of their rows. */
-export class Columns {
-  readonly batch: RecordBatch;
-  readonly keyAt: KeyReader;
-  /** How many chunks of the newest version have rows here. */
+/** A batch in which several chunks have their rows. It does not refer to the batch, which may be freed. */
+export class Source {
+  /** An estimate of how many chunks of the newest version have rows here. */
   users: number;
-  /** Of the chunks before this number, none has rows here any more. */
+  /** Chunks with lower numbers have no rows here any more. */
   next = 0;
 
-  constructor(batch: RecordBatch, keyAt: KeyReader, users: number) {
-    this.batch = batch;
-    this.keyAt = keyAt;
+  constructor(users: number) {
     this.users = users;
   }
 }
 
-/** A row that was changed since its chunk was written: a plain one, or one of the batch in which it came. */
-export class ChangedRow {
-  readonly key: KeyValue | null;
-  readonly source: KeptRow | RecordBatch;
-  /** The position in the batch; -1 for a plain row. */
-  readonly row: number;
-
-  constructor(key: KeyValue | null, source: KeptRow | RecordBatch, row: number) {
-    this.key = key;
-    this.source = source;
-    this.row = row;
-  }
+/** Where the rows of a chunk were when its columns were last written. */
+export interface ChunkBase {
+  readonly source: Source;
+  /** The position of the chunk's first row in the batch. */
+  readonly start: number;
+  readonly rows: number;
+  /** How many of the rows come before each place; undefined if the first places have one each. */
+  readonly ranks: Uint16Array | undefined;
 }
 
-/** Stands at the place of a row that was deleted. */
-export const DELETED = new ChangedRow(null, {}, -1);
+type Numbers = { [index: number]: unknown; slice(from: number, to: number): Numbers };
 
-/** A log may have so many overwritten entries, and one more for each that counts. */
-const OVERWRITTEN_MAX = 32;
+const NO_COLUMNS: readonly Data[] = [];
+const NO_BASE: ChunkBase = { source: new Source(0), start: 0, rows: 0, ranks: undefined };
+const noKey: KeyReader = () => null;
 
 export class Chunk {
-  columns: Columns | undefined;
-  /** Its first row in the columns. */
-  start: number;
+  /** The stamp of the last write, or of the version that made this generation. */
+  lastWrite = 0;
+  /** The rows that replace those in the columns or follow them, by place. */
+  #beside: Map<number, ChangedRow> | undefined = undefined;
+  readonly ranks: Uint16Array | undefined;
+  /** The position of the chunk's first row in `columns`. */
+  readonly first: number;
   /** How many rows it has in the columns. */
-  rows: number;
-  /** How many of these stand before each place; undefined if the first places have one each. */
-  ranks: Uint16Array | undefined;
-  /** The number of places that have a changed row. */
-  changes = 0;
-  #log: ChangeLog<ChangedRow> | undefined = undefined;
-  /** How many entries of the log are those of this chunk. Later ones belong to its copies. */
-  #logged = 0;
+  readonly rows: number;
+  #columns: readonly Data[];
+  readonly #keyAt: KeyReader;
+  /** The arrays that may be written, by column. */
+  #writable: (Numbers | undefined)[] | undefined = undefined;
+  #undo: UndoLog | undefined = undefined;
+  /** The version that made this generation needs no undo records, since no older one can read it. */
+  #createdAt = 0;
+  readonly base: ChunkBase;
+  /** The batch that `columns` belong to. Such a chunk is never written; its successor is. */
+  readonly batch: RecordBatch | undefined;
+  /** For each column that was never written in place, the whole column of the batch. */
+  #origins: readonly (Data | undefined)[];
 
-  constructor(columns: Columns | undefined, start: number, rows: number, ranks?: Uint16Array) {
-    this.columns = columns;
-    this.start = start;
-    this.rows = rows;
-    this.ranks = ranks;
+  private constructor(
+    base: ChunkBase,
+    batch: RecordBatch | undefined,
+    columns: readonly Data[],
+    keyAt: KeyReader,
+  ) {
+    this.ranks = base.ranks;
+    this.first = batch === undefined ? 0 : base.start;
+    this.rows = base.rows;
+    this.#columns = columns;
+    this.#keyAt = keyAt;
+    this.base = base;
+    this.batch = batch;
+    this.#origins = columns;
   }
 
-  copy(): Chunk {
-    const copy = new Chunk(this.columns, this.start, this.rows, this.ranks);
-    copy.changes = this.changes;
-    copy.#log = this.#log;
-    copy.#logged = this.#logged;
-    return copy;
+  /** A chunk over rows of a batch, without a copy. @param keyAt reads the key column of the batch */
+  static over(batch: RecordBatch, keyAt: KeyReader, base: ChunkBase): Chunk {
+    return new Chunk(base, batch, batch.data.children, keyAt);
+  }
+
+  /** A chunk without rows, which the version with this stamp may write. */
+  static empty(stamp: number): Chunk {
+    const chunk = new Chunk(NO_BASE, undefined, NO_COLUMNS, noKey);
+    chunk.lastWrite = chunk.#createdAt = stamp;
+    return chunk;
+  }
+
+  /** The newest values. They may change with the next write, unless `freeze` is called. */
+  get columns(): readonly Data[] {
+    return this.#columns;
+  }
+
+  get origins(): readonly (Data | undefined)[] {
+    return this.#origins;
+  }
+
+  /** The number of places whose row is beside the columns, or deleted. */
+  get besideCount(): number {
+    return this.#beside?.size ?? 0;
+  }
+
+  /** Whether a write has to go to a successor. */
+  isSealed(undoMax: number): boolean {
+    return this.batch !== undefined || (this.#undo !== undefined && this.#undo.length >= undoMax);
+  }
+
+  freeze(): readonly Data[] {
+    this.#writable = undefined;
+    return this.#columns;
   }
 
   /**
-   * Changes a row. Only on a copy that no version has yet.
+   * A new generation with the rows of the version `asOf` and an empty undo log.
    *
-   * @returns whether the place was as in the columns
+   * @param stamp of the version that will write it
+   * @param keyColumn the position of the key column
    */
-  put(place: number, row: ChangedRow): boolean {
-    const isNew = this.changedAt(place) === undefined;
-    if (isNew) this.changes++;
-    let log = this.#log;
-    // Another copy may have added to the log, such as one of a transaction that did not commit.
-    if (log?.length !== this.#logged || this.#logged >= 2 * this.changes + OVERWRITTEN_MAX)
-      log = this.#newLog();
-    log.add(place, row);
-    this.#log = log;
-    this.#logged = log.length;
-    return isNew;
-  }
-
-  /**
-   * Takes over columns that have all rows of the chunk, from row `start` on.
-   *
-   * @param places how many places a chunk has; undefined if each row stands where it stood before
-   */
-  moveTo(columns: Columns, start: number, rows: number, places: number | undefined): void {
-    if (this.changes > 0 && places !== undefined) {
-      this.ranks = this.#isDense(rows) ? undefined : this.#newRanks(places);
+  successor(asOf: number, stamp: number, keyColumn: number): Chunk {
+    const { first, rows } = this;
+    const isWhole = this.batch === undefined || this.batch.numRows === rows;
+    const columns = isWhole ? this.freeze() : this.#columns.map((column) => column.slice(first, rows));
+    const keyAt = this.batch === undefined ? this.#keyAt : keyReader(columns[keyColumn]!);
+    const next = new Chunk(this.base, undefined, columns, keyAt);
+    next.lastWrite = next.#createdAt = stamp;
+    next.#origins = this.#origins;
+    next.#beside = this.#beside && new Map(this.#beside);
+    if (this.lastWrite > asOf) {
+      this.#undo?.eachAfter(asOf, (place, column, old) => {
+        if (column !== BESIDE) next.#arrayOf(column)[next.indexOf(place)] = old;
+        else if (old === undefined) next.#beside!.delete(place);
+        else next.#beside!.set(place, old as ChangedRow);
+      });
     }
-    if (this.columns !== undefined) this.columns.users--;
-    this.columns = columns;
-    this.start = start;
-    this.rows = rows;
-    this.#log = undefined;
-    this.#logged = 0;
-    this.changes = 0;
+    return next;
   }
 
-  /** The changed row of a place, which may be `DELETED`; undefined if the place is as in the columns. */
-  changedAt(place: number): ChangedRow | undefined {
-    return this.#log?.at(place, this.#logged);
+  /** This generation if the version `stamp` reads its newest state; otherwise a copy with the older one. */
+  asOf(stamp: number, keyColumn: number): Chunk {
+    return this.lastWrite <= stamp ? this : this.successor(stamp, stamp, keyColumn);
   }
 
-  /** Visits the changed rows, in the order of their places. */
-  eachChanged(visit: (row: ChangedRow, place: number) => void): void {
-    this.#log?.each(this.#logged, visit);
+  /**
+   * Replaces, adds or deletes a row, and returns whether that was done in place. The chunk is not sealed.
+   *
+   * @param plan undefined if no row of the table can be written in place
+   */
+  write(place: number, row: ChangedRow, stamp: number, plan: readonly InPlaceColumn[] | undefined): boolean {
+    this.lastWrite = stamp;
+    const old = this.#beside?.get(place);
+    const index = old === undefined && row.row < 0 && row !== DELETED ? this.indexOf(place) : -1;
+    if (index >= 0 && plan !== undefined && fitsInPlace(plan, this.#columns, index, row.source as KeptRow)) {
+      this.#writeNumbers(place, index, row.source as KeptRow, plan);
+      return true;
+    }
+    this.#remember(place, BESIDE, old);
+    this.#beside ??= new Map();
+    this.#beside.set(place, row);
+    return false;
   }
 
-  /** The row of a place in the columns, or -1. It does not count where the place was changed. */
-  columnRowAt(place: number): number {
-    const { ranks, start } = this;
-    if (ranks === undefined) return place < this.rows ? start + place : -1;
-    return ranks[place + 1] === ranks[place] ? -1 : start + ranks[place]!;
+  /** The position of a place's row in the columns, or -1. A row beside the columns takes precedence. */
+  indexOf(place: number): number {
+    const { ranks, first } = this;
+    if (ranks === undefined) return place < this.rows ? first + place : -1;
+    return ranks[place + 1] === ranks[place] ? -1 : first + ranks[place]!;
+  }
+
+  /** The row beside the columns as of a version, which may be `DELETED`. */
+  besideAt(place: number, stamp: number): ChangedRow | undefined {
+    if (this.#beside === undefined) return undefined;
+    return this.#isNewer(place, stamp) ? this.#olderBeside(place, stamp) : this.#beside.get(place);
   }
 
   /** Null if the row has no key, undefined if no row is there. */
-  keyAt(place: number): KeyValue | null | undefined {
-    const changed = this.changedAt(place);
-    if (changed !== undefined) return changed === DELETED ? undefined : changed.key;
-    const row = this.columnRowAt(place);
-    return row < 0 ? undefined : this.columns!.keyAt(row);
+  keyAt(place: number, stamp: number): KeyValue | null | undefined {
+    const beside = this.besideAt(place, stamp);
+    if (beside !== undefined) return beside === DELETED ? undefined : beside.key;
+    const index = this.indexOf(place);
+    return index < 0 ? undefined : this.#keyAt(index);
   }
 
-  /**
-   * Visits the rows from a place on, in order: pieces of the columns, and changed rows.
-   *
-   * @param from a place before which all rows are left out
-   */
-  visit(
-    onColumns: (columns: Columns, start: number, length: number) => void,
-    onChanged: (row: ChangedRow) => void,
-    from = 0,
-  ): void {
-    const { columns, start, rows, ranks } = this;
-    const rankOf = (place: number) => (ranks === undefined ? Math.min(place, rows) : ranks[place]!);
-    let next = rankOf(from);
-    const upTo = (rank: number) => {
-      if (rank > next) onColumns(columns!, start + next, rank - next);
-    };
-    this.eachChanged((row, place) => {
-      if (place < from) return;
-      upTo(rankOf(place));
-      next = rankOf(place + 1);
-      if (row !== DELETED) onChanged(row);
-    });
-    upTo(rows);
-  }
-
-  /** The places without a row that have a row behind them. */
-  missing(places: number): readonly number[] {
-    const ranks = this.#newRanks(places);
-    const missing: number[] = [];
-    if (ranks === undefined) return missing;
-    const rows = ranks[places]!;
-    for (let place = 0; ranks[place]! < rows; place++) {
-      if (ranks[place + 1] === ranks[place]) missing.push(place);
+  /** The row as of a version, as a new plain object. Undefined if no row is there. */
+  read(place: number, stamp: number, format: RowFormat): Record<string, unknown> | undefined {
+    const beside = this.besideAt(place, stamp);
+    if (beside !== undefined) {
+      if (beside === DELETED) return undefined;
+      const { source, row } = beside;
+      return row < 0
+        ? format.copy(source as KeptRow)
+        : format.read((source as RecordBatch).data.children, row);
     }
-    return missing;
+    const index = this.indexOf(place);
+    if (index < 0) return undefined;
+    const row = format.read(this.#columns, index);
+    if (this.#isNewer(place, stamp)) this.#undoInto(row, place, stamp, format.names);
+    return row;
   }
 
-  #newLog(): ChangeLog<ChangedRow> {
-    const log = new ChangeLog<ChangedRow>();
-    this.eachChanged((row, place) => log.add(place, row));
-    return log;
-  }
-
-  /** Whether the chunk's rows, of which there are so many, stand at its first places without a gap. */
-  #isDense(rows: number): boolean {
-    if (this.ranks !== undefined) return false;
-    let end = this.rows;
-    let hasDeletions = false;
-    this.eachChanged((row, place) => {
-      hasDeletions ||= row === DELETED;
-      end = Math.max(end, place + 1);
+  /** Columns of one row with its values as of a version. Undefined if `columns` still has these values. */
+  olderColumns(place: number, stamp: number): readonly Data[] | undefined {
+    if (!this.#isNewer(place, stamp)) return undefined;
+    const columns = this.#columns.map((column) => column.slice(this.indexOf(place), 1));
+    this.#undo!.eachAfter(stamp, (at, column, old) => {
+      if (at !== place || column === BESIDE) return;
+      const values: Numbers = columns[column]!.values.slice(0, 1);
+      values[0] = old;
+      columns[column] = withValues(columns[column]!, values);
     });
-    return !hasDeletions && end === rows;
+    return columns;
   }
 
-  /** `ranks` as they are once all rows stand in columns. */
-  #newRanks(places: number): Uint16Array | undefined {
-    const ranks = new Uint16Array(places + 1);
-    for (let place = 0; place < places; place++) ranks[place + 1] = this.columnRowAt(place) < 0 ? 0 : 1;
-    this.eachChanged((row, place) => {
-      ranks[place + 1] = row === DELETED ? 0 : 1;
-    });
-    for (let place = 0; place < places; place++) ranks[place + 1]! += ranks[place]!;
-    const rows = ranks[places]!;
-    return ranks[rows] === rows ? undefined : ranks;
+  /** Visits the newest rows beside the columns, in the order of their places. */
+  eachBeside(visit: (row: ChangedRow, place: number) => void): void {
+    const beside = this.#beside;
+    if (beside === undefined) return;
+    for (const place of Uint16Array.from(beside.keys()).sort()) visit(beside.get(place)!, place);
   }
+
+  #isNewer(place: number, stamp: number): boolean {
+    return this.lastWrite > stamp && this.#undo !== undefined && this.#undo.hasAfter(stamp, place);
+  }
+
+  #olderBeside(place: number, stamp: number): ChangedRow | undefined {
+    let row = this.#beside!.get(place);
+    this.#undo!.eachAfter(stamp, (at, column, old) => {
+      if (at === place && column === BESIDE) row = old as ChangedRow | undefined;
+    });
+    return row;
+  }
+
+  #undoInto(row: Record<string, unknown>, place: number, stamp: number, names: readonly string[]): void {
+    this.#undo!.eachAfter(stamp, (at, column, old) => {
+      if (at === place && column !== BESIDE) row[names[column]!] = old;
+    });
+  }
+
+  #writeNumbers(place: number, index: number, row: KeptRow, plan: readonly InPlaceColumn[]): void {
+    for (let i = 0; i < plan.length; i++) {
+      const { position, name, kind } = plan[i]!;
+      if (kind !== "number") continue;
+      const value = row[name];
+      const old = this.#columns[position]!.values[index];
+      if (value === null || Object.is(old, value)) continue;
+      this.#remember(place, position, old);
+      this.#arrayOf(position)[index] = value;
+    }
+  }
+
+  #remember(place: number, column: number, old: unknown): void {
+    if (this.lastWrite === this.#createdAt) return;
+    this.#undo ??= new UndoLog();
+    this.#undo.add(this.lastWrite, place, column, old);
+  }
+
+  /** The values of a column for writing. A frozen array is copied first (RW-17). */
+  #arrayOf(position: number): Numbers {
+    const known = this.#writable?.[position];
+    if (known !== undefined) return known;
+    const column = this.#columns[position]!;
+    // `slice` of a `Buffer` does not copy.
+    const values: Numbers = Uint8Array.prototype.slice.call(column.values, 0, this.rows);
+    this.#columns = this.#columns.with(position, withValues(column, values));
+    if (this.#origins[position] !== undefined) this.#origins = this.#origins.with(position, undefined);
+    this.#writable ??= new Array(this.#columns.length).fill(undefined);
+    this.#writable[position] = values;
+    return values;
+  }
+}
+
+/** A column of numbers with other values and the same nulls. */
+function withValues(column: Data, values: unknown): Data {
+  const { type, offset, length, nullCount, nullBitmap } = column;
+  return new Data(type, offset, length, nullCount, [undefined, values, nullBitmap] as never);
 }

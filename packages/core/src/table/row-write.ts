@@ -1,6 +1,6 @@
 /** A change of one row of a table, before the row has a place. */
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { ChangedRow } from "./row-chunk.ts";
+import type { ChangedRow } from "./changed-row.ts";
 
 export interface RowWrite {
   /** Null for a row without a key, which is always added. */

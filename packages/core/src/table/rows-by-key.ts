@@ -7,9 +7,9 @@ import { narrowed } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
+import { DELETED } from "./changed-row.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
-import { DELETED } from "./row-chunk.ts";
 import { Rows } from "./rows.ts";
 import { type StoredValue, tableOver } from "./stored-value.ts";
 

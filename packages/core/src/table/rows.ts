@@ -2,14 +2,14 @@
  * A table whose rows are found, changed and deleted by key, for the price of those rows.
  *
  * - Each row has a place, which never changes: its number, counted from the first row. Neighbouring places
- *   form a chunk (`row-chunk.ts`). The chunks stand in a tree, so a change copies the path to one chunk
- *   (`table-contents.ts`).
+ *   form a chunk, whose columns hold the newest values and whose undo log holds older ones (`row-chunk.ts`).
+ *   A version is a directory of chunks and a stamp (`table-contents.ts`).
  * - An index gives the place of a key (`key-places.ts`). All versions of the table share it.
- * - A chunk of which one row in 32 has changed gets new columns (`renewal.ts`). So a change never pays for
- *   more than two chunks, and nothing runs in the background. Only a table with dictionaries gets new columns
- *   as a whole, when one row in 32 of the table has changed: its chunks share the dictionaries.
+ * - A chunk in which one row in 32 is beside the columns is compacted (`compaction.ts`). So a change never
+ *   pays for more than two chunks, and nothing runs in the background. Only a table with dictionaries is
+ *   compacted as a whole, when one row in 32 of the table has changed: its chunks share the dictionaries.
  *
- * The rows of a version never change. What it remembers does: its index, and columns that were written anew.
+ * The rows of a version never change (RW-16). What it caches does: its index, and its directory.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -17,22 +17,23 @@ import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
-import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
+import { keptRowsOf } from "../row-codec/kept-rows.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
 import { type Load, loadOf } from "./capacity.ts";
+import { type ChangedRow, DELETED } from "./changed-row.ts";
+import { batchesOf, compactAll, readAll } from "./compaction.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { duplicateKey } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import { OrderedValues } from "./ordered-values.ts";
 import { plainCopies } from "./plain-copies.ts";
-import { batchesOf, readAll, renew } from "./renewal.ts";
-import { type ChangedRow, DELETED } from "./row-chunk.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
 import {
   type Contents,
   chunkAt,
+  compacting,
   nextNumber,
   noContents,
   Origin,
@@ -41,7 +42,7 @@ import {
   withColumns,
   withRows,
 } from "./table-contents.ts";
-import { isWithinLimits, type TableLoad, tableLoad, withBatch, withWrite } from "./table-load.ts";
+import { isWithinLimits, type TableLoad, tableLoad, withBatch, withBatchRow } from "./table-load.ts";
 import { type Layout, layoutFor, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
 /** The keys of more rows are compared in an index, which takes less memory than a set. */
@@ -140,7 +141,8 @@ export class Rows implements KeyedPlaces, RowTable {
 
   keyAt(place: number): KeyValue | null | undefined {
     const { chunkBits } = this.#shape;
-    return this.#contents.chunks.at(place >>> chunkBits)?.keyAt(place & ((1 << chunkBits) - 1));
+    const { chunks, stamp } = this.#contents;
+    return chunks[place >>> chunkBits]?.keyAt(place & ((1 << chunkBits) - 1), stamp);
   }
 
   /**
@@ -186,9 +188,7 @@ export class Rows implements KeyedPlaces, RowTable {
    * @internal
    */
   apply(writes: readonly RowWrite[], name: string): Rows {
-    if (!this.#shape.hasDictionaries) return this.#apply(writes, name);
-    const sources = writes.flatMap(({ row }) => (row.row < 0 ? [] : [row.source as RecordBatch]));
-    return this.#knowing([...new Set(sources)]).#apply(writes, name);
+    return (this.#shape.hasDictionaries ? this.#knowing(batchesIn(writes)) : this).#apply(writes, name);
   }
 
   #apply(writes: readonly RowWrite[], name: string): Rows {
@@ -210,7 +210,7 @@ export class Rows implements KeyedPlaces, RowTable {
       } else if (row !== DELETED) {
         added = appended(added, row);
       }
-      load = withWrite(load, this.schema, write);
+      load = withBatchRow(load, this.schema, row);
     }
     if (found < writes.length) places.length = replacing.length = found;
     return this.#change(places, replacing, added, load, deletedKeys);
@@ -245,19 +245,20 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * All rows in order, in at least one batch. Chunks with changed rows get new columns; the others are not
+   * All rows in order, in at least one batch. Only chunks with rows beside their columns are
    * copied. The caller must not change the array.
    */
   batches(): readonly RecordBatch[] {
-    this.#batches ??= batchesOf(this.#shape, this.#contents.chunks);
+    this.#batches ??= compacting(this.#shape, this.#contents, batchesOf);
     return this.#batches;
   }
 
   /** All rows in one batch. They are combined at the first call. */
   toBatch(): RecordBatch {
-    const batches = this.batches();
-    if (batches.length === 1) return batches[0]!;
-    const batch = readAll(this.#shape, this.#contents.chunks.all());
+    // A table with dictionaries may be one batch already, which only `batches` can tell.
+    const batches = this.#shape.hasDictionaries ? this.batches() : this.#batches;
+    if (batches?.length === 1) return batches[0]!;
+    const batch = compacting(this.#shape, this.#contents, readAll);
     this.#batches = [batch];
     return batch;
   }
@@ -319,17 +320,8 @@ export class Rows implements KeyedPlaces, RowTable {
    */
   read(place: number, format: RowFormat): Record<string, unknown> | undefined {
     const { chunkBits } = this.#shape;
-    const chunk = this.#contents.chunks.at(place >>> chunkBits);
-    if (chunk === undefined) return undefined;
-    const at = place & ((1 << chunkBits) - 1);
-    const changed = chunk.changedAt(at);
-    if (changed === undefined) {
-      const row = chunk.columnRowAt(at);
-      return row < 0 ? undefined : format.read(chunk.columns!.batch.data.children, row);
-    }
-    if (changed === DELETED) return undefined;
-    const { source, row } = changed;
-    return row < 0 ? format.copy(source as KeptRow) : format.read((source as RecordBatch).data.children, row);
+    const { chunks, stamp } = this.#contents;
+    return chunks[place >>> chunkBits]?.read(place & ((1 << chunkBits) - 1), stamp, format);
   }
 
   has(place: number): boolean {
@@ -440,7 +432,9 @@ export class Rows implements KeyedPlaces, RowTable {
   #withRoomFor(rows: number): Rows {
     const { placesMax, column } = this.#shape;
     const isFull = this.places + rows > placesMax && this.places > this.numRows;
-    return isFull ? Rows.over(renew(this.#shape, this.#contents.chunks.all()), column, this.#shape) : this;
+    return isFull
+      ? Rows.over(compacting(this.#shape, this.#contents, compactAll), column, this.#shape)
+      : this;
   }
 
   #put(places: readonly number[], rows: readonly ChangedRow[], load: TableLoad): Rows {
@@ -456,9 +450,9 @@ export class Rows implements KeyedPlaces, RowTable {
     const next = new Rows(this.#shape, contents, this.#index, this.#indexed);
     if (isWithinLimits(contents.load)) return next;
     // The bound counts replaced rows too, so the rows themselves may fit.
-    const batch = renew(this.#shape, contents.chunks.all());
+    const batch = compacting(this.#shape, contents, compactAll);
     next.#shape = widenedShape(this.#shape, batch.schema);
-    next.#contents = { ...contents, load: tableLoad(next.schema, loadOf(batch)) };
+    contents.load = tableLoad(next.schema, loadOf(batch));
     return next;
   }
 
@@ -467,6 +461,10 @@ export class Rows implements KeyedPlaces, RowTable {
     for (const row of rows) gathering.add(row);
     return gathering.write();
   }
+}
+
+function batchesIn(writes: readonly RowWrite[]): RecordBatch[] {
+  return [...new Set(writes.flatMap(({ row }) => (row.row < 0 ? [] : [row.source as RecordBatch])))];
 }
 
 /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have one key */

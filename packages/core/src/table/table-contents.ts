@@ -1,13 +1,15 @@
 /** The rows of one version of a table by their places, and the steps from one version to the next. */
 import type { RecordBatch } from "apache-arrow";
 import { haveSameIndexTypes } from "../arrow/index-types.ts";
+import { keyReader } from "../arrow/key-value.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { ChunkTree } from "./chunk-tree.ts";
+import { type ChangedRow, DELETED } from "./changed-row.ts";
+import { missingPlaces } from "./chunk-places.ts";
+import { compactAll, compactChunk, type Directory } from "./compaction.ts";
 import { Gathering } from "./gathering.ts";
-import { columnsOver, renew, renewSome } from "./renewal.ts";
-import { type ChangedRow, Chunk, DELETED } from "./row-chunk.ts";
+import { Chunk, Source } from "./row-chunk.ts";
 import type { TableChanges, TableChunk } from "./row-table.ts";
-import type { TableLoad } from "./table-load.ts";
+import { type TableLoad, withPlainRow } from "./table-load.ts";
 import { changesMaxOf, type TableShape } from "./table-shape.ts";
 
 /**
@@ -15,19 +17,23 @@ import { changesMaxOf, type TableShape } from "./table-shape.ts";
  * allocates all later objects of the same literal in the old generation, where they cost far more.
  */
 export class Contents {
-  readonly chunks: ChunkTree;
+  /** Versions share the array until a chunk gets a new generation. A whole read replaces it. */
+  chunks: Readonly<Directory>;
+  /** The version reads the writes with stamps up to this one. Stamps only rise. */
+  readonly stamp: number;
   /** How many places there are, with those of deleted rows. */
   readonly places: number;
   readonly numRows: number;
   /** One number for all versions that came from each other by adding rows. */
   readonly lineage: number;
   /** Invariant: the rows fit into one batch. */
-  readonly load: TableLoad;
+  load: TableLoad;
   /** Changed rows since the last time that all chunks got new columns. It counts only with dictionaries. */
-  readonly changes: number;
+  changes: number;
 
   constructor(
-    chunks: ChunkTree,
+    chunks: Readonly<Directory>,
+    stamp: number,
     places: number,
     numRows: number,
     lineage: number,
@@ -35,6 +41,7 @@ export class Contents {
     changes = 0,
   ) {
     this.chunks = chunks;
+    this.stamp = stamp;
     this.places = places;
     this.numRows = numRows;
     this.lineage = lineage;
@@ -61,19 +68,50 @@ export class Origin implements TableChanges {
 
 let lastNumber = 0;
 
-/** Numbers versions and lineages. */
+/** Numbers versions, lineages and stamps. */
 export function nextNumber(): number {
   return ++lastNumber;
 }
 
 export function noContents(load: TableLoad): Contents {
-  return new Contents(new ChunkTree(), 0, 0, nextNumber(), load);
+  return new Contents([], nextNumber(), 0, 0, nextNumber(), load);
+}
+
+/** A copy of the directory in which the newest state of each chunk is that of this version. */
+export function ownDirectory({ column }: TableShape, { chunks, stamp }: Contents): Directory {
+  return chunks.map((chunk) => chunk?.asOf(stamp, column));
+}
+
+/** Runs a compaction on the version. Its rows stay the same, and later versions start from the result. */
+export function compacting<T>(
+  shape: TableShape,
+  contents: Contents,
+  compact: (shape: TableShape, directory: Directory) => T,
+): T {
+  const directory = ownDirectory(shape, contents);
+  const result = compact(shape, directory);
+  contents.chunks = directory;
+  contents.changes = 0;
+  return result;
 }
 
 /**
- * The contents with other rows at some places. Chunks that then have too many changed rows get new columns.
+ * The directory from which the version with the new `stamp` starts (RW-18). That version will read all writes
+ * with lower stamps. If `before` is not the last version that was made, some belong to another branch,
+ * such as a transaction that did not commit. Chunks with such writes get a generation without them.
+ */
+function branchFrom(shape: TableShape, before: Contents, stamp: number): Readonly<Directory> {
+  const { placement } = shape;
+  const isLast = placement.lastStamp === before.stamp;
+  placement.lastStamp = stamp;
+  return isLast ? before.chunks : ownDirectory(shape, before);
+}
+
+/**
+ * The contents with other rows at some places.
  *
- * @param at places that have a row, or the next ones behind the last place
+ * @param at places that have a row, or the next ones after the last place
+ * @param loadBefore already counts the rows that are not plain
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if new columns cannot hold their rows
  */
 export function withRows(
@@ -81,47 +119,50 @@ export function withRows(
   before: Contents,
   at: readonly number[],
   rows: readonly ChangedRow[],
-  load: TableLoad,
+  loadBefore: TableLoad,
 ): Contents {
-  const { chunkBits, changesMax, hasDictionaries } = shape;
-  let { chunks, places, numRows, changes } = before;
+  const { chunkBits, changesMax, undoMax, hasDictionaries, inPlace } = shape;
+  const stamp = nextNumber();
+  let chunks = branchFrom(shape, before, stamp) as Directory;
+  let { places, numRows, changes } = before;
+  let load = loadBefore;
   let due: Set<number> | undefined;
   for (let i = 0; i < at.length; i++) {
     const place = at[i]!;
+    const row = rows[i]!;
     const number = place >>> chunkBits;
-    let chunk = chunks.at(number);
-    if (chunk === undefined || i === 0 || chunk === before.chunks.at(number)) {
-      chunk = chunk?.copy() ?? new Chunk(undefined, 0, 0);
-      chunks = chunks.with(number, chunk);
+    let chunk = chunks[number];
+    if (chunk === undefined || chunk.isSealed(undoMax)) {
+      if (chunks === before.chunks) chunks = chunks.slice();
+      chunk = chunk?.successor(stamp, stamp, shape.column) ?? Chunk.empty(stamp);
+      chunks[number] = chunk;
     }
-    const isNew = chunk.put(place & ((1 << chunkBits) - 1), rows[i]!);
-    if (rows[i] === DELETED) numRows--;
+    const besideBefore = chunk.besideCount;
+    if (chunk.write(place & ((1 << chunkBits) - 1), row, stamp, inPlace)) continue;
+    if (row === DELETED) numRows--;
+    else load = withPlainRow(load, shape.schema, row);
     if (place === places) {
       places++;
       numRows++;
     }
-    if (hasDictionaries) changes += isNew ? 1 : 0;
-    else if (chunk.changes >= changesMax) due = (due ?? new Set<number>()).add(number);
+    if (hasDictionaries) changes += chunk.besideCount - besideBefore;
+    else if (chunk.besideCount >= changesMax) due = (due ?? new Set<number>()).add(number);
   }
-  if (due !== undefined) chunks = renewed(shape, chunks, due);
-  if (hasDictionaries && changes >= changesMaxOf(numRows)) {
-    renew(shape, chunks.all());
-    changes = 0;
-  }
+  const isAllDue = hasDictionaries && changes >= changesMaxOf(numRows);
+  if ((due !== undefined || isAllDue) && chunks === before.chunks) chunks = chunks.slice();
+  if (due !== undefined) compactDue(shape, chunks, due);
+  if (isAllDue) compactAll(shape, chunks);
   const lineage = places - before.places === at.length ? before.lineage : nextNumber();
-  return new Contents(chunks, places, numRows, lineage, load, changes);
+  return new Contents(chunks, stamp, places, numRows, lineage, load, isAllDue ? 0 : changes);
 }
 
-/** Gives new columns to some chunks, and removes those without any row. */
-function renewed(shape: TableShape, tree: ChunkTree, numbers: ReadonlySet<number>): ChunkTree {
-  renewSome(
-    shape,
-    tree,
-    Array.from(numbers, (number) => tree.at(number)!),
-  );
-  let left = tree;
-  for (const number of numbers) if (tree.at(number)!.rows === 0) left = left.with(number, undefined);
-  return left;
+function compactDue(shape: TableShape, directory: Directory, due: ReadonlySet<number>): void {
+  if (due.size > 1 && 2 * due.size > directory.length) {
+    compactAll(shape, directory);
+    return;
+  }
+  // The compaction of one chunk may include another.
+  for (const number of due) if (directory[number]?.besideCount) compactChunk(shape, directory, number);
 }
 
 /** The contents with the rows of a batch at their end, without a copy. The last chunk must be full. */
@@ -135,31 +176,41 @@ export function withColumns(
   const { places, numRows, lineage, changes } = before;
   const added = batch.numRows;
   const typed = haveSameIndexTypes(shape.schema, batch.schema) ? retypeBatch(batch, shape) : batch;
-  const columns = columnsOver(shape, typed, Math.ceil(added / size));
-  columns.next = places / size;
-  let { chunks } = before;
+  const keyAt = keyReader(typed.data.children[shape.column]!);
+  const source = new Source(Math.ceil(added / size));
+  source.next = places / size;
+  const stamp = nextNumber();
+  const chunks = branchFrom(shape, before, stamp).slice();
   for (let start = 0; start < added; start += size) {
-    chunks = chunks.with((places + start) / size, new Chunk(columns, start, Math.min(size, added - start)));
+    const base = { source, start, rows: Math.min(size, added - start), ranks: undefined };
+    chunks[(places + start) / size] = Chunk.over(typed, keyAt, base);
   }
-  return new Contents(chunks, places + added, numRows + added, lineage, load, changes);
+  return new Contents(chunks, stamp, places + added, numRows + added, lineage, load, changes);
 }
 
 /** The rows from a place on, in one new batch. */
-export function rowsFrom(shape: TableShape, { chunks }: Contents, place: number): RecordBatch {
+export function rowsFrom(shape: TableShape, { chunks, stamp }: Contents, place: number): RecordBatch {
   const gathering = new Gathering(shape);
   const first = place >>> shape.chunkBits;
   const from = place & ((1 << shape.chunkBits) - 1);
-  chunks.each((chunk, number) => gathering.addChunk(chunk, number === first ? from : 0), first);
+  for (let number = first; number < chunks.length; number++) {
+    const chunk = chunks[number]?.asOf(stamp, shape.column);
+    if (chunk !== undefined) gathering.addChunk(chunk, number === first ? from : 0);
+  }
   return gathering.write();
 }
 
-/** As `RowTable.rowsAt`. */
-export function rowsAt(shape: TableShape, { chunks }: Contents, places: readonly number[]): RecordBatch {
+/** As `RowTable.rowsAt`. It copies the rows, and freezes nothing. */
+export function rowsAt(
+  shape: TableShape,
+  { chunks, stamp }: Contents,
+  places: readonly number[],
+): RecordBatch {
   const { chunkBits } = shape;
   const gathering = new Gathering(shape);
   for (const place of places) {
-    const chunk = chunks.at(place >>> chunkBits);
-    if (chunk === undefined || !gathering.addPlace(chunk, place & ((1 << chunkBits) - 1))) {
+    const chunk = chunks[place >>> chunkBits];
+    if (chunk === undefined || !gathering.addPlace(chunk, place & ((1 << chunkBits) - 1), stamp)) {
       throw new RangeError(`no row at place ${place}`);
     }
   }
@@ -167,10 +218,14 @@ export function rowsAt(shape: TableShape, { chunks }: Contents, places: readonly
 }
 
 /** As `RowTable.chunk`. */
-export function chunkAt(shape: TableShape, { chunks }: Contents, number: number): TableChunk | undefined {
-  const chunk = chunks.at(number);
+export function chunkAt(
+  shape: TableShape,
+  { chunks, stamp }: Contents,
+  number: number,
+): TableChunk | undefined {
+  const chunk = chunks[number]?.asOf(stamp, shape.column);
   if (chunk === undefined) return undefined;
   const gathering = new Gathering(shape);
   if (gathering.addChunk(chunk) === 0) return undefined;
-  return { number, rows: gathering.write(), missing: chunk.missing(1 << shape.chunkBits) };
+  return { number, rows: gathering.write(), missing: missingPlaces(chunk, 1 << shape.chunkBits) };
 }

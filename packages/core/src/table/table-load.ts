@@ -5,8 +5,7 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { addLoads, type Load, loadOf, loadOfPlain, roomBeside } from "./capacity.ts";
-import { DELETED } from "./row-chunk.ts";
-import type { RowWrite } from "./row-write.ts";
+import type { ChangedRow } from "./changed-row.ts";
 
 export class TableLoad {
   readonly load: Load;
@@ -46,10 +45,13 @@ export function withBatch(
   );
 }
 
-export function withWrite(before: TableLoad, schema: Schema, { row }: RowWrite): TableLoad {
-  if (row === DELETED) return before;
-  if (row.row < 0) return withPlain(before, loadOfPlain(schema, row.source as KeptRow));
-  return withLoad(before, schema, loadOf(row.source as RecordBatch, undefined, row.row));
+/** The load with a row of a batch. A plain row counts only once it is known not to be written in place. */
+export function withBatchRow(before: TableLoad, schema: Schema, { source, row }: ChangedRow): TableLoad {
+  return row < 0 ? before : withLoad(before, schema, loadOf(source as RecordBatch, undefined, row));
+}
+
+export function withPlainRow(before: TableLoad, schema: Schema, { source, row }: ChangedRow): TableLoad {
+  return row < 0 ? withPlain(before, loadOfPlain(schema, source as KeptRow)) : before;
 }
 
 function withPlain(before: TableLoad, amount: number): TableLoad {

@@ -1,16 +1,17 @@
 /** Puts a table together from the records of a storage, with every row at the place that it had. */
 import type { RecordBatch } from "apache-arrow";
 import { concatWidening } from "../arrow/concat.ts";
-import { keyReader } from "../arrow/key-value.ts";
+import { type KeyReader, keyReader } from "../arrow/key-value.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { KhonsuError } from "../errors.ts";
 import { addLoads, loadOf } from "./capacity.ts";
-import { ChunkTree } from "./chunk-tree.ts";
+import { ChangedRow, DELETED } from "./changed-row.ts";
+import { countRows } from "./chunk-places.ts";
+import { compactAll, type Directory } from "./compaction.ts";
 import { Gathering } from "./gathering.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import { OrderedValues } from "./ordered-values.ts";
-import { columnsOver, renew } from "./renewal.ts";
-import { ChangedRow, Chunk, type Columns, DELETED } from "./row-chunk.ts";
+import { Chunk, Source } from "./row-chunk.ts";
 import type { TableChunk } from "./row-table.ts";
 import { Rows } from "./rows.ts";
 import { Contents, nextNumber } from "./table-contents.ts";
@@ -60,15 +61,23 @@ export function tableOf(records: TableRecords, key: string): Rows {
   const shape = shapeOf(model, keyColumnIndex(model.schema, records.keyColumn, key), layout, ordered);
   const byNumber = new Map(records.chunks.map((chunk) => [chunk.number, chunk]));
   const sources = segments.map(({ first, rows }) => {
-    const columns = columnsOver(shape, retypeBatch(rows, shape), 0);
-    columns.next = Math.floor(first / chunkPlaces);
-    return { first, end: first + rows.numRows, columns };
+    const batch = retypeBatch(rows, shape);
+    const source = new Source(0);
+    source.next = Math.floor(first / chunkPlaces);
+    return {
+      first,
+      end: first + rows.numRows,
+      batch,
+      source,
+      keyAt: keyReader(batch.data.children[shape.column]!),
+    };
   });
   // All changed rows stand in one batch, which takes less memory than a batch for each.
   const combined = rowBatches.length === 0 ? undefined : concatWidening(rowBatches);
   const rowBatch = shape.hasDictionaries ? combined : combined && retypeBatch(combined, shape);
   const changed = changedRows(shape, records.rows, rowBatch);
-  let chunks = new ChunkTree();
+  const chunks: Directory = [];
+  const stamp = nextNumber();
   let numRows = 0;
   let next = 0;
   for (let number = 0; number * chunkPlaces < places; number++) {
@@ -76,55 +85,58 @@ export function tableOf(records: TableRecords, key: string): Rows {
     const end = Math.min(places, first + chunkPlaces);
     while (next < sources.length && sources[next]!.end <= first) next++;
     const stored = byNumber.get(number);
-    const chunk =
+    let chunk =
       stored === undefined
         ? fromSegments(shape, sources.slice(next), first, end)
         : fromChunk(shape, stored, chunkPlaces);
-    for (const { place, row } of changed.get(number) ?? []) chunk.put(place - first, row);
+    if (changed.has(number)) chunk = chunk.successor(stamp, stamp, shape.column);
+    for (const { place, row } of changed.get(number) ?? []) chunk.write(place - first, row, stamp, undefined);
     const rows = countRows(chunk);
-    if (rows === 0) continue;
-    chunks = chunks.with(number, chunk);
+    chunks.push(rows === 0 ? undefined : chunk);
     numRows += rows;
   }
   if (rowBatch !== undefined) batches.push(rowBatch);
-  const measured = shape.hasDictionaries && batches.length > 1 ? [renew(shape, chunks.all())] : batches;
+  const measured = shape.hasDictionaries && batches.length > 1 ? [compactAll(shape, chunks)] : batches;
   const final = widenedShape(shape, measured[0]!.schema);
   const load = tableLoad(final.schema, measured.map((batch) => loadOf(batch)).reduce(addLoads));
-  return Rows.restore(final, new Contents(chunks, places, numRows, nextNumber(), load));
+  return Rows.restore(final, new Contents(chunks, stamp, places, numRows, nextNumber(), load));
 }
 
-interface Source {
+interface Segment {
   readonly first: number;
   readonly end: number;
-  readonly columns: Columns;
+  readonly batch: RecordBatch;
+  readonly source: Source;
+  readonly keyAt: KeyReader;
 }
 
 /** Places without a row stand in the records of changed rows, so they may be missing here. */
-function fromSegments(shape: TableShape, sources: readonly Source[], first: number, end: number): Chunk {
-  const used: Source[] = [];
+function fromSegments(shape: TableShape, sources: readonly Segment[], first: number, end: number): Chunk {
+  const used: Segment[] = [];
   for (const source of sources) {
     if (source.first >= end) break;
     used.push(source);
   }
-  const [source] = used;
-  if (source === undefined) return new Chunk(undefined, 0, 0);
-  if (used.length === 1 && source.first <= first) {
-    source.columns.users++;
-    return new Chunk(source.columns, first - source.first, Math.min(end, source.end) - first);
+  const [only] = used;
+  if (only === undefined) return Chunk.empty(0);
+  if (used.length === 1 && only.first <= first) {
+    const { batch, keyAt, source } = only;
+    source.users++;
+    const rows = Math.min(end, only.end) - first;
+    return Chunk.over(batch, keyAt, { source, start: first - only.first, rows, ranks: undefined });
   }
   const gathering = new Gathering(shape);
   let next = first;
-  for (const { first: begin, end: until, columns } of used) {
+  for (const { first: begin, end: until, batch } of used) {
     if (begin > next) throw incomplete("", next);
     const upTo = Math.min(end, until);
-    gathering.addRows(columns.batch, next - begin, upTo - next);
+    gathering.addRows(batch.data.children, next - begin, upTo - next);
     next = upTo;
   }
-  return new Chunk(columnsOver(shape, gathering.write(), 1), 0, next - first);
+  return chunkOver(shape, gathering.write(), undefined);
 }
 
 function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: number): Chunk {
-  const columns = columnsOver(shape, retypeBatch(rows, shape), 1);
   let ranks: Uint16Array | undefined;
   if (missing.length > 0) {
     const gone = new Set(missing);
@@ -134,7 +146,12 @@ function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: num
       ranks[place + 1] = ranks[place]! + (isThere ? 1 : 0);
     }
   }
-  return new Chunk(columns, 0, rows.numRows, ranks);
+  return chunkOver(shape, retypeBatch(rows, shape), ranks);
+}
+
+function chunkOver({ column }: TableShape, batch: RecordBatch, ranks: Uint16Array | undefined): Chunk {
+  const base = { source: new Source(0), start: 0, rows: batch.numRows, ranks };
+  return Chunk.over(batch, keyReader(batch.data.children[column]!), base);
 }
 
 /** The changed rows by the numbers of their chunks. */
@@ -154,19 +171,6 @@ function changedRows(
     if (row !== undefined) at++;
   }
   return changed;
-}
-
-function countRows(chunk: Chunk): number {
-  let rows = 0;
-  chunk.visit(
-    (_columns, _start, length) => {
-      rows += length;
-    },
-    () => {
-      rows++;
-    },
-  );
-  return rows;
 }
 
 function incomplete(key: string, place: number): KhonsuError {

@@ -2,6 +2,7 @@
 import { type RecordBatch, type Schema, Struct } from "apache-arrow";
 import type { Model } from "../arrow/concat.ts";
 import { hasDictionaries, haveSameIndexTypes } from "../arrow/index-types.ts";
+import { type InPlaceColumn, inPlaceColumns } from "./in-place.ts";
 import type { OrderedValues } from "./ordered-values.ts";
 
 /**
@@ -9,8 +10,11 @@ import type { OrderedValues } from "./ordered-values.ts";
  * grow, and when an ordered dictionary does.
  */
 export interface TableShape extends Model {
-  /** Versions with the same object here have the same rows in the same places. */
-  readonly placement: object;
+  /**
+   * Versions with the same object here have the same rows in the same places, and may share chunks. It has
+   * the stamp of the last one that was made.
+   */
+  readonly placement: { lastStamp: number };
   readonly ordered: OrderedValues | undefined;
   /** The type of a row. */
   readonly struct: Struct;
@@ -21,8 +25,11 @@ export interface TableShape extends Model {
   readonly chunkBits: number;
   /** Before a table needs more places, its rows get new ones. Places are stored in 32 bits. */
   readonly placesMax: number;
-  /** A chunk with as many changed rows gets new columns. */
+  /** A chunk with this many rows beside its columns is compacted. */
   readonly changesMax: number;
+  /** A generation of a chunk with this many undo records is sealed. */
+  readonly undoMax: number;
+  readonly inPlace: readonly InPlaceColumn[] | undefined;
   readonly hasDictionaries: boolean;
   /** The schema of the rows that came last. It fits. */
   lastSchema: Schema;
@@ -40,6 +47,7 @@ export const PLACES_MAX = 2 ** 31 - 2 ** CHUNK_BITS_MAX;
 /** A chunk gets new columns when one row in so many has changed. */
 const ROWS_A_CHANGE = 32;
 const CHANGES_MIN = 16;
+const UNDO_PER_CHANGE = 2;
 
 export function shapeOf(
   { schema, metadata }: Model,
@@ -51,7 +59,7 @@ export function shapeOf(
   return {
     schema,
     metadata,
-    placement: {},
+    placement: { lastStamp: 0 },
     ordered,
     struct: new Struct(schema.fields),
     column,
@@ -59,6 +67,8 @@ export function shapeOf(
     chunkBits,
     placesMax,
     changesMax: changesMaxOf(2 ** chunkBits),
+    undoMax: UNDO_PER_CHANGE * changesMaxOf(2 ** chunkBits),
+    inPlace: inPlaceColumns(schema, column),
     hasDictionaries: hasDictionaries(schema),
     lastSchema: schema,
   };

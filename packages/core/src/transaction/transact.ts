@@ -102,14 +102,26 @@ function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   if (isPromise(outcome) || outcome.kind !== "done")
     return run(host, body, options, undefined, { begun, outcome });
   const committing = tryCommit(host, begun);
-  const goOn = (failure: CommitFailure) => run(host, body, options, undefined, { begun, outcome, failure });
-  if (committing instanceof CommitFailure) return goOn(committing);
-  const { result } = outcome;
-  if (!isPromise(committing)) return Promise.resolve(result);
+  if (committing instanceof CommitFailure) {
+    return run(host, body, options, undefined, { begun, outcome, failure: committing });
+  }
+  if (!isPromise(committing)) return Promise.resolve(outcome.result);
+  return awaitCommit(host, body, options, begun, outcome, committing);
+}
+
+/** A function of its own, because its closures would make every call of `runAtOnce` allocate a context. */
+function awaitCommit<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  begun: S,
+  outcome: Extract<BodyOutcome<R>, { kind: "done" }>,
+  committing: PromiseLike<unknown>,
+): Promise<R> {
   return committing.then(
-    () => result,
-    (error) => goOn(new CommitFailure(error)),
-  );
+    () => outcome.result,
+    (error) => run(host, body, options, undefined, { begun, outcome, failure: new CommitFailure(error) }),
+  ) as Promise<R>;
 }
 
 function tryCommit<S extends ScopedState, T, O extends TransactOptions>(

@@ -4,6 +4,7 @@
  */
 
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
+import { NONE } from "../isolation/growing-list.ts";
 import type { RowKey } from "../isolation/row-names.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
@@ -39,8 +40,8 @@ export class TransactionState extends ScopedState<TransactionHost> {
   readonly active: ActiveTransaction<StoredValue>;
   readonly policy: ConflictPolicy;
   readonly writes = new WriteSet<StoredValue, ConflictPolicy>();
-  /** The rows that were read and whose names are not looked up yet. Undefined until a row is read. */
-  rowReads: RowRead[] | undefined = undefined;
+  /** The rows that were read and whose names are not looked up yet. */
+  rowReads: readonly RowRead[] = NONE;
   /** Only under read committed: for each table, the last commit when its first row was read by key. */
   firstRowReads: Map<string, CommitTimestamp> | undefined = undefined;
 

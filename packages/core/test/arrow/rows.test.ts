@@ -27,7 +27,7 @@ import {
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
 import type { KeptRow } from "../../src/row-codec/kept-rows.ts";
-import { ChangedRow, DELETED } from "../../src/table/row-chunk.ts";
+import { ChangedRow, DELETED } from "../../src/table/changed-row.ts";
 import { Rows } from "../../src/table/rows.ts";
 import { appendRows, toBatch } from "../../src/table/stored-value.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";

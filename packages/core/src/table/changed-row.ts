@@ -1,0 +1,21 @@
+/** A row on its way into a table, or stored beside the columns of a chunk. */
+import type { RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
+
+/** A plain row, or a row of the batch in which it came. */
+export class ChangedRow {
+  readonly key: KeyValue | null;
+  readonly source: KeptRow | RecordBatch;
+  /** The position in the batch; -1 for a plain row. */
+  readonly row: number;
+
+  constructor(key: KeyValue | null, source: KeptRow | RecordBatch, row: number) {
+    this.key = key;
+    this.source = source;
+    this.row = row;
+  }
+}
+
+/** Marks a deleted row. */
+export const DELETED = new ChangedRow(null, {}, -1);
