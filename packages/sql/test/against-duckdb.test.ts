@@ -6,6 +6,7 @@ import { columnReaders, toJson } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
+import type { SqlCall } from "../src/index.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";
 import { Random } from "./duckdb/random.ts";
 import { type Statement, StatementGenerator } from "./duckdb/statements.ts";
@@ -29,8 +30,11 @@ function linesOf(batches: readonly RecordBatch[]): readonly string[] {
     .sort();
 }
 
-async function ours({ text, values }: Pick<Statement, "text" | "values">): Promise<readonly string[]> {
-  const { rows, changed } = await session.execute(text, values);
+async function ours(
+  { text, values }: Pick<Statement, "text" | "values">,
+  call: SqlCall,
+): Promise<readonly string[]> {
+  const { rows, changed } = await session.execute(text, values, call);
   if (rows === undefined) return [`[${changed}]`];
   const batches: RecordBatch[] = [];
   for await (const batch of rows) batches.push(batch);
@@ -38,10 +42,14 @@ async function ours({ text, values }: Pick<Statement, "text" | "values">): Promi
 }
 
 /** @returns whether DuckDB has accepted the statement */
-async function compare(statement: Pick<Statement, "text" | "values">, context: string): Promise<boolean> {
+async function compare(
+  statement: Pick<Statement, "text" | "values">,
+  context: string,
+  call: SqlCall,
+): Promise<boolean> {
   const { text, values } = statement;
   const expected = await plain.run(text, values).then(linesOf, () => undefined);
-  const actual = await ours(statement).catch((error: Error) => error);
+  const actual = await ours(statement, call).catch((error: Error) => error);
   const label = `${context}\n${text} with ${JSON.stringify(values)}`;
   if (expected === undefined) expect(actual, label).toMatchObject({ code: expect.stringMatching(/_SQL_/) });
   else expect(actual, label).toEqual(expected);
@@ -71,11 +79,17 @@ test.for(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
           for (const { name } of tables) tx.write(name, tx.read(name)!);
         });
       const statement = generator.next();
-      if (await compare(statement, context)) accepted++;
-      if (statement.target !== undefined)
-        await compare({ text: `FROM ${statement.target.name}`, values: [] }, `${context}\n${statement.text}`);
-      // The engine keeps the plan of a query from its second run on.
-      else if (random.oneIn(4)) for (const _ of [2, 3]) await compare(statement, `${context}, again`);
+      // Within a transaction the second statement reads uncommitted rows.
+      const call = { transaction: random.oneIn(4) ? await session.begin() : undefined };
+      if (await compare(statement, context, call)) accepted++;
+      if (statement.target !== undefined) {
+        const contents = { text: `FROM ${statement.target.name}`, values: [] };
+        await compare(contents, `${context}\n${statement.text}`, call);
+      } else if (random.oneIn(4)) {
+        // The engine keeps the plan of a query from its second run on.
+        for (const _ of [2, 3]) await compare(statement, `${context}, again`, call);
+      }
+      await call.transaction?.commit();
     }
     expect(accepted).toBeGreaterThan(STATEMENTS / 2);
   },

@@ -1,6 +1,17 @@
 /** Columns of every type come out of the engine as they went in. A failure prints its seed. */
 import { batchOf, columnReaders, type Plain, schemaText } from "@khonsu/files/values";
-import { type Field, type RecordBatch, Schema } from "apache-arrow";
+import {
+  type Data,
+  Field,
+  Int32,
+  makeData,
+  type RecordBatch,
+  Schema,
+  SparseUnion,
+  Struct,
+  Table,
+  Vector,
+} from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
@@ -70,4 +81,31 @@ test("text of any length, and a lot of it, is the same on both sides", async () 
   expect(await run("select t from texts order by t desc limit 1")).toEqual([
     { t: texts.toSorted((a, b) => Buffer.compare(Buffer.from(b), Buffer.from(a)))[0] },
   ]);
+});
+
+function structOf(members: Readonly<Record<string, Data>>, validity = 0b11): Data {
+  const type = new Struct(Object.entries(members).map(([name, data]) => new Field(name, data.type, true)));
+  return makeData({ type, length: 2, nullBitmap: Uint8Array.of(validity), children: Object.values(members) });
+}
+
+const numbers = makeData({ type: new Int32(), data: Int32Array.of(1, 2) });
+const store = (column: Data) => db.transact((tx) => tx.write("odd", new Table({ x: new Vector([column]) })));
+
+test("the members of a null struct are null, whatever is stored below it", async () => {
+  await store(structOf({ p: numbers, inner: structOf({ q: numbers }) }, 0b01));
+  expect(await run("select x.p, x.inner.q from odd")).toEqual([
+    { p: 1, q: 1 },
+    { p: null, q: null },
+  ]);
+});
+
+test("a struct whose member names the engine cannot tell apart is read as text", async () => {
+  await store(structOf({ a: numbers, A: numbers }));
+  expect(await run("select x from odd limit 1")).toEqual([{ x: '{"a":1,"A":1}' }]);
+});
+
+test("writing a union column is refused by name", async () => {
+  const type = new SparseUnion([0], [new Field("number", new Int32(), true)]);
+  await store(makeData({ type, length: 2, typeIds: Int8Array.of(0, 0), children: [numbers] }));
+  await expect(run("update odd set x = '1'")).rejects.toMatchObject({ code: "KHONSU_SQL_UNSUPPORTED" });
 });

@@ -5,7 +5,7 @@
 import { concatBatches } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
 import { fitBatch } from "@khonsu/files/values";
-import { Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Engine } from "../engine/engine.ts";
 import { currentValue, type Inputs, openInputs } from "../query/inputs.ts";
@@ -175,8 +175,21 @@ function columnsFrom(
   );
 }
 
+function hasUnion(type: DataType): boolean {
+  return DataType.isUnion(type) || (type.children ?? []).some((child) => hasUnion(child.type));
+}
+
 /** The rows in the types that the table has. */
 export function fitted(rows: RecordBatch, schema: Schema): RecordBatch {
+  const union = rows.schema.fields.find(({ name, type }) => {
+    const stored = schema.fields.find((field) => field.name === name)?.type;
+    return stored !== undefined && hasUnion(stored) && !hasUnion(type);
+  });
+  if (union !== undefined)
+    throw new SqlError(
+      "KHONSU_SQL_UNSUPPORTED",
+      `SQL cannot write the union column ${quotedName(union.name)}`,
+    );
   try {
     return fitBatch(rows, schema, { isPartial: true });
   } catch (error) {

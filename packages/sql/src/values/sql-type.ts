@@ -78,6 +78,9 @@ function typeText(type: DataType): string | undefined {
     }
     case Type.Struct: {
       const members = type.children.map((child: Field) => [child.name, typeText(child.type)] as const);
+      const names = new Set(members.map(([name]) => name.toLowerCase()));
+      // The engine has no empty names, and does not tell upper from lower case.
+      if (names.size < members.length || names.has("")) return undefined;
       if (members.length === 0 || members.some(([, text]) => text === undefined)) return undefined;
       return `STRUCT(${members.map(([name, text]) => `${quotedName(name)} ${text}`).join(", ")})`;
     }

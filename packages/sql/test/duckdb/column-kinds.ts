@@ -7,7 +7,7 @@ export interface Sample {
 }
 
 export interface ColumnKind {
-  /** As `parseSchema` takes it, or `utf8_view`. */
+  /** As `parseSchema` takes it, or one that only `tables.ts` knows. */
   readonly arrow: string;
   readonly sql: string;
   /** Columns of one family can be compared with each other. */
@@ -82,6 +82,10 @@ export const COLUMN_KINDS: readonly ColumnKind[] = [
     [[], "[]"],
     [[1, null, 3], "[1, NULL, 3]"],
     [[7], "[7]"],
+  ]),
+  spelled("large_list<int32>", "INTEGER[]", [
+    [[], "[]"],
+    [[4, null], "[4, NULL]"],
   ]),
   spelled("list<dictionary<utf8>>", "VARCHAR[]", [
     [["a", "b"], "['a', 'b']"],

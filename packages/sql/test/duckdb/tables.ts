@@ -4,6 +4,8 @@ import { batchOf, parseSchema } from "@khonsu/files/values";
 import {
   type DataType,
   Field,
+  Int32,
+  LargeList,
   type RecordBatch,
   RecordBatchStreamWriter,
   Schema,
@@ -61,7 +63,9 @@ export function generateTable(random: Random, name: string): TestTable {
 }
 
 function typeOf({ arrow }: ColumnKind): DataType {
-  return arrow === "utf8_view" ? new Utf8View() : parseSchema(`column: ${arrow}`).fields[0]!.type;
+  if (arrow === "utf8_view") return new Utf8View();
+  if (arrow === "large_list<int32>") return new LargeList(new Field("item", new Int32(), true));
+  return parseSchema(`column: ${arrow}`).fields[0]!.type;
 }
 
 /** Each value is an index into a list of literals, since DuckDB binds thousands of casts slowly. */

@@ -39,6 +39,7 @@ export function writeVector(
         const inner = duckdb.struct_type_child_type(logical, i);
         writeVector(duckdb.struct_vector_get_child(vector, i), inner, child, start, length);
       }
+      if (data.nullCount > 0) nullMembers(vector, logical, length);
       break;
     case Type.FixedSizeList: {
       const size = (type as FixedSizeList).listSize;
@@ -72,6 +73,21 @@ function writeValidity(vector: Vector, data: Data, start: number, length: number
   const bytes = new Uint8Array(Math.ceil(length / 64) * 8);
   if (data.type.typeId !== Type.Null) copyBits(bytes, data.nullBitmap, data.offset + start, length);
   duckdb.copy_data_to_vector_validity(vector, 0, bytes.buffer, 0, bytes.length);
+}
+
+/** In Arrow the members of a null struct may hold anything. The engine reads them without the struct. */
+function nullMembers(struct: Vector, logical: LogicalType, length: number): void {
+  const size = Math.ceil(length / 64) * 8;
+  const outer = duckdb.vector_get_validity(struct, size);
+  if (outer === null || duckdb.get_type_id(logical) !== duckdb.Type.STRUCT) return;
+  for (let i = 0; i < duckdb.struct_type_child_count(logical); i++) {
+    const member = duckdb.struct_vector_get_child(struct, i);
+    const own = duckdb.vector_get_validity(member, size);
+    const bits = Uint8Array.from(outer, (byte, at) => byte & (own?.[at] ?? 0xff));
+    duckdb.vector_ensure_validity_writable(member);
+    duckdb.copy_data_to_vector_validity(member, 0, bits.buffer, 0, size);
+    nullMembers(member, duckdb.struct_type_child_type(logical, i), length);
+  }
 }
 
 function copyBits(target: Uint8Array, source: Uint8Array, from: number, length: number): void {
@@ -108,6 +124,7 @@ function writeDictionary(
   // A row is null if it has no index, and if the value at its index is null.
   if (plain.nullCount > 0)
     writeNulls(vector, length, (row) => data.getValid(start + row) && plain.getValid(row));
+  nullMembers(vector, logical, length);
 }
 
 function writeNulls(vector: Vector, length: number, isValid: (row: number) => boolean): void {
