@@ -4,6 +4,7 @@
  * - Sliced or nested views and dense unions. The writer applies their slice twice, or assumes that their
  *   children are in order.
  * - Children that are longer than their parent needs.
+ * - Columns that share memory. The writer joins overlapping buffers that follow each other into one.
  * - Missing buffers in a batch without rows.
  * - Dictionaries in several pieces. The writer takes a new dictionary that begins with the same piece for the
  *   old one.
@@ -40,9 +41,31 @@ export function batchesForIpc(batches: readonly RecordBatch[]): RecordBatch[] {
 }
 
 function needsRebuild({ schema, data }: RecordBatch): boolean {
+  if (hasOverlappingBuffers(data)) return true;
   const dictionaries = new Map<number, Vector>();
   return schema.fields.some((field, i) =>
     isWrittenWrongly(data.children[i]!, field.type, false, dictionaries),
+  );
+}
+
+function hasOverlappingBuffers(root: Data): boolean {
+  const views = new Map<ArrayBufferLike, ArrayBufferView[]>();
+  const collect = (data: Data): void => {
+    const { nullBitmap, typeIds, valueOffsets, values, variadicBuffers } = data;
+    const validity = data.nullCount > 0 ? nullBitmap : undefined;
+    for (const view of [validity, typeIds, valueOffsets, values, ...variadicBuffers]) {
+      if (!ArrayBuffer.isView(view) || view.byteLength === 0) continue;
+      const others = views.get(view.buffer);
+      if (others === undefined) views.set(view.buffer, [view]);
+      else others.push(view);
+    }
+    for (const child of data.children) collect(child);
+  };
+  collect(root);
+  return [...views.values()].some((shared) =>
+    shared
+      .sort((a, b) => a.byteOffset - b.byteOffset)
+      .some((view, i) => i > 0 && view.byteOffset < shared[i - 1]!.byteOffset + shared[i - 1]!.byteLength),
   );
 }
 
@@ -80,7 +103,7 @@ function isDictionaryWrittenWrongly(
   dictionaries: Map<number, Vector>,
 ): boolean {
   const [only, ...others] = dictionary.data;
-  if (only === undefined || others.length > 0) return true;
+  if (only === undefined || others.length > 0 || hasOverlappingBuffers(only)) return true;
   if (dictionaries.has(type.id) && dictionaries.get(type.id) !== dictionary) return true;
   dictionaries.set(type.id, dictionary);
   return isWrittenWrongly(only, type.dictionary, false, dictionaries);

@@ -34,6 +34,16 @@ function randomBatches(
 }
 
 describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
+  test("gives every row back of columns that share their memory", () => {
+    const random = new Random(1);
+    const type = make();
+    const column = buildData(type, randomModels(type, 16, random), random);
+    const batch = batchOfColumns([column, column, column]);
+    expect(decodeBatches(encodeBatches([batch, batch])).flatMap(tuplesOf)).toEqual(
+      [batch, batch].flatMap(tuplesOf),
+    );
+  });
+
   test("gives every row back, of whole, sliced, empty and concatenated batches", () => {
     for (let seed = 0; seed < 15; seed++) {
       const random = new Random(seed);
@@ -181,4 +191,10 @@ test("a column without a name is one like others", () => {
   const [read] = decodeBatches(encodeBatches([batch]));
   expect(read!.schema.fields.map(({ name }) => name)).toEqual(["", "a"]);
   expect(tuplesOf(concatBatches([read!, batch]))).toEqual([...tuplesOf(batch), ...tuplesOf(batch)]);
+});
+
+test("two columns over one typed array keep their values beside a dictionary", () => {
+  const numbers = Int32Array.of(5, 6);
+  const { batches } = tableFromArrays({ a: numbers, b: numbers, text: ["x", "y"] });
+  expect(decodeBatches(encodeBatches(batches)).flatMap(tuplesOf)).toEqual(batches.flatMap(tuplesOf));
 });
