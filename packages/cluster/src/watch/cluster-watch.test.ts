@@ -91,7 +91,8 @@ test.each([
     await world.move(0, 1, UPPER_HALF);
     const watch = session.watch();
     await watch.started;
-    for (const shard of [first, second]) {
+    // A floor rises only if a key was overwritten.
+    for (const shard of [first, first, second, second]) {
       await session.transact((tx) => tx.write(keyIn(world, shard), amount(1)));
       await take(watch, 1);
     }
