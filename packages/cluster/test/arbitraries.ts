@@ -224,6 +224,8 @@ export const shiftCommand: fc.Arbitrary<ShiftCommand> = fc.oneof(
     layout: fc.option(layout, { nil: undefined }),
     versions: fc.array(received, { maxLength: 3 }),
     upTo: fc.option(timestamp, { nil: undefined }),
+    fragment: fc.option(fc.uint8Array({ maxLength: 8 }), { nil: undefined }),
+    afterBytes: fc.option(counter, { nil: undefined }),
   }),
   fc.record({
     kind: fc.constant("take" as const),

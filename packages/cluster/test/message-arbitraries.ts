@@ -93,7 +93,12 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     cut: fc.array(timestamp, { maxLength: 3 }),
     edition,
   }),
-  fc.record({ kind: fc.constant("rules" as const), isOfNode: fc.boolean() }),
+  fc.record({
+    kind: fc.constant("rules" as const),
+    isOfNode: fc.boolean(),
+    edition: fc.option(fc.nat(), { nil: undefined }),
+    atLeast: fc.option(fc.nat(), { nil: undefined }),
+  }),
   fc.record({
     kind: fc.constant("shift" as const),
     command: fc.option(shiftCommand, { nil: undefined }),

@@ -33,6 +33,7 @@ export {
   readFooter,
   type StreamMessage,
 } from "./ipc/stream-message.ts";
+export { addLoads, fits, type Load, loadOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./table/rows.ts";

@@ -520,7 +520,7 @@ const VITEST = "node_modules/.bin/vitest run --root packages/core --bail=1 --rep
 const SLOW = ["arrow/**", "smallbank*", "interleavings*"].map((name) => `--exclude 'test/${name}'`).join(" ");
 
 export const coreMutants: MutantSuite = {
-  packages: ["core"],
+  packages: ["core", "testkit"],
   trial: {
     kind: "command",
     // The quick tests run first. The test of all interleavings runs only if they notice nothing.

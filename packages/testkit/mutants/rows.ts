@@ -52,8 +52,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-39-later-versions",
     description: "A late commit does not show in later versions.",
     file: shard("versions.ts"),
-    search: "      this.#replace(version, ShardValue.change(base.value, own, key));",
-    replace: "      if (own.length > 99) this.#replace(version, ShardValue.change(base.value, own, key));",
+    search: "      this.#replace(version, ShardValue.change(base.value, own, key, rules));",
+    replace: "      if (own.length > 99) this.#replace(version, ShardValue.change(base.value, own, key, rules));",
   },
   {
     name: "tx-39-below-floor",

@@ -47,14 +47,15 @@ test.each([
   expect(rowsIn(decodeBatches(encodeBatches([concatBatches(pieces)])))).toEqual(rowsIn([batch!]));
 });
 
-test("rows that share a large dictionary within lists stay together", () => {
+test("pieces of rows with a large dictionary within lists have only their own values", () => {
   const words = vectorFromArray(numbers.map((i) => `${i}`.padStart(50, "w")));
   const type = new List(new Field("item", words.type, true));
   const valueOffsets = Int32Array.from({ length: COUNT + 1 }, (_, i) => i);
   const lists = new Vector([makeData({ type, length: COUNT, valueOffsets, child: words.data[0]! })]);
   const [batch] = new Table({ lists }).batches;
-  const pieces = piecesOf(batch!, 1000);
+  const pieces = piecesOf(batch!, 10_000);
   expect(pieces.reduce((sum, { numRows }) => sum + numRows, 0)).toBe(COUNT);
+  for (const piece of pieces) expect(encodeBatches([piece]).length).toBeLessThanOrEqual(10_000);
   expect(pieces.length).toBeLessThan(COUNT / 10);
 });
 

@@ -7,8 +7,8 @@
  * replaces the version of `LARGE_KEY` that the one before has written. So a piece of an earlier restore,
  * whose outcome was unknown, cannot be added later.
  */
-import { type CommitTimestamp, concatBatches } from "@khonsu/core";
-import { decodeBatches } from "@khonsu/core/values";
+import type { CommitTimestamp } from "@khonsu/core";
+import { concatWidening, decodeBatches } from "@khonsu/core/values";
 import { Table, tableFromArrays } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
@@ -121,7 +121,7 @@ class Loader {
 
   async #writeLarge(entry: BackupEntry): Promise<void> {
     const { key, value } = entry;
-    const [first, ...others] = piecesOf(concatBatches(decodeBatches(value)));
+    const [first, ...others] = piecesOf(concatWidening(decodeBatches(value)));
     let mark = await this.#mark(key, undefined, () => {});
     mark = await this.#mark(key, mark, (tx) => tx.write(key, first!));
     for (const rows of others) {

@@ -42,6 +42,8 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
   /** Receives the error if a replica cannot be opened or deleted. The node tries again. */
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;
+  /** The most bytes of values in one log entry of a key migration. Default 256 KiB. */
+  readonly pieceBytes?: number | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node tries again. */
   readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
   /** Called every ten seconds while a key migration from a shard led here makes no progress. */

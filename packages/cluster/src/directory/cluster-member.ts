@@ -135,6 +135,7 @@ export class ClusterMember {
     this.#shiftRunner = new ShiftRunner({
       ...shared,
       roundMs: roundMs ?? 100,
+      pieceBytes: this.#options.pieceBytes,
       onStalled: this.#options.onMigrationStalled,
     });
     this.#removal = new ShardRemoval({

@@ -24,6 +24,8 @@ export interface ShiftRunnerOptions {
   readonly onStalled?: ((migration: StalledMigration) => void) | undefined;
   /** The time between two rounds, in milliseconds. */
   readonly roundMs: number;
+  /** The most bytes of values in one log entry. Default 256 KiB. */
+  readonly pieceBytes?: number | undefined;
 }
 
 export class ShiftRunner {
@@ -125,7 +127,9 @@ export class ShiftRunner {
       return underWay?.number !== number || (is && !isGiven());
     };
     const isOver = () => this.#isClosed || !this.#isLeading(shift) || isCancelled();
-    if (await copyKeys({ giver: replica, layout, shards: node.router, runtime, isOver, onProgress })) {
+    const { pieceBytes } = this.#options;
+    const options = { giver: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
+    if (await copyKeys(options)) {
       await directory.change({ kind: "endShift", shift: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(shift)) await this.#withdraw(shift, isGiven);
   }

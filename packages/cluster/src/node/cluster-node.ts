@@ -25,7 +25,7 @@ import {
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_PATIENCE, type Patience, ShardReplica } from "../replica/shard-replica.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { ROWS_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
 import { TurnBoard } from "../turns/turn-board.ts";
@@ -43,7 +43,7 @@ export interface ClusterNodeOptions {
   readonly patience?: Partial<Patience>;
   readonly retention?: Partial<Retention>;
   /**
-   * The highest version of transactions that the node knows. Default: the highest of this code. Tests of
+   * The highest feature version that the node knows. Default: the highest of this code. Tests of
    * upgrades set a lower one.
    */
   readonly rules?: number;
@@ -137,8 +137,12 @@ export class ClusterNode {
 
   /** Answers a request of another node, or of a client through it, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardAnswer> {
-    const { placement, rules = ROWS_VERSION } = this.#options;
-    if (request.kind === "rules" && rules < ROWS_VERSION) {
+    const { placement, rules = LATEST_VERSION } = this.#options;
+    const isUnknown =
+      request.kind === "rules" &&
+      (rules < ROWS_VERSION ||
+        (rules === ROWS_VERSION && (request.edition ?? request.atLeast) !== undefined));
+    if (isUnknown) {
       return Promise.reject(
         new ClusterError("KHONSU_REQUEST_MALFORMED", "This version knows no such question"),
       );
@@ -201,7 +205,7 @@ export class ClusterNode {
       runtime,
       clock: this.clock,
       askHome: (id, request) => this.router.askHome(id, request),
-      doAllTakeRows: () => this.#doAllTakeRows(shard),
+      commonVersion: () => this.#commonVersion(shard),
       patience: { ...DEFAULT_PATIENCE, ...patience },
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
@@ -209,19 +213,20 @@ export class ClusterNode {
     this.#hosted.set(shard, { replica, history, tenure: new Tenure(this.#retention), recovery: undefined });
   }
 
-  /** TX-38: whether all nodes with replicas answer that they know transactions with single rows. */
-  async #doAllTakeRows(shard: number): Promise<boolean> {
-    const { placement, self, transport } = this.#options;
+  /** TX-38: the highest feature version that all nodes with replicas confirm. */
+  async #commonVersion(shard: number): Promise<number> {
+    const { placement, rules = LATEST_VERSION, self, transport } = this.#options;
+    // A node that has just started may not know the other nodes yet.
+    if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
     const nodes = new Set<number>();
     for (let each = 0; each < placement.shardCount; each++) {
       for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
     }
     const asked = Array.from(nodes, async (node) => {
       const answer = await transport.ask(node, shard, { kind: "rules", isOfNode: true });
-      return answer.kind === "rules" && answer.version >= ROWS_VERSION;
+      return answer.kind === "rules" ? answer.version : MERGE_VERSION;
     });
-    const answers = await Promise.allSettled(asked);
-    return answers.every((answer) => answer.status === "fulfilled" && answer.value);
+    return Math.min(rules, ...(await Promise.all(asked)));
   }
 
   /** Keys of a shard have moved. */

@@ -78,10 +78,17 @@ export type ShardRequest =
    */
   | { readonly kind: "turn"; readonly request: TurnRequest }
   /**
-   * Asks for the highest version of transactions that the shard takes, or that the node itself knows. Nodes
+   * Asks for the feature version of the shard, or the highest one that the node itself knows. Nodes
    * of earlier releases refuse the question.
    */
-  | { readonly kind: "rules"; readonly isOfNode: boolean }
+  | {
+      readonly kind: "rules";
+      readonly isOfNode: boolean;
+      /** The shard epoch in the client's map (SH-1). Undefined: it is not compared. */
+      readonly edition?: number | undefined;
+      /** From the source shard of a key migration: its own version, to which the shard has to switch. */
+      readonly atLeast?: number | undefined;
+    }
   /**
    * A step of a shift of keys, which only nodes ask for. Without a command it asks how far shifts have come,
    * and may ask for a digest of the keys of a shift.

@@ -29,6 +29,7 @@ import { type TurnRequest, Turns } from "../turns/turns.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
+import { FeatureSwitch } from "./feature-switch.ts";
 import { NearbyReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
@@ -41,7 +42,9 @@ export interface ShardReplicaOptions {
   readonly clock: HybridClock;
   /** Asks the home shard of a transaction, on whichever node it is led. */
   readonly askHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
-  /** Whether all nodes know transactions with single rows. Default: they do not. */
+  /** The highest feature version that all nodes know. Default: the shard never switches. */
+  readonly commonVersion?: () => Promise<number>;
+  /** Whether all nodes know transactions with single rows. It counts only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
   readonly patience: Patience;
 }
@@ -93,6 +96,7 @@ export class ShardReplica {
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
+  readonly #features: FeatureSwitch;
   readonly #nearby: NearbyReads;
   readonly #digest: TakenDigest;
   #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
@@ -102,6 +106,9 @@ export class ShardReplica {
     this.#digest = new TakenDigest(options.runtime);
     this.brake = new WriteBrake(options.runtime);
     this.turns = new Turns(options.runtime);
+    const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =
+      options;
+    this.#features = new FeatureSwitch({ ...options, commonVersion });
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({
       ...options,
@@ -142,7 +149,7 @@ export class ShardReplica {
         case "shift":
           return await this.#shift(request);
         case "rules":
-          return await this.#rules();
+          return await this.#rules(request);
       }
     } catch (error) {
       return { kind: "unavailable", message: error instanceof Error ? error.message : String(error) };
@@ -174,22 +181,30 @@ export class ShardReplica {
 
   /**
    * Has a transaction certified: committed at its home, or prepared in another shard. Rejects if the outcome
-   * is not known.
+   * is not known, or if the shard does not take such transactions yet.
    *
-   * @returns undefined if a timestamp is too far ahead of the clock, or the shard does not take such
-   *   transactions yet; then nothing was proposed
+   * @returns undefined if a timestamp is too far ahead of the clock; then nothing was proposed
    * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard
    */
   certify(request: Certification): Promise<ShardStatus> | undefined {
-    const { machine, shard } = this.#options.log;
-    assertAddressed(request, shard);
-    // Clients ask before they send rows, so this is no client of ours, or a leader that lags.
-    if (versionOf(request.request) > machine.rules) return undefined;
+    const { log } = this.#options;
+    assertAddressed(request, log.shard);
     const { proposed, observed, snapshot } = request.request;
     // The outcome of a transaction is kept until a floor has passed its birth, so a birth may not be far
     // ahead either.
     const latest = Math.max(request.id.birth, proposed, observed, snapshot) as CommitTimestamp;
-    return this.#admits(latest) ? this.#certifications.submit(request) : undefined;
+    if (!this.#admits(latest)) return undefined;
+    const switching = this.#features.attemptFor(request.request);
+    if (switching === undefined) return this.#certifications.submit(request);
+    return switching.then(() => {
+      // Clients ask before they send rows, so this replica lags, or an earlier release has moved the keys.
+      if (versionOf(request.request) > log.machine.rules) {
+        throw new Error(
+          `Shard ${log.shard} takes single rows once all nodes have confirmed that they know them`,
+        );
+      }
+      return this.#certifications.submit(request);
+    });
   }
 
   #toAnswer(status: ShardStatus | undefined): ShardAnswer {
@@ -212,17 +227,21 @@ export class ShardReplica {
     }
   }
 
-  /**
-   * TX-38: answers which transactions the shard takes. Before the first with single rows, it makes sure that
-   * all nodes know them, and writes that to the log.
-   */
-  async #rules(): Promise<ShardAnswer> {
-    const { consensus, doAllTakeRows, log } = this.#options;
+  /** TX-38: answers with the feature version. A shard without single rows first tries to switch. */
+  async #rules({ atLeast, edition }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardAnswer> {
+    const { consensus, log } = this.#options;
+    if (atLeast !== undefined) {
+      await this.#features.raiseTo(atLeast);
+      await this.#features.attempt();
+      return { kind: "rules", version: log.machine.rules };
+    }
     // At the start of a cluster this waits for a leader.
     if (log.machine.rules < ROWS_VERSION) await consensus.readBarrier();
+    const refusal = edition === undefined ? undefined : log.machine.shifting.refuse(edition);
+    if (refusal?.kind === "moved") return refusal;
     if (log.machine.rules < ROWS_VERSION) {
       if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
-      if (await doAllTakeRows?.()) await this.#propose({ kind: "rules", version: ROWS_VERSION });
+      await this.#features.attempt();
     }
     return { kind: "rules", version: log.machine.rules };
   }

@@ -23,7 +23,7 @@ import { type NearbyCut, takeCut, timeIn } from "./nearby-cut.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
-import { takesRows } from "./row-rules.ts";
+import { ownerTakesRows } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
@@ -306,9 +306,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Whether the shard of `key` takes changes of single rows. */
   takesRows(key: string): Promise<boolean> {
     const { runtime, shards } = this.host;
-    const { placement } = shards;
-    const shard = (placement.keys ?? placement).shardOf(key);
-    return takesRows(shards, runtime, shard, this.consistency !== "available");
+    return ownerTakesRows(shards, runtime, key, this.consistency !== "available");
   }
 
   /** The newest committed version of a key, for a resolver function. */

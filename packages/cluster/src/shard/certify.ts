@@ -5,6 +5,8 @@
  * one of the keys.
  */
 
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
@@ -18,8 +20,9 @@ import {
   type RowsOperation,
 } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
-import { RowError, ShardValue } from "./shard-value.ts";
-import type { ShardTransaction, Write } from "./transaction.ts";
+import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
+import { hasRoomForAll } from "./tables/prepared-rows.ts";
+import { type ShardTransaction, WIDENING_VERSION, type Write } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
 /** What the commit does to a key. */
@@ -51,6 +54,10 @@ export interface CertifyContext {
   readonly versions: Versions;
   readonly locks: LockTable;
   readonly clock: CommitTimestamp;
+  /** The feature version of the shard. */
+  readonly rules: number;
+  /** The installs of a prepared transaction. */
+  readonly installsOf: (id: TransactionId) => readonly Install[];
 }
 
 /**
@@ -86,12 +93,31 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
     if (refusal !== undefined) return refusal;
     conflicts.push(write.key);
   }
-  const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions);
+  const rules = { version: context.rules, isVote: true };
+  const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
   if (verdict.kind !== "certified") return verdict;
   const obstacle = context.locks.isEmpty
     ? undefined
     : context.locks.obstacleTo(footprintOf(transaction, context.versions));
-  return obstacle === undefined ? verdict : { kind: "busy", ...obstacle };
+  return obstacle === undefined
+    ? (refuseCrowded(verdict, context) ?? verdict)
+    : { kind: "busy", ...obstacle };
+}
+
+/** TX-40: the refusal if a table may not hold these rows together with those of prepared transactions. */
+function refuseCrowded({ installs }: Certified, context: CertifyContext): Refusal | undefined {
+  const { installsOf, locks, rules, versions } = context;
+  if (locks.isEmpty || rules < WIDENING_VERSION) return undefined;
+  for (const { changes, key } of installs) {
+    if (changes === undefined) continue;
+    const holders = [...locks.writersOf(key)].sort(compareTransactionIds);
+    const prepared = holders.map(
+      (id) => installsOf(id).find((install) => install.key === key)?.changes ?? [],
+    );
+    if (holders.length === 0 || hasRoomForAll(versions.newest(key)!.value!, [changes, ...prepared])) continue;
+    return { kind: "busy", key, holder: holders[0]! };
+  }
+  return undefined;
 }
 
 /** The first read that is not the newest version any more (TX-5). */
@@ -181,6 +207,7 @@ export function resolveWrites(
   { writes }: ShardTransaction,
   { conflicts, dropped }: Resolved,
   versions: Versions,
+  rules: RowRules,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
@@ -198,11 +225,11 @@ export function resolveWrites(
         const changes = changesOf(key, operation, dropped);
         if (changes.length === 0) continue;
         const isByKey = base?.keyColumn === operation.keyColumn;
-        const value = ShardValue.change(base, changes, key);
+        const value = ShardValue.change(base, changes, key, rules);
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, isConflict, base);
+      const value = resultOf(write, isConflict, base, rules);
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       return unmergeable(key, error);
@@ -221,6 +248,7 @@ function resultOf(
   { key, operation, onConflict, mergeBy }: Write,
   isConflict: boolean,
   base: ShardValue | undefined,
+  rules: RowRules,
 ): ShardValue | undefined {
   switch (operation.kind) {
     case "delete":
@@ -232,11 +260,11 @@ function resultOf(
     case "merge":
       return operation.steps.reduce<ShardValue | undefined>((value, { rows, keyColumn }) => {
         const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
-        return ShardValue.merge(value, rows, by, key);
+        return ShardValue.merge(value, rows, by, key, rules);
       }, base);
     case "put":
       return isConflict && onConflict === "append"
-        ? ShardValue.merge(base, operation.value, mergeBy, key)
+        ? ShardValue.merge(base, operation.value, mergeBy, key, rules)
         : ShardValue.of(operation.value);
   }
 }

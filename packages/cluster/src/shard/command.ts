@@ -25,8 +25,8 @@ export type Command =
    */
   | { readonly kind: "floors"; readonly gcFloor: CommitTimestamp; readonly idFloor: number }
   /**
-   * From now on the log may hold transactions of this version. Nodes that do not know it stop here, so that
-   * the leader has asked all of them before.
+   * Switches the feature version, which selects the rules for all later entries. Nodes that do not know it
+   * stop here, so all of them were asked before.
    */
   | { readonly kind: "rules"; readonly version: number }
   | ShiftCommand;
@@ -62,6 +62,10 @@ export type ShiftCommand =
       readonly versions: readonly ReceivedVersion[];
       /** With the last piece of a pass: every version up to this timestamp has come. */
       readonly upTo: CommitTimestamp | undefined;
+      /** In place of versions: bytes of a chunk that a later piece completes. From `WIDENING_VERSION` on. */
+      readonly fragment?: Uint8Array | undefined;
+      /** The fragment, or else the first chunk, continues this many bytes of earlier fragments. */
+      readonly afterBytes?: number | undefined;
     }
   /** To the taker: everything has come, and it owns the keys from now on. */
   | {

@@ -36,6 +36,7 @@ export {
 } from "./state-machine.ts";
 export {
   type Commitment,
+  LATEST_VERSION,
   MERGE_VERSION,
   type MergeBy,
   type MergeStep,
@@ -48,6 +49,7 @@ export {
   type RowsStep,
   type ShardTransaction,
   type VersionIdentity,
+  WIDENING_VERSION,
   type Write,
 } from "./transaction.ts";
 export { type Validation, type ValidationResult, validate } from "./validate.ts";

@@ -145,7 +145,9 @@ export class LockTable {
 
   #write(key: string, holder: TransactionId): void {
     const locks = this.#locksOf(key);
-    if (locks.writer !== undefined) throw violated("TX-7", `one writer a key: ${key}`);
+    // A transaction may name a row several times.
+    const isHeld = locks.writer !== undefined && compareTransactionIds(locks.writer, holder) !== 0;
+    if (isHeld) throw violated("TX-7", `one writer a key: ${key}`);
     locks.writer = holder;
     this.#written.add(key);
   }

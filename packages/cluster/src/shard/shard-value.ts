@@ -10,9 +10,13 @@
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import {
   appendRows,
+  assertSchemaFits,
+  decodeBatches,
   deleteRows,
   encodeBatches,
   findRows,
+  fromChunks,
+  hasDictionaries,
   type KeyValue,
   mergeToBatch,
   rowCount,
@@ -20,10 +24,21 @@ import {
   toBatch,
   xxHash32,
 } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import { violated } from "../errors.ts";
 import { changedRows, decodeRows, keysOfChange, type RowsChange } from "./rows-change.ts";
-import { changeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
-import type { MergeBy } from "./transaction.ts";
+import { changeChunk, mergeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
+import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
+import { partsByRows, partsBySize } from "./tables/table-parts.ts";
+import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
+
+/** The rules by which rows are combined. */
+export interface RowRules {
+  /** The feature version of the shard. */
+  readonly version: number;
+  /** Whether the shard is about to vote. Rows that it has accepted before are never refused (TX-40). */
+  readonly isVote?: boolean;
+}
 
 /** An error in the rows themselves, which every replica meets alike. */
 export class RowError extends Error {
@@ -46,16 +61,12 @@ interface Chunks {
 }
 
 /**
- * The changes of a table are replaced by the whole table once they have this many bytes, and this many for
- * each row. So that costs little for each change, and the chunks take little more room than the table.
+ * The changes of a table are replaced by the whole table once they have this many bytes, this many for each
+ * row, and from `WIDENING_VERSION` on as many as the table. So that costs little for each change, and the
+ * chunks take about twice the room of the table at most.
  */
 const CHANGES_BYTES_MIN = 2 ** 16;
 const CHANGES_BYTES_A_ROW = 64;
-/**
- * The most rows of a `table` chunk. Each chunk has to fit into an entry of the log, and all replicas have to
- * divide a table alike.
- */
-const TABLE_ROWS = 4096;
 
 export class ShardValue {
   readonly #chunks: Chunks;
@@ -69,6 +80,8 @@ export class ShardValue {
   readonly keyColumn: string | undefined;
   /** How many bytes of changes there are behind the columns of the table. */
   readonly #changesBytes: number;
+  /** The size of the other chunks, equal on every replica. */
+  readonly #columnsBytes: number;
   /** Whether some of the chunks are no Arrow streams. */
   readonly isTable: boolean;
   /** Whether the chunks took the place of others, and nothing has changed since. */
@@ -80,6 +93,9 @@ export class ShardValue {
   #changedFrom: number | undefined = undefined;
   #changedKeys: ReadonlySet<KeyValue> | undefined;
   #rows: Uint8Array | undefined;
+  #hasDictionaries: boolean | undefined;
+  /** Used only before `WIDENING_VERSION`, for values with dictionaries. */
+  #released: ReleasedDictionaries | undefined;
 
   private constructor(
     before: ShardValue | undefined,
@@ -101,9 +117,15 @@ export class ShardValue {
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
     this.byteLength = (before?.byteLength ?? 0) + last.length;
     this.hash = chunk?.kind === "table" ? chunk.hash : xxHash32(last, before?.hash);
-    this.keyColumn = chunk?.keyColumn ?? before?.keyColumn;
-    const changesBytes = before === undefined ? 0 : before.#changesBytes;
-    this.#changesBytes = changesBytes + (chunk?.kind === "change" ? last.length : 0);
+    this.keyColumn = (chunk?.kind === "merge" ? undefined : chunk?.keyColumn) ?? before?.keyColumn;
+    this.#changesBytes = chunk === undefined || chunk.kind === "table" ? 0 : last.length;
+    this.#columnsBytes = chunk === undefined ? last.length : chunk.kind === "table" ? chunk.size : 0;
+    if (before === undefined) return;
+    this.#changesBytes += before.#changesBytes;
+    this.#columnsBytes += before.#columnsBytes;
+    this.#hasDictionaries = before.#hasDictionaries;
+    // Otherwise each version that was read would keep its own copy of the table until it is purged.
+    before.#rows = undefined;
   }
 
   /**
@@ -135,10 +157,11 @@ export class ShardValue {
     let from = changedFrom;
     for (const chunk of chunks) {
       const before = value;
-      value = new ShardValue(before, chunk);
+      const read = readTableChunk(chunk);
+      value = new ShardValue(before, chunk, undefined, read);
       // The whole table takes the place of the version before, so that the chunks behind it are changes.
       if (value.#isWhole) from = value.chunkCount;
-      else isByKey &&= value.#changesBytes > before.#changesBytes && value.keyColumn === before.keyColumn;
+      else isByKey &&= read?.kind === "change" && value.keyColumn === before.keyColumn;
     }
     if (isByKey && !value.#isWhole) value.#changedFrom = from;
     return value;
@@ -156,6 +179,7 @@ export class ShardValue {
     rows: Uint8Array,
     by: MergeBy | undefined,
     key: string,
+    rules: RowRules = { version: ROWS_VERSION },
   ): ShardValue {
     const added = aboutRows(() => decodeRows(rows));
     if (base === undefined) {
@@ -168,11 +192,17 @@ export class ShardValue {
     }
     const before = base.decode();
     const column = keyColumnFor(by, added, before);
-    const batch = toBatch(added);
+    const batch = aboutRows(() => toBatch(added));
     const after = aboutRows(() => appendRows(before, batch, column, key));
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
-    if (column === undefined || isAppended) return new ShardValue(base, rows, after);
-    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash));
+    const released = base.#releasedBy(rules)?.put(before, batch, column);
+    assertReleasedAccepts(released, batch, rules, key);
+    if (column === undefined || isAppended) return new ShardValue(base, rows, after).#following(released);
+    if (rules.version >= WIDENING_VERSION) {
+      const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined });
+      return new ShardValue(base.#withoutManyChanges(rules), chunk, after);
+    }
+    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), rules, released);
     const merged = aboutRows(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
     return new ShardValue(undefined, encodeBatches([merged]));
   }
@@ -187,10 +217,11 @@ export class ShardValue {
     base: ShardValue | undefined,
     changes: readonly RowsChange[],
     key: string,
+    rules: RowRules = { version: LATEST_VERSION },
   ): ShardValue | undefined {
     const isByKey = base !== undefined && base.keyColumn === changes[0]?.keyColumn;
-    const start = isByKey ? base.#withoutManyChanges() : base;
-    const value = ShardValue.#changed(start, changes, key);
+    const start = isByKey ? base.#withoutManyChanges(rules) : base;
+    const value = ShardValue.#changed(start, changes, key, rules);
     if (isByKey) {
       value!.#changedFrom = start!.chunkCount;
       value!.#changedKeys = keysIn(changes);
@@ -204,8 +235,12 @@ export class ShardValue {
    * @param changes by the key column of this value
    * @throws RowError, ClusterError as `merge`
    */
-  with(changes: readonly RowsChange[], key: string): ShardValue {
-    const value = ShardValue.#changed(this, changes, key)!;
+  with(
+    changes: readonly RowsChange[],
+    key: string,
+    rules: RowRules = { version: LATEST_VERSION },
+  ): ShardValue {
+    const value = ShardValue.#changed(this, changes, key, rules)!;
     value.#changedFrom = this.#changedFrom;
     return value;
   }
@@ -214,13 +249,21 @@ export class ShardValue {
     base: ShardValue | undefined,
     changes: readonly RowsChange[],
     key: string,
+    rules: RowRules,
   ): ShardValue | undefined {
     let value = base;
     for (const change of changes) {
       const before = value?.decode();
-      const after = aboutRows(() => withChange(before, change, key));
-      if (after === undefined) continue;
-      value = new ShardValue(value, changeChunk(change), after, { kind: "change", ...change });
+      const earlier = value === undefined ? undefined : value.#releasedBy(rules);
+      const { released, rows } = aboutRows(() =>
+        withChange({ rows: before, released: earlier }, change, key),
+      );
+      if (rows === undefined) continue;
+      if (released !== undefined && change.put !== undefined) {
+        assertReleasedAccepts(released, changedRows(change.put), rules, key);
+      }
+      const chunk = { kind: "change", ...change } as const;
+      value = new ShardValue(value, changeChunk(change), rows, chunk).#following(released);
     }
     return value;
   }
@@ -243,10 +286,14 @@ export class ShardValue {
     return this.#chunksAfter(0);
   }
 
-  /** The value as Arrow streams alone, as clients get it. */
+  /**
+   * The value as Arrow streams alone, as clients get it. Chunks with dictionaries are combined here, because
+   * released clients cannot widen them.
+   */
   rows(): readonly Uint8Array[] {
-    if (!this.isTable) return this.chunks();
-    if (this.#isWhole) return this.chunks().map(rowsOfTable);
+    const isAsStored =
+      (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.#usesDictionaries());
+    if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
     this.#rows ??= encodeBatches([toBatch(this.decode())]);
     return [this.#rows];
   }
@@ -293,33 +340,62 @@ export class ShardValue {
   #decodeOnto(base: ShardValue | undefined): StoredValue {
     const chunks = this.#chunksAfter(base?.chunkCount ?? 0);
     try {
-      return chunks.reduce(withChunk, base === undefined ? undefined : base.#decoded)!;
+      return withChunks(base === undefined ? undefined : base.#decoded, chunks);
     } catch (error) {
       // If the bytes are still those that were logged, every replica finds the same fault in them. Otherwise
       // only this replica is damaged.
       if (hashOf(chunks, base?.hash) !== this.hash)
         throw violated("TX-2", "the bytes of a value have changed");
+      // Replicas that have kept the decoded rows would vote differently from this one.
+      if (this.isTable && isKhonsuError(error)) {
+        throw violated("TX-41", `rows that were accepted cannot be combined again: ${error.message}`);
+      }
       throw isKhonsuError(error) ? new RowError(error) : error;
     }
   }
 
-  /** This value, or the same with its rows in one chunk if there are many changes. */
-  #withoutManyChanges(): ShardValue {
-    const isMany =
-      this.#changesBytes >= CHANGES_BYTES_MIN &&
-      this.#changesBytes >= CHANGES_BYTES_A_ROW * rowCount(this.decode());
-    return isMany ? this.#asTable(this.decode(), this.hash) : this;
+  #usesDictionaries(): boolean {
+    this.#hasDictionaries ??=
+      this.#decoded === undefined
+        ? startsWithDictionaries(this.chunks())
+        : hasDictionaries(this.#decoded.schema);
+    return this.#hasDictionaries;
   }
 
-  #asTable(rows: StoredValue, hash: number): ShardValue {
+  /** Undefined if these rules refuse nothing because of dictionaries. */
+  #releasedBy({ version }: RowRules): ReleasedDictionaries | undefined {
+    if (version >= WIDENING_VERSION || !this.#usesDictionaries()) return undefined;
+    this.#released ??= aboutRows(() => releasedAfter(this.chunks()));
+    return this.#released;
+  }
+
+  #following(released: ReleasedDictionaries | undefined): this {
+    this.#released = released;
+    return this;
+  }
+
+  /** This value, or the same as `table` chunks if there are many changes. */
+  #withoutManyChanges(rules: RowRules): ShardValue {
+    const isMany =
+      this.#changesBytes >= CHANGES_BYTES_MIN &&
+      this.#changesBytes >= CHANGES_BYTES_A_ROW * rowCount(this.decode()) &&
+      (rules.version < WIDENING_VERSION || this.#changesBytes >= this.#columnsBytes);
+    return isMany ? this.#asTable(this.decode(), this.hash, rules, this.#releasedBy(rules)) : this;
+  }
+
+  #asTable(
+    rows: StoredValue,
+    hash: number,
+    { version }: RowRules,
+    released: ReleasedDictionaries | undefined,
+  ): ShardValue {
     const { keyColumn } = this;
-    const batch = toBatch(rows);
+    const table = toBatch(rows);
+    const compacted = released?.compacted();
+    const parts = version >= WIDENING_VERSION ? partsBySize(table) : partsByRows(table, compacted?.carrier);
     let value: ShardValue | undefined;
-    for (let at = 0; at === 0 || at < batch.numRows; at += TABLE_ROWS) {
-      const part = encodeBatches([batch.slice(at, at + TABLE_ROWS)]);
-      value = new ShardValue(value, tableChunk({ keyColumn, hash, rows: part }), rows);
-    }
-    return value!;
+    for (const part of parts) value = new ShardValue(value, tableChunk({ keyColumn, hash, ...part }), rows);
+    return value!.#following(compacted);
   }
 
   #chunksAfter(count: number): readonly Uint8Array[] {
@@ -331,21 +407,82 @@ export class ShardValue {
   }
 }
 
-function withChunk(value: StoredValue | undefined, chunk: Uint8Array): StoredValue | undefined {
-  const read = readTableChunk(chunk);
-  if (read?.kind === "change") return withChange(value, read, "");
-  const rows = toBatch(decodeRows(read?.rows ?? chunk));
-  return value === undefined ? rows : appendRows(value, rows, undefined, "");
+/** Decoded rows, and their dictionaries by the earlier rules if these are followed. */
+interface Decoded {
+  readonly rows: StoredValue | undefined;
+  readonly released: ReleasedDictionaries | undefined;
 }
 
-function withChange(
-  value: StoredValue | undefined,
-  { deleted, keyColumn, put }: RowsChange,
+/** The leading Arrow streams of a value are combined at once, which is faster with dictionaries. */
+function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): StoredValue {
+  const leading: RecordBatch[] = [];
+  for (const chunk of base === undefined ? chunks : []) {
+    const read = readTableChunk(chunk);
+    if (read !== undefined && read.kind !== "table") break;
+    leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
+  }
+  const rows = leading.length === 0 ? base : fromChunks(leading);
+  return chunks.slice(leading.length).reduce<Decoded>(withChunk, { rows, released: undefined }).rows!;
+}
+
+function releasedAfter(chunks: readonly Uint8Array[]): ReleasedDictionaries {
+  let decoded: Decoded = { rows: undefined, released: undefined };
+  for (const chunk of chunks) {
+    const { released, rows } = withChunk(decoded, chunk);
+    decoded = { rows, released: released ?? ReleasedDictionaries.of(toBatch(rows!)) };
+  }
+  return decoded.released!;
+}
+
+function withChunk(before: Decoded, chunk: Uint8Array): Decoded {
+  const read = readTableChunk(chunk);
+  if (read !== undefined && read.kind !== "table") return withChange(before, read, "");
+  const added = toBatch(decodeRows(read?.rows ?? chunk));
+  const rows = appendRows(before.rows, added, undefined, "");
+  return { rows, released: before.released?.put(before.rows!, added, undefined) };
+}
+
+function withChange(before: Decoded, { deleted, keyColumn, put }: RowsChange, key: string): Decoded {
+  let { released, rows } = before;
+  if (put !== undefined) {
+    const batch = changedRows(put);
+    const table = rows;
+    rows = appendRows(table, batch, keyColumn, key);
+    released = released?.put(table!, batch, keyColumn);
+  }
+  if (rows !== undefined && deleted !== undefined) {
+    const keys = changedRows(deleted);
+    const table = rows;
+    rows = deleteRows(table, keys, keyColumn, key);
+    released = released?.deleted(table, keys, keyColumn);
+  }
+  return { rows, released };
+}
+
+/** TX-43. @throws RowError if the shard votes, and the releases of its feature version refuse the rows */
+function assertReleasedAccepts(
+  released: ReleasedDictionaries | undefined,
+  rows: RecordBatch,
+  { isVote }: RowRules,
   key: string,
-): StoredValue | undefined {
-  const after = put === undefined ? value : appendRows(value, changedRows(put), keyColumn, key);
-  if (after === undefined || deleted === undefined) return after;
-  return deleteRows(after, changedRows(deleted), keyColumn, key);
+): void {
+  if (released === undefined || isVote !== true) return;
+  aboutRows(() => assertSchemaFits(released.schema, rows.schema, key));
+  if (!released.isOverflowed) return;
+  const message = `Cannot add rows to ${JSON.stringify(key)}: a dictionary has too many values for its indices`;
+  throw new RowError(new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message));
+}
+
+/** False for bytes that are not rows: the client reports these. */
+function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
+  const read = readTableChunk(first!);
+  const rows = read?.kind === "table" ? read.rows : (read?.put ?? first!);
+  try {
+    return hasDictionaries(decodeBatches(rows)[0]!.schema);
+  } catch (error) {
+    if (isKhonsuError(error)) return false;
+    throw error;
+  }
 }
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {

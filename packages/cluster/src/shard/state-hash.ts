@@ -17,9 +17,11 @@ import type { ShardStateMachine } from "./state-machine.ts";
  * the size of values.
  */
 export function stateHash(shard: ShardStateMachine): number {
-  const { clock, gcFloor, table, resolved, shifting, entries } = shard.checkpoint();
+  const { clock, gcFloor, table, resolved, rules, shifting, fragments = [], entries } = shard.checkpoint();
   const digest = new Digest();
   digest.numbers(shard.shard, clock, gcFloor, table.floor);
+  if (rules !== undefined) digest.numbers(rules);
+  for (const fragment of fragments) digest.bytes(fragment);
   if (shifting !== undefined) digest.bytes(encode(shiftingState, shifting));
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   for (const entry of table.entries) {

@@ -24,8 +24,17 @@ import { footprintOf } from "./footprint.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import type { DroppedRows } from "./row-conflicts.ts";
+import type { RowsChange } from "./rows-change.ts";
+import { RowError, type ShardValue } from "./shard-value.ts";
 import { AT_REST, Shifting, type ShiftingState } from "./shifting.ts";
-import { type Commitment, MERGE_VERSION, mergeCommitments, type ShardTransaction } from "./transaction.ts";
+import { Fragments } from "./tables/fragments.ts";
+import {
+  type Commitment,
+  LATEST_VERSION,
+  MERGE_VERSION,
+  mergeCommitments,
+  type ShardTransaction,
+} from "./transaction.ts";
 import { type RestoredVersion, Versions } from "./versions.ts";
 
 export type ShardStatus = Status<Commitment, Refusal>;
@@ -81,6 +90,8 @@ export interface ShardCheckpoint {
   readonly rules?: number | undefined;
   /** Undefined: no key of the shard was ever shifted. */
   readonly shifting?: ShiftingState | undefined;
+  /** The leading bytes of a chunk that is arriving. Undefined: none. */
+  readonly fragments?: readonly Uint8Array[] | undefined;
   readonly entries: readonly CheckpointEntry[];
 }
 
@@ -115,6 +126,7 @@ export class ShardStateMachine {
   readonly shifting: Shifting;
   readonly #table: OutcomeTable<ShardTransaction, Commitment, Refusal>;
   readonly #prepared = new TransactionMap<Prepared>();
+  readonly #fragments: Fragments;
   #clock: CommitTimestamp;
   #rules: number;
   /** The result of certifying the entry that is being applied. */
@@ -132,6 +144,7 @@ export class ShardStateMachine {
     this.shard = shard;
     this.#clock = checkpoint?.clock ?? START;
     this.#rules = checkpoint?.rules ?? MERGE_VERSION;
+    this.#fragments = new Fragments(checkpoint?.fragments);
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
     this.shifting = new Shifting(shard, checkpoint?.shifting);
@@ -150,7 +163,7 @@ export class ShardStateMachine {
     return this.#clock;
   }
 
-  /** The highest version of transactions that the log may hold (TX-38). It never falls. */
+  /** The feature version, which selects the rules and what the log may hold (TX-38). It never falls. */
   get rules(): number {
     return this.#rules;
   }
@@ -225,7 +238,7 @@ export class ShardStateMachine {
         for (const item of command.items) this.#table.apply({ kind: "acknowledge", ...item });
         return NOTHING;
       case "rules":
-        this.#rules = Math.max(this.#rules, command.version);
+        this.#switchRules(command.version);
         return NOTHING;
       case "give":
       case "withdraw":
@@ -261,7 +274,36 @@ export class ShardStateMachine {
     const table = this.#table.snapshot();
     const rules = this.#rules === MERGE_VERSION ? undefined : this.#rules;
     const gcFloor = versions.floor;
-    return { shard, clock, gcFloor, table, resolved, rules, shifting, entries: versions.capture() };
+    const fragments = this.#fragments.parts.length === 0 ? undefined : this.#fragments.parts;
+    return {
+      shard,
+      clock,
+      gcFloor,
+      table,
+      resolved,
+      rules,
+      shifting,
+      fragments,
+      entries: versions.capture(),
+    };
+  }
+
+  /**
+   * Prepared transactions keep their votes. Their values are made again, so that they have the chunks that a
+   * replica makes when it restores them from a later checkpoint (TX-41).
+   */
+  #switchRules(version: number): void {
+    if (version <= this.#rules) return;
+    if (version > LATEST_VERSION) {
+      const message = `Cannot apply: the shard switches to feature version ${version}, this node knows ${LATEST_VERSION}`;
+      throw new ClusterError("KHONSU_ENTRY_UNSUPPORTED", message);
+    }
+    this.#rules = version;
+    for (const prepared of [...this.#prepared.values()]) {
+      const certified = resolveWrites(prepared.transaction, prepared, this.versions, { version });
+      if (certified.kind !== "certified") throw cannotApply(certified.key, certified.code);
+      this.#prepared.set(prepared.id, { ...prepared, installs: certified.installs });
+    }
   }
 
   #shift(command: ShiftCommand): void {
@@ -273,6 +315,7 @@ export class ShardStateMachine {
         break;
       case "withdraw":
         shifting.withdraw(command.shift, command.round);
+        if (shifting.state.coming === undefined) this.#fragments.clear();
         versions.sort(shifting.standings());
         break;
       case "receive":
@@ -306,13 +349,14 @@ export class ShardStateMachine {
     const { shifting, versions } = this;
     const { attempt, layout, piece, shift, upTo } = command;
     const isFirstPass = piece === 1 || shifting.state.coming?.upTo === 0;
+    if (!this.#fragments.isContinuedBy(command)) return;
     if (!shifting.receive(shift, attempt, piece, layout, upTo)) return;
     if (piece === 1) {
       versions.sort(shifting.standings());
       // SH-6: nothing may be left of an earlier attempt, or of the time when the shard had these keys.
       versions.removeOthers();
     }
-    for (const version of command.versions) versions.receive(version);
+    for (const version of this.#fragments.take(command)) versions.receive(version);
     if (isFirstPass && upTo !== undefined) versions.expectNews(upTo);
   }
 
@@ -375,13 +419,21 @@ export class ShardStateMachine {
     const installed = installs.map((install) => {
       const { changes, key } = install;
       if (isPrepared && changes !== undefined) {
-        return { ...install, value: this.versions.change(key, timestamp, changes) };
+        return { ...install, value: this.#change(key, timestamp, changes) };
       }
       this.versions.install(key, timestamp, install.value);
       return install;
     });
     this.#raiseClock(timestamp);
     return { timestamp, participants: prepared?.participants ?? participants, installs: installed };
+  }
+
+  #change(key: string, timestamp: CommitTimestamp, changes: readonly RowsChange[]): ShardValue | undefined {
+    try {
+      return this.versions.change(key, timestamp, changes, { version: this.#rules });
+    } catch (error) {
+      throw error instanceof RowError ? cannotApply(key, error.message) : error;
+    }
   }
 
   /**
@@ -395,7 +447,14 @@ export class ShardStateMachine {
     }
     const timestamp = assignTimestamp(transaction, this.#clock);
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
-    const verdict = certify(transaction, { versions: this.versions, locks: this.locks, clock: this.#clock });
+    const { locks, versions } = this;
+    const verdict = certify(transaction, {
+      versions,
+      locks,
+      clock: this.#clock,
+      rules: this.#rules,
+      installsOf: this.#installsOf,
+    });
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
     this.#certified = verdict;
     const own = { timestamp, ignored: verdict.ignored };
@@ -403,6 +462,8 @@ export class ShardStateMachine {
     this.#raiseClock(value.timestamp);
     return { kind: "yes", value };
   }
+
+  readonly #installsOf = (id: TransactionId): readonly Install[] => this.#prepared.get(id)!.installs;
 
   #hold(
     { id, participants, request: transaction, value: { timestamp } }: Voted,
@@ -421,7 +482,9 @@ export class ShardStateMachine {
     for (const entry of this.#table.unfinished()) {
       if (entry.state !== "prepared") continue;
       const { keys: conflicts = [], rows: dropped = [] } = known.get(formatTransactionId(entry.id)) ?? {};
-      const certified = resolveWrites(entry.request, { conflicts, dropped }, this.versions);
+      const certified = resolveWrites(entry.request, { conflicts, dropped }, this.versions, {
+        version: this.#rules,
+      });
       this.#hold(entry, certified.kind === "certified" ? certified : undefined);
     }
   }
@@ -438,4 +501,8 @@ export class ShardStateMachine {
   #raiseClock(timestamp: CommitTimestamp): void {
     if (timestamp > this.#clock) this.#clock = timestamp;
   }
+}
+
+function cannotApply(key: string, reason: string): ClusterError {
+  return violated("TX-40", `rows of ${key} that the shard has voted for cannot be applied: ${reason}`);
 }

@@ -25,7 +25,8 @@ export class Superseded {
   add(version: Version<ShardValue>): void {
     const { value } = version;
     const next = version.newer?.value;
-    const isReplaced = next === undefined || (next !== value && next.chunkCount === 1);
+    const isReplaced =
+      next === undefined || (next !== value && (next.chunkCount === 1 || isCompacted(value, next)));
     const size = isReplaced ? (value?.byteLength ?? 0) : 0;
     this.#versions.push(version);
     this.#sizes.push(size);
@@ -59,6 +60,11 @@ export class Superseded {
     }
     return version;
   }
+}
+
+/** Whether `next` has the rows of the table in new chunks. */
+function isCompacted(value: ShardValue | undefined, next: ShardValue): boolean {
+  return value !== undefined && next.isTable && next.chunksBehind(value) === undefined;
 }
 
 /**

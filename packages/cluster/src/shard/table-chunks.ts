@@ -1,12 +1,13 @@
 /**
  * The chunks of a table whose rows are changed by key. A value is a list of chunks. Most are Arrow IPC bytes,
- * whose rows follow each other. Two other kinds begin with a mark that no Arrow stream begins with:
+ * whose rows follow each other. Three other kinds begin with a mark that no Arrow stream begins with:
  *
  * - A change has the rows that one commit put and the keys that it deleted.
+ * - A merge has rows that replace those with their keys, and counts as a write of the whole value.
  * - A table has rows of the chunks whose place it took, and their hash. Replicas may write its rows in
  *   different bytes, so the hash cannot be computed from them. A large table has several such chunks.
  */
-import { bytes, type Codec, fixed32, optional, presentBytes, record } from "../wire/codec.ts";
+import { bytes, type Codec, fixed32, optional, presentBytes, record, uint } from "../wire/codec.ts";
 import { decode, encode, text } from "../wire/fields.ts";
 import type { RowsChange } from "./rows-change.ts";
 
@@ -16,9 +17,12 @@ export interface WholeTable {
   readonly hash: number;
   /** A result of `encodeBatches`. */
   readonly rows: Uint8Array;
+  /** The logical size of the rows in bytes, equal on every replica. 0 before `WIDENING_VERSION`. */
+  readonly size: number;
 }
 
 const CHANGE_MARK = Uint8Array.of(0x4b, 0x52, 0x4f, 0x57);
+const MERGE_MARK = Uint8Array.of(0x4b, 0x4d, 0x52, 0x47);
 const TABLE_MARK = Uint8Array.of(0x4b, 0x54, 0x41, 0x42);
 
 export const rowsChange: Codec<RowsChange> = record<RowsChange>("a change of rows", {
@@ -31,14 +35,19 @@ const table: Codec<WholeTable> = record<WholeTable>("a table", {
   keyColumn: optional(text(1)),
   hash: fixed32(2),
   rows: bytes(3),
+  size: uint(4),
 });
 
 export type TableChunk =
-  | ({ readonly kind: "change" } & RowsChange)
+  | ({ readonly kind: "change" | "merge" } & RowsChange)
   | ({ readonly kind: "table" } & WholeTable);
 
 export function changeChunk(value: RowsChange): Uint8Array {
   return encode(rowsChange, value, CHANGE_MARK);
+}
+
+export function mergeChunk(value: RowsChange): Uint8Array {
+  return encode(rowsChange, value, MERGE_MARK);
 }
 
 export function tableChunk(value: WholeTable): Uint8Array {
@@ -54,6 +63,7 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   const body = chunk.subarray(CHANGE_MARK.length);
   try {
     if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(rowsChange, body) };
+    if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(rowsChange, body) };
     if (hasMark(chunk, TABLE_MARK)) return { kind: "table", ...decode(table, body) };
   } catch {
     return undefined;

@@ -87,6 +87,23 @@ export const MERGE_VERSION = 1;
  */
 export const ROWS_VERSION = 2;
 
+/**
+ * The feature version from which dictionaries widen instead of refusing rows, tables are stored in chunks
+ * that are bounded in bytes, and a key migration sends large chunks in fragments. Transactions are encoded as
+ * before.
+ */
+export const WIDENING_VERSION = 3;
+
+/** The highest feature version that this code knows. */
+export const LATEST_VERSION = WIDENING_VERSION;
+
+/** Whether the shard may have to combine rows of the transaction with committed ones. */
+export function mergesRows({ writes }: ShardTransaction): boolean {
+  return writes.some(
+    ({ onConflict, operation: { kind } }) => kind === "merge" || kind === "rows" || onConflict === "append",
+  );
+}
+
 export function versionOf({ rows, writes }: ShardTransaction): number {
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")
     ? ROWS_VERSION

@@ -19,10 +19,10 @@ import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
 import { News, type RecentCommits } from "./news.ts";
 import type { RowsChange } from "./rows-change.ts";
-import { ShardValue } from "./shard-value.ts";
+import { type RowRules, ShardValue } from "./shard-value.ts";
 import type { Standing, Standings } from "./shifting.ts";
 import { Superseded } from "./superseded.ts";
-import type { VersionIdentity } from "./transaction.ts";
+import { LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
 
 export interface RestoredVersion {
   readonly key: string;
@@ -290,11 +290,16 @@ export class Versions {
    *
    * @returns the value of the version at `timestamp`
    */
-  change(key: string, timestamp: CommitTimestamp, changes: readonly RowsChange[]): ShardValue | undefined {
+  change(
+    key: string,
+    timestamp: CommitTimestamp,
+    changes: readonly RowsChange[],
+    rules: RowRules = { version: LATEST_VERSION },
+  ): ShardValue | undefined {
     const chain = this.#store.obtain(key);
     let below: Version<ShardValue> | undefined = chain.newest;
     if (below.timestamp < timestamp) {
-      const value = ShardValue.change(below.value, changes, key);
+      const value = ShardValue.change(below.value, changes, key, rules);
       this.install(key, timestamp, value);
       return value;
     }
@@ -305,15 +310,15 @@ export class Versions {
     let base: Version<ShardValue>;
     if (oldest >= 0 || below?.timestamp === timestamp) {
       base = oldest >= 0 ? above[oldest]! : below!;
-      this.#replace(base, base.value!.with(changes, key));
+      this.#replace(base, base.value!.with(changes, key, rules));
     } else {
-      base = this.#insert(below, above.at(-1)!, timestamp, changes);
+      base = this.#insert(below, above.at(-1)!, timestamp, changes, rules);
     }
     const { value } = base;
     for (const version of above.slice(0, oldest < 0 ? undefined : oldest).reverse()) {
       const own = version.value?.changes();
       if (own === undefined) throw violated("TX-39", `${key} was written while rows of it were prepared`);
-      this.#replace(version, ShardValue.change(base.value, own, key));
+      this.#replace(version, ShardValue.change(base.value, own, key, rules));
       base = version;
     }
     return value;
@@ -324,9 +329,15 @@ export class Versions {
     newer: Version<ShardValue>,
     timestamp: CommitTimestamp,
     changes: readonly RowsChange[],
+    rules: RowRules,
   ): Version<ShardValue> {
     const { chain, key } = newer;
-    const version = new Version(chain, timestamp, ShardValue.change(older?.value, changes, key), older);
+    const version = new Version(
+      chain,
+      timestamp,
+      ShardValue.change(older?.value, changes, key, rules),
+      older,
+    );
     version.newer = newer;
     version.overwrittenAt = newer.timestamp;
     newer.older = version;

@@ -25,7 +25,8 @@ import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { digestOf } from "./digest.ts";
 import type { MigrationStep } from "./migration-progress.ts";
-import { toPieces } from "./pieces.ts";
+import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPieces } from "./pieces.ts";
+import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
   /** The replica of the giver on this node, which leads. */
@@ -39,6 +40,8 @@ export interface CopyOptions {
   readonly onProgress?: ((step: MigrationStep) => void) | undefined;
   /** The pause after each piece while clients write little, in milliseconds. Default 30. */
   readonly pieceMs?: number;
+  /** The most bytes of values in one entry of the taker's log. Default 256 KiB. */
+  readonly pieceBytes?: number | undefined;
 }
 
 /** The keys are given once a pass is as short as this, in milliseconds. */
@@ -77,11 +80,15 @@ class Copy {
   readonly #options: CopyOptions;
   readonly #keys: KeyMap;
   readonly #shift: ReturnType<typeof shiftOf>;
+  readonly #target: TargetVersion;
+  readonly #pieceBytes: number;
 
   constructor(options: CopyOptions) {
     this.#options = options;
     this.#keys = new KeyMap(options.layout);
     this.#shift = shiftOf(options);
+    this.#target = new TargetVersion(options.shards, this.#shift.taker);
+    this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
   /** The giver's log may tell of a cancellation before the directory on this node does. */
@@ -147,8 +154,9 @@ class Copy {
     }
     const before = isContinued ? known.pieces : 0;
     let pieces = before;
-    const send = async (versions: readonly ReceivedVersion[], isLast: boolean): Promise<boolean> => {
+    const send = async (piece: Piece, isLast: boolean): Promise<boolean> => {
       giver.leases.renew(after ?? upTo, runtime.now());
+      await this.#target.inherit(giver.log.machine.rules);
       pieces++;
       const command: ShiftCommand = {
         kind: "receive",
@@ -156,26 +164,37 @@ class Copy {
         attempt,
         piece: pieces,
         layout: pieces === 1 ? layout : undefined,
-        versions,
+        ...piece,
         upTo: isLast ? upTo : undefined,
       };
-      const { digest } = await this.#tell(command);
       const encoded = encodeCommand(command);
+      const { digest } = await this.#tell(command);
       if (!isGiven) giver.brake.copied(encoded.length, this.#isWanted);
       // SH-7: a former leader may have sent other versions under the same number.
       return digest === xxHash32(encoded, 0);
     };
     for (const versions of this.#versionsAfter(after, upTo)) {
-      if (this.#options.isOver() || !(await send(versions, false))) return undefined;
-      // SH-21: while the keys cannot be given, clients may write enough for any number of passes.
-      const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
-      if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
-        this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
-      if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
+      for (const piece of await this.#piecesOf(versions)) {
+        if (this.#options.isOver() || !(await send(piece, false))) return undefined;
+        // SH-21: while the keys cannot be given, clients may write enough for any number of passes.
+        const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
+        if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
+          this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
+        if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
+      }
     }
     // SH-6: a floor that was proposed before the lease may have come meanwhile.
     if (after !== undefined && after < machine.versions.floor) return undefined;
-    return (await send([], true)) ? { attempt, pieces, now: pieces - before } : undefined;
+    return (await send({ versions: [] }, true)) ? { attempt, pieces, now: pieces - before } : undefined;
+  }
+
+  /** TX-42. While older nodes are members, a large chunk travels whole, and may exceed their limit. */
+  async #piecesOf(versions: readonly ReceivedVersion[]): Promise<readonly Piece[]> {
+    const isLarge = isOversized(versions, this.#pieceBytes);
+    if (isLarge && !(await this.#target.takesFragments())) return [{ versions }];
+    const pieces = isLarge ? [...toFragments(versions, this.#pieceBytes)] : [{ versions }];
+    for (const piece of pieces) assertWithin(piece, this.#pieceBytes);
+    return pieces;
   }
 
   *#versionsAfter(
@@ -184,12 +203,12 @@ class Copy {
   ): Generator<ReceivedVersion[], void> {
     const { versions } = this.#options.giver.log.machine;
     if (after !== undefined) {
-      yield* toPieces(versions.everythingAfter(after, this.#isWanted), after, upTo);
+      yield* toPieces(versions.everythingAfter(after, this.#isWanted), after, upTo, this.#pieceBytes);
       return;
     }
     const capture = versions.capture();
     try {
-      yield* toPieces(this.#wanted(capture), after, upTo);
+      yield* toPieces(this.#wanted(capture), after, upTo, this.#pieceBytes);
     } finally {
       capture.return();
     }

@@ -1,14 +1,23 @@
-/** Versions of keys in pieces that fit into log entries. */
+/** Versions of keys in pieces that fit into log entries (TX-42). */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
-import type { ReceivedVersion } from "../shard/command.ts";
+import { violated } from "../errors.ts";
+import type { ReceivedVersion, ShiftCommand } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
 
-/** A piece is sent once it has this many bytes. One chunk of a value may be larger. */
-const PIECE_BYTES = 256 * 1024;
-/** The bytes of a version besides its value, roughly. */
-const OVERHEAD_BYTES = 64;
+/** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
+export const PIECE_BYTES = 256 * 1024;
+/** At least the encoded bytes of a version without its key and chunks, and of a chunk without its bytes. */
+const VERSION_BYTES = 64;
+const CHUNK_BYTES = 8;
+/** The most bytes that a UTF-16 unit of a key takes. */
+const KEY_UNIT_BYTES = 3;
+
+/** The data of one `receive` entry. */
+export type Piece = Pick<Extract<ShiftCommand, { kind: "receive" }>, "versions" | "fragment" | "afterBytes">;
 
 /**
+ * The versions in lists of at most `bytesMax`. A larger chunk is alone in its list.
+ *
  * @param versions those of one key in order
  * @param after all versions up to here were sent before; undefined: none was
  */
@@ -16,6 +25,7 @@ export function* toPieces(
   versions: Iterable<Version<ShardValue>>,
   after: CommitTimestamp | undefined,
   upTo: CommitTimestamp,
+  bytesMax: number,
 ): Generator<ReceivedVersion[], void> {
   let piece: ReceivedVersion[] = [];
   let bytes = 0;
@@ -24,22 +34,54 @@ export function* toPieces(
     if (version.timestamp > upTo) continue;
     const hasBase = after !== undefined || lastKey === version.key;
     lastKey = version.key;
-    for (const part of toParts(version, hasBase)) {
+    for (const part of toParts(version, hasBase, bytesMax)) {
+      const size = sizeOf(part);
+      if (piece.length > 0 && bytes + size > bytesMax) {
+        yield piece;
+        piece = [];
+        bytes = 0;
+      }
       piece.push(part);
-      bytes += OVERHEAD_BYTES + 2 * part.key.length + sizeOf(part.chunks ?? []);
-      if (bytes < PIECE_BYTES) continue;
-      yield piece;
-      piece = [];
-      bytes = 0;
+      bytes += size;
     }
   }
   if (piece.length > 0) yield piece;
+}
+
+/** Whether a result of `toPieces` has a chunk of more than `bytesMax`. */
+export function isOversized([first]: readonly ReceivedVersion[], bytesMax: number): boolean {
+  return (first?.chunks?.[0]?.length ?? 0) > bytesMax;
+}
+
+/** An oversized result of `toPieces` as fragments, followed by its version with the rest of the chunk. */
+export function* toFragments(
+  [version]: readonly ReceivedVersion[],
+  bytesMax: number,
+): Generator<Piece, void> {
+  const chunk = version!.chunks![0]!;
+  let at = 0;
+  for (; chunk.length - at > bytesMax; at += bytesMax) {
+    yield {
+      versions: [],
+      fragment: chunk.subarray(at, at + bytesMax),
+      afterBytes: at === 0 ? undefined : at,
+    };
+  }
+  yield { versions: [{ ...version!, chunks: [chunk.subarray(at)] }], afterBytes: at };
+}
+
+/** @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the piece has more than `bytesMax` bytes of values */
+export function assertWithin({ fragment, versions }: Piece, bytesMax: number): void {
+  let bytes = fragment?.length ?? 0;
+  for (const { chunks = [] } of versions) for (const { length } of chunks) bytes += length;
+  if (bytes > bytesMax) throw violated("TX-42", `a piece has ${bytes} bytes, and the limit is ${bytesMax}`);
 }
 
 /** @param hasBase whether the version before this one was sent, if it is still here */
 function* toParts(
   { key, older, timestamp, value }: Version<ShardValue>,
   hasBase: boolean,
+  bytesMax: number,
 ): Generator<ReceivedVersion, void> {
   if (value === undefined) {
     yield { key, timestamp, behind: 0, chunks: undefined };
@@ -48,17 +90,19 @@ function* toParts(
   const base = hasBase && older?.overwrittenAt === timestamp ? older.value : undefined;
   const added = base === undefined ? undefined : value.chunksBehind(base);
   const chunks = added ?? value.chunks();
-  let behind = value.chunkCount - chunks.length;
-  let from = 0;
-  for (let to = 1; to <= chunks.length; to++) {
-    if (to < chunks.length && sizeOf(chunks.slice(from, to + 1)) <= PIECE_BYTES) continue;
-    yield { key, timestamp, behind, chunks: chunks.slice(from, to) };
-    behind += to - from;
-    from = to;
+  const behind = value.chunkCount - chunks.length;
+  let [from, bytes] = [0, 0];
+  for (const [at, { length }] of chunks.entries()) {
+    if (at > from && bytes + CHUNK_BYTES + length > bytesMax) {
+      yield { key, timestamp, behind: behind + from, chunks: chunks.slice(from, at) };
+      [from, bytes] = [at, 0];
+    }
+    bytes += CHUNK_BYTES + length;
   }
-  if (chunks.length === 0) yield { key, timestamp, behind, chunks };
+  yield { key, timestamp, behind: behind + from, chunks: chunks.slice(from) };
 }
 
-function sizeOf(chunks: readonly Uint8Array[]): number {
-  return chunks.reduce((sum, { length }) => sum + length, 0);
+function sizeOf({ chunks = [], key }: ReceivedVersion): number {
+  const chunkBytes = chunks.reduce((sum, { length }) => sum + CHUNK_BYTES + length, 0);
+  return VERSION_BYTES + KEY_UNIT_BYTES * key.length + chunkBytes;
 }

@@ -10,7 +10,7 @@ import type {
   ShardCapture,
   ShardCheckpoint,
 } from "../shard/state-machine.ts";
-import { MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import { toFrames } from "./checkpoint-frames.ts";
 import { CheckpointReader } from "./checkpoint-reader.ts";
 import {
@@ -23,8 +23,8 @@ import {
 import { encode } from "./fields.ts";
 import { WireWriter } from "./wire-writer.ts";
 
-/** The format is the version of the transactions that the log of the shard may hold. */
-export const FORMAT = ROWS_VERSION;
+/** The format is the feature version of the shard. */
+export const FORMAT = LATEST_VERSION;
 
 /** Records are collected up to this many bytes before they are handed on. */
 const PIECE_BYTES = 16 * 1024;
@@ -69,7 +69,7 @@ function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
 }
 
 function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
-  const { shard, clock, gcFloor, table, resolved, rules, shifting, entries } = checkpoint;
+  const { shard, clock, gcFloor, table, resolved, rules, shifting, fragments = [], entries } = checkpoint;
   const writer = new WireWriter(2 * PIECE_BYTES);
   const idFloor = table.floor < 0 ? undefined : table.floor;
   writeRecord(writer, {
@@ -80,6 +80,7 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     gcFloor,
     idFloor,
     shifting,
+    fragments,
   });
 
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));

@@ -66,7 +66,7 @@ export class CheckpointReader {
   end(): CheckpointRest {
     if (this.#header === undefined || !this.#isComplete) throw corrupt("it is cut short");
     if (!this.#bytes.isEmpty) throw corrupt("there is more behind its end");
-    const { format, shard, clock, gcFloor, idFloor = -1, shifting } = this.#header;
+    const { format, shard, clock, gcFloor, idFloor = -1, shifting, fragments } = this.#header;
     return {
       shard,
       clock,
@@ -75,6 +75,7 @@ export class CheckpointReader {
       resolved: this.#resolved,
       rules: format === MERGE_VERSION ? undefined : format,
       shifting,
+      fragments: fragments.length === 0 ? undefined : fragments,
     };
   }
 

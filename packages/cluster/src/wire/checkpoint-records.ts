@@ -20,8 +20,10 @@ import {
   nested,
   oneOf,
   optional,
+  presentBytes,
   presentUint,
   record,
+  repeated,
   single,
   uint,
   uint32,
@@ -44,6 +46,7 @@ export interface HeaderRecord {
   /** Undefined: no id is expired. */
   readonly idFloor: number | undefined;
   readonly shifting: ShiftingState | undefined;
+  readonly fragments: readonly Uint8Array[];
 }
 
 /** What is known of a transaction. */
@@ -98,6 +101,7 @@ const header: Codec<HeaderRecord> = record("a header", {
   gcFloor: uint(4),
   idFloor: optional(presentUint(5)),
   shifting: optional(nested(6, shiftingState)),
+  fragments: repeated(presentBytes(7)),
 } as { [K in keyof HeaderRecord]: Field<HeaderRecord[K]> });
 
 const droppedRows: Codec<DroppedRows> = record("dropped rows", {

@@ -3,12 +3,14 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { ClusterError } from "../errors.ts";
 import type { Command } from "../shard/command.ts";
-import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
+import { type Commitment, ROWS_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import {
+  bool,
   type Codec,
   checked,
   constant,
   list,
+  mapped,
   nested,
   oneOf,
   record,
@@ -155,7 +157,15 @@ const floors: Codec<Kind<"floors">> = record("floors", {
   idFloor: uint(2),
 });
 
-const rules: Codec<Kind<"rules">> = record("rules", { kind: constant("rules"), version: uint(1) });
+/**
+ * Nodes that know no more than rows accept any version and would continue by their own rules. They stop at a
+ * field that they do not know.
+ */
+const rules: Codec<Kind<"rules">> = mapped(
+  record<{ version: number; isMandatory: boolean }>("rules", { version: uint(1), isMandatory: bool(2) }),
+  ({ version }) => ({ version, isMandatory: version > ROWS_VERSION }),
+  ({ version }) => ({ kind: "rules", version }),
+);
 
 export const commandCodec: Codec<Command> = oneOf<Command>("an entry", {
   prepare: nested(1, prepare),

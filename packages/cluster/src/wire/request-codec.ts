@@ -21,6 +21,7 @@ import {
   nested,
   oneOf,
   optional,
+  presentUint,
   record,
   single,
   uint,
@@ -214,6 +215,8 @@ const digest: Codec<DigestRequest> = record<DigestRequest>("a question for a dig
 const rules: Codec<Kind<"rules">> = record("a question for rules", {
   kind: constant("rules"),
   isOfNode: bool(1),
+  edition: optional(presentUint(2)),
+  atLeast: optional(presentUint(3)),
 });
 
 const shiftEntry = optional(nested(1, commandCodec));

@@ -12,6 +12,7 @@ import {
   nested,
   optional,
   presentBytes,
+  presentUint,
   record,
   repeated,
   uint,
@@ -115,6 +116,8 @@ export const receive: Codec<Kind<"receive">> = record<Kind<"receive">>("keys tha
   layout: optional(nested(4, shiftedLayout)),
   versions: list(5, received),
   upTo: optional(presentTimestamp(6)),
+  fragment: optional(presentBytes(7)),
+  afterBytes: optional(presentUint(8)),
 });
 
 export const take: Codec<Kind<"take">> = record<Kind<"take">>("a take", {

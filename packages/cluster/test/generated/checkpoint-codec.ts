@@ -37,9 +37,10 @@ export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflic
 }
 
 function* records(checkpoint: ShardCheckpoint): Generator<Uint8Array, undefined> {
-  const { shard, clock, gcFloor, table, resolved, rules = 1, shifting, entries } = checkpoint;
+  const { shard, clock, gcFloor, table, resolved, rules = 1, shifting, fragments = [], entries } = checkpoint;
   const header = create(pb.CheckpointHeaderSchema, {
     format: rules,
+    fragments: [...fragments],
     shard,
     clock: BigInt(clock),
     gcFloor: BigInt(gcFloor),

@@ -47,7 +47,10 @@ export function fromCommand(command: Command): pb.Entry["command"] {
       return { case: "floors", value: create(pb.FloorsSchema, fields) };
     }
     case "rules":
-      return { case: "rules", value: create(pb.RulesSchema, { version: BigInt(command.version) }) };
+      return {
+        case: "rules",
+        value: create(pb.RulesSchema, { version: BigInt(command.version), mandatory: command.version > 2 }),
+      };
     default:
       return fromShiftCommand(command);
   }

@@ -79,8 +79,12 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       if (digest !== undefined) message.digest = create(pb.DigestRequestSchema, digest);
       return { case: "shift", value: message };
     }
-    case "rules":
-      return { case: "rules", value: create(pb.RulesRequestSchema, { ofNode: request.isOfNode }) };
+    case "rules": {
+      const value = create(pb.RulesRequestSchema, { ofNode: request.isOfNode });
+      if (request.edition !== undefined) value.edition = BigInt(request.edition);
+      if (request.atLeast !== undefined) value.atLeast = BigInt(request.atLeast);
+      return { case: "rules", value };
+    }
     case "validate":
     case "awaitChange":
       return { case: request.kind, value: fromValidation(request.validation) };

@@ -32,6 +32,8 @@ export function fromShiftCommand(command: ShiftCommand): entry.Entry["command"] 
       const message = create(pb.ReceiveSchema, { shift, attempt, piece });
       if (layout !== undefined) message.layout = fromLayout(layout);
       if (upTo !== undefined) message.upTo = BigInt(upTo);
+      if (command.fragment !== undefined) message.fragment = command.fragment;
+      if (command.afterBytes !== undefined) message.afterBytes = BigInt(command.afterBytes);
       message.versions = versions.map(({ behind, chunks, key, timestamp }) =>
         create(pb.ReceivedVersionSchema, {
           key: fromText(key),

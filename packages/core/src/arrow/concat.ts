@@ -63,12 +63,16 @@ export function gatherRows(
 
 /**
  * The same rows without the dictionary values that they do not use, in the declared index types or the
- * smallest wider ones. Ordered dictionaries keep all values.
+ * smallest wider ones.
+ *
+ * @param options `keepsOrdered`: whether ordered dictionaries keep all values. A part that is appended to one
+ *   with all values does not need them.
  */
-export function withUsedValues(batch: RecordBatch): RecordBatch {
+export function withUsedValues(batch: RecordBatch, { keepsOrdered = true } = {}): RecordBatch {
   if (!hasDictionaries(batch.schema)) return batch;
   const model = { schema: declaredSchema(batch.schema), metadata: batch.metadata };
-  return gatherRows(model, batch.numRows === 0 ? [] : [batch], wholeRanges([batch.data]), "used");
+  const sources = batch.numRows === 0 ? [] : [batch];
+  return gatherRows(model, sources, wholeRanges([batch.data]), keepsOrdered ? "used" : "only-used");
 }
 
 /** The batch itself, unless it has widened dictionaries: then as `withUsedValues`. */
@@ -76,9 +80,9 @@ export function narrowed(batch: RecordBatch): RecordBatch {
   return declaredSchema(batch.schema) === batch.schema ? batch : withUsedValues(batch);
 }
 
-/** Whether all dictionary values of the batches, used or not, fit the index types of the first. */
-export function doAllValuesFit(batches: readonly RecordBatch[]): boolean {
-  const types = batches[0]!.schema.fields.map(({ type }) => type);
+/** Whether all dictionary values of the batches, used or not, fit the index types of the schema. */
+export function doAllValuesFit(schema: Schema, batches: readonly RecordBatch[]): boolean {
+  const types = schema.fields.map(({ type }) => type);
   const columns = types.map((_, i) => batches.map(({ data }) => data.children[i]!));
   return !reducesSome(planDictionaries(types, columns, "keep"));
 }

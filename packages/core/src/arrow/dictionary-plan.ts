@@ -19,9 +19,9 @@ import { identityOfKey } from "./value-identity.ts";
 
 /**
  * Whether a dictionary that all sources share is kept, or copied into new buffers, or whether dictionaries
- * are always reduced to their used values.
+ * are always reduced to their used values: "used" exempts ordered ones, "only-used" does not.
  */
-export type DictionaryPolicy = "keep" | "rebuild" | "used";
+export type DictionaryPolicy = "keep" | "rebuild" | "used" | "only-used";
 
 /** The ordered dictionaries that a result must have, by id. */
 export type OrderedDictionaries = ReadonlyMap<number, Vector>;
@@ -64,7 +64,8 @@ export function planDictionaries(
   return new Map(
     Array.from(groups, ([id, group]) => [
       id,
-      planGroup(group, policy) ?? new UsedValues(group.type, group.dictionaries, ordered?.get(id)),
+      planGroup(group, policy) ??
+        new UsedValues(group.type.isOrdered && policy !== "only-used", group.dictionaries, ordered?.get(id)),
     ]),
   );
 }
@@ -107,7 +108,7 @@ export function reducesSome(plans: DictionaryPlans): boolean {
 /** Undefined if only the used values can be kept. */
 function planGroup(group: Group, policy: DictionaryPolicy): DictionaryPlan | undefined {
   const { type, dictionaries } = group;
-  if (policy === "used" || group.hasOtherIndexTypes) return undefined;
+  if (policy === "used" || policy === "only-used" || group.hasOtherIndexTypes) return undefined;
   const [first, ...others] = dictionaries;
   const chunks = [...dictionaries].flatMap((dictionary) => dictionary.data);
   const isShared = first !== undefined && others.every((other) => haveSameChunks(first, other));

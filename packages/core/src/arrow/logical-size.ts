@@ -48,11 +48,11 @@ export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[]
 function measureOf(data: Data, counted: Set<Identity>[]): Measure {
   const { type } = data;
   const layout = layoutOf(type);
-  if (layout === "null") return () => 0;
-  if (layout === "bits") return (from, to) => to - from;
+  // Readers limit the number of values without bytes, so each counts as one.
+  if (layout === "null" || layout === "bits") return (from, to) => to - from;
   if (layout === "fixed") {
     const width = data.stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
-    return (from, to) => (to - from) * width;
+    return (from, to) => (to - from) * Math.max(width, 1);
   }
   const bytesAt = variableSizeOf(data, counted);
   // The bytes below a null may be anything.

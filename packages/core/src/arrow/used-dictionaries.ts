@@ -2,7 +2,7 @@
  * Builds a dictionary of the values that gathered rows use, each once. The rows first get provisional
  * indices, because the number of values, and with it the index type, is known only after the last row.
  */
-import type { Data, Dictionary, Vector } from "apache-arrow";
+import type { Data, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { pushRange, type RowRange } from "./ranges.ts";
 import { dictionaryIdentities, type Identity } from "./value-identity.ts";
@@ -23,17 +23,18 @@ interface Source {
 }
 
 export class UsedValues {
-  readonly #type: Dictionary;
+  readonly #keepsUnused: boolean;
   readonly #sources = new Map<Vector, Source>();
   readonly #fixed: Vector | undefined;
   #count = 0;
 
   /**
+   * @param keepsUnused for an ordered dictionary, whose unused values are part of its order
    * @param dictionaries those of all sources. The values keep this order.
    * @param fixed an ordered dictionary that has all values of the rows, and that the result gets unchanged
    */
-  constructor(type: Dictionary, dictionaries: Iterable<Vector>, fixed: Vector | undefined) {
-    this.#type = type;
+  constructor(keepsUnused: boolean, dictionaries: Iterable<Vector>, fixed: Vector | undefined) {
+    this.#keepsUnused = keepsUnused;
     this.#fixed = fixed;
     for (const dictionary of dictionaries) {
       this.#sources.set(dictionary, { provisional: new Int32Array(dictionary.length), used: [] });
@@ -64,8 +65,7 @@ export class UsedValues {
     const ranges: RowRange[] = [];
     for (const [dictionary, { provisional, used }] of this.#sources) {
       const identityAt = dictionaryIdentities(dictionary);
-      // Unused values of an ordered dictionary are part of its order.
-      const kept = this.#type.isOrdered ? provisional.keys() : Int32Array.from(used).sort();
+      const kept = this.#keepsUnused ? provisional.keys() : Int32Array.from(used).sort();
       let [piece, start] = [0, 0];
       for (const index of kept) {
         const identity = identityAt(index);

@@ -4,12 +4,12 @@
  * functions here accept all three.
  */
 import { type RecordBatch, Table } from "apache-arrow";
-import { gatherRows, withUsedValues } from "../arrow/concat.ts";
+import { concatWidening, gatherRows, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { assertSchemaFits } from "../arrow/schema.ts";
-import { addLoads, fitsOffsets, type Load, loadOf } from "./capacity.ts";
+import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
+import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -107,14 +107,14 @@ export function mergeToBatch(
 /**
  * Whether the value would still fit into one batch with all rows of `added` beside its own, which have its
  * columns. The answer depends on the rows alone, not on how the value holds them.
+ *
+ * @param added is called only if the columns have limits
  */
-export function hasRoomFor(value: StoredValue, added: readonly RecordBatch[]): boolean {
-  const fitsWith = (load: Load): boolean =>
-    fitsOffsets(
-      value.schema,
-      added.reduce((sum, batch) => addLoads(sum, loadOf(batch)), load),
-    );
+export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch[]): boolean {
   const bound = value instanceof ChunkedValue || value instanceof Rows ? value.load : loadOf(value);
+  if (bound.length === 0) return true;
+  const loads = added().map((batch) => loadOf(batch));
+  const fitsWith = (load: Load): boolean => fitsOffsets(value.schema, loads.reduce(addLoads, load));
   return fitsWith(bound) || fitsWith(loadOf(withUsedValues(toBatch(value))));
 }
 
@@ -135,6 +135,12 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
   if (chunks.length === 1) return chunks[0]!;
   const [first, ...rest] = chunks;
   if (first === undefined) throw new Error("Invariant: a value has at least one chunk");
+  // Each append would otherwise combine all rows before it.
+  if (hasDictionaries(first.schema)) {
+    for (const { schema } of rest) assertRowsFit(first.schema, schema, "");
+    const load = chunks.map((chunk, i) => loadOf(chunk, chunks[i - 1])).reduce(addLoads);
+    if (!fits(first.schema, load)) return concatWidening(chunks);
+  }
   return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);
 }
 

@@ -183,8 +183,8 @@ test("hasRoomFor counts live rows and not the buffers that hold them", () => {
     rows([id]).setChildAt(1, vectorFromArray(["x".repeat(2 ** 20)], type));
   const large = text(new Utf8(), 0);
   const replaced = range(0, 8).reduce((value) => upsert(value, large), large as StoredValue);
-  expect(hasRoomFor(replaced, new Array(2046).fill(large))).toBe(true);
-  expect(hasRoomFor(replaced, new Array(2047).fill(large))).toBe(false);
+  expect(hasRoomFor(replaced, () => new Array(2046).fill(large))).toBe(true);
+  expect(hasRoomFor(replaced, () => new Array(2047).fill(large))).toBe(false);
 });
 
 describe("a storage without single rows", () => {

@@ -89,6 +89,7 @@ export class QuestionGate {
       }
       case "rules":
         if (asked.isOfNode) refuse("only nodes ask each other which rules they know");
+        if (asked.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
         return;
       case "shift":
         refuse("only nodes take steps of a shift");

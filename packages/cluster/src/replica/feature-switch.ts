@@ -1,0 +1,79 @@
+/**
+ * Raises the feature version of a shard once all nodes know a higher one (TX-38). A switch keeps older nodes
+ * from returning, so it is made only when a client or a key migration needs it.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { Consensus } from "../ports/consensus.ts";
+import { LATEST_VERSION, mergesRows, type ShardTransaction, versionOf } from "../shard/transaction.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
+import type { ShardLog } from "./shard-log.ts";
+
+export interface FeatureSwitchOptions {
+  readonly log: ShardLog;
+  readonly consensus: Consensus;
+  readonly runtime: Runtime;
+  /** The highest feature version that all nodes know. It may never resolve. Default: the shard's own. */
+  readonly commonVersion?: (() => Promise<number>) | undefined;
+}
+
+/** How long an attempt waits for the other nodes and the log, in milliseconds. */
+const ATTEMPT_MS = 1000;
+/** The time until transactions start another attempt, after one that ended or timed out, in milliseconds. */
+const COOLDOWN_MS = 250;
+const TIMEOUT_COOLDOWN_MS = 5000;
+
+export class FeatureSwitch {
+  readonly #options: FeatureSwitchOptions;
+  #attempt: Promise<void> | undefined = undefined;
+  #notBefore = Number.NEGATIVE_INFINITY;
+  #hasTimedOut = false;
+
+  constructor(options: FeatureSwitchOptions) {
+    this.#options = options;
+  }
+
+  /** Switches to the highest version that all nodes know. Never rejects; the log tells the result. */
+  attempt(): Promise<void> {
+    if (this.#options.log.machine.rules >= LATEST_VERSION) return Promise.resolve();
+    this.#attempt ??= this.#run();
+    return this.#attempt;
+  }
+
+  /**
+   * Starts an attempt if the outcome of the transaction may depend on the feature version.
+   *
+   * @returns the attempt if the transaction should wait for it
+   */
+  attemptFor(transaction: ShardTransaction): Promise<void> | undefined {
+    const { log, runtime } = this.#options;
+    const { rules } = log.machine;
+    if (rules >= LATEST_VERSION) return undefined;
+    if (versionOf(transaction) > rules) return this.attempt();
+    if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
+    const attempt = this.attempt();
+    // A node that does not respond must not delay commits more than once.
+    return this.#hasTimedOut ? undefined : attempt;
+  }
+
+  /** Switches to a version that all nodes are known to have. Rejects if the outcome is not known. */
+  async raiseTo(version: number): Promise<void> {
+    const { consensus, log } = this.#options;
+    if (version > LATEST_VERSION) throw new Error(`This node does not know feature version ${version}`);
+    if (version > log.machine.rules) await consensus.propose(encodeCommand({ kind: "rules", version }));
+  }
+
+  async #run(): Promise<void> {
+    const { commonVersion, runtime } = this.#options;
+    const raised = Promise.resolve(commonVersion?.() ?? 0).then((version) => this.raiseTo(version));
+    this.#hasTimedOut = await new Promise<boolean>((resolve) => {
+      const cancel = runtime.schedule(ATTEMPT_MS, () => resolve(true));
+      const end = (): void => {
+        cancel();
+        resolve(false);
+      };
+      raised.then(end, end);
+    });
+    this.#notBefore = runtime.now() + (this.#hasTimedOut ? TIMEOUT_COOLDOWN_MS : COOLDOWN_MS);
+    this.#attempt = undefined;
+  }
+}

@@ -1,0 +1,51 @@
+/** Gives the target shard of a key migration the feature version that the keys need (TX-38). */
+import type { ShardRequest } from "../ports/messages.ts";
+import type { ShardAccess } from "../ports/shard-access.ts";
+import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/transaction.ts";
+
+export class TargetVersion {
+  readonly #shards: Pick<ShardAccess, "ask">;
+  readonly #shard: number;
+  /** The target has at least this version. */
+  #known = MERGE_VERSION;
+  /** The highest version that was requested. */
+  #requested = MERGE_VERSION;
+
+  constructor(shards: Pick<ShardAccess, "ask">, shard: number) {
+    this.#shards = shards;
+    this.#shard = shard;
+  }
+
+  /**
+   * Raises the target to the version of the source shard. All nodes know that version, so none has to be
+   * reachable but a majority of the target. Rejects if the target cannot read the source's chunks afterwards.
+   */
+  async inherit(version: number): Promise<void> {
+    if (version <= this.#known) return;
+    // Nodes that know no more than rows read their chunks at any version, and switch when a client asks.
+    if (version === ROWS_VERSION && this.#requested >= version) return;
+    await this.#request(version);
+    if (version > ROWS_VERSION && this.#known < version) {
+      throw new Error(`Shard ${this.#shard} has not switched to feature version ${version}`);
+    }
+  }
+
+  /** Whether the target takes a chunk in fragments. It switches if all nodes know them. */
+  async takesFragments(): Promise<boolean> {
+    if (this.#known < WIDENING_VERSION) await this.#request(this.#known);
+    return this.#known >= WIDENING_VERSION;
+  }
+
+  async #request(atLeast: number): Promise<void> {
+    this.#requested = Math.max(this.#requested, atLeast);
+    const isAnswered = await this.#ask({ kind: "rules", isOfNode: false, atLeast });
+    // Earlier releases refuse `atLeast`.
+    if (!isAnswered && atLeast === ROWS_VERSION) await this.#ask({ kind: "rules", isOfNode: false });
+  }
+
+  async #ask(request: ShardRequest): Promise<boolean> {
+    const answer = await this.#shards.ask(this.#shard, request).catch(() => undefined);
+    if (answer?.kind === "rules") this.#known = Math.max(this.#known, answer.version);
+    return answer?.kind === "rules";
+  }
+}

@@ -1,0 +1,140 @@
+/** Writes the log of one shard with changes of one table, and applies it to a replica. */
+import type { TransactionId } from "@khonsu/2pc";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { encodeBatches, toBatch } from "@khonsu/core/values";
+import {
+  Binary,
+  Dictionary,
+  Int8,
+  Int32,
+  type RecordBatch,
+  Table,
+  Utf8,
+  vectorFromArray,
+} from "apache-arrow";
+import {
+  type Command,
+  decodeCheckpoint,
+  decodeCommand,
+  encodeCheckpoint,
+  encodeCommand,
+  type Operation,
+  ShardStateMachine,
+  type ShardStatus,
+  type ShardTransaction,
+  type ShardValue,
+} from "../src/index.ts";
+
+const KEY = "table";
+
+export function range(from: number, to: number): number[] {
+  return Array.from({ length: to - from }, (_, i) => from + i);
+}
+
+/** Rows with a column `city`, whose dictionary has 8-bit indices unless others are given. */
+export function cities(
+  ids: readonly number[],
+  nameOf = (id: number): string => `city ${id}`,
+  indices: Dictionary["indices"] = new Int8(),
+): RecordBatch {
+  const city = vectorFromArray(ids.map(nameOf), new Dictionary(new Utf8(), indices, 0));
+  return new Table({ id: vectorFromArray([...ids], new Int32()), city }).batches[0]!;
+}
+
+export function pictures(ids: readonly number[], bytes: number): RecordBatch {
+  const picture = vectorFromArray(
+    ids.map(() => new Uint8Array(bytes)),
+    new Binary(),
+  );
+  return new Table({ id: vectorFromArray([...ids], new Int32()), picture }).batches[0]!;
+}
+
+export function put(rows: RecordBatch): Operation {
+  return { kind: "put", value: encodeBatches([rows]) };
+}
+
+/** An append, or with a key column an upsert that writes the table as a whole. */
+export function merge(rows: RecordBatch, keyColumn?: string): Operation {
+  return { kind: "merge", steps: [{ rows: encodeBatches([rows]), keyColumn }] };
+}
+
+export function change(rows: RecordBatch | undefined, deleted?: readonly number[]): Operation {
+  const keys = deleted && new Table({ id: vectorFromArray([...deleted], new Int32()) }).batches;
+  const parts = { put: rows && encodeBatches([rows]), deleted: keys && encodeBatches(keys) };
+  const step = { ...parts, onConflict: "fail", baseline: undefined, isReadBack: false } as const;
+  return { kind: "rows", keyColumn: "id", steps: [step] };
+}
+
+export function restored(machine: ShardStateMachine): ShardStateMachine {
+  return new ShardStateMachine(machine.shard, decodeCheckpoint(encodeCheckpoint(machine.capture(), 2 ** 16)));
+}
+
+/** "committed", "prepared", or why the transaction was refused. */
+export function verdictOf(status: ShardStatus | undefined): string | undefined {
+  if (status?.kind !== "aborted" || status.reason.kind !== "vote") return status?.kind;
+  const { reason } = status.reason;
+  return reason.kind === "unmergeable" ? reason.code : reason.kind;
+}
+
+export class TableLog {
+  machine = new ShardStateMachine(0);
+  readonly entries: Uint8Array[] = [];
+  #births = 0;
+
+  constructor(version: number) {
+    this.apply({ kind: "rules", version });
+  }
+
+  get value(): ShardValue {
+    return this.machine.versions.newest(KEY)!.value!;
+  }
+
+  get rows(): RecordBatch {
+    return toBatch(this.value.decode());
+  }
+
+  apply(command: Command): string | undefined {
+    const entry = encodeCommand(command);
+    this.entries.push(entry);
+    return verdictOf(this.machine.apply(decodeCommand(entry)).status);
+  }
+
+  commit(operation: Operation): string | undefined {
+    const id = { birth: ++this.#births, random: 0, home: 0 };
+    return this.apply({
+      kind: "commit",
+      id,
+      participants: [0],
+      request: this.#request(operation),
+      votes: undefined,
+    });
+  }
+
+  prepare(operation: Operation): { readonly id: TransactionId; readonly verdict: string | undefined } {
+    const id = { birth: ++this.#births, random: 0, home: 1 };
+    return {
+      id,
+      verdict: this.apply({ kind: "prepare", id, participants: [0, 1], request: this.#request(operation) }),
+    };
+  }
+
+  /** Commits at the timestamp of the vote, which later commits may have passed. */
+  decide(id: TransactionId): string | undefined {
+    const value = { timestamp: this.machine.preparedAs(id)!.timestamp, ignored: [] };
+    return this.apply({ kind: "decide", id, outcome: { kind: "committed", value } });
+  }
+
+  #request(operation: Operation): ShardTransaction {
+    const write = {
+      key: KEY,
+      operation,
+      onConflict: "fail",
+      baseline: undefined,
+      mergeBy: undefined,
+      isConditional: false,
+    } as const;
+    const never = 0 as CommitTimestamp;
+    const times = { snapshot: this.machine.clock, proposed: never, observed: never };
+    return { isolation: "serializable", ...times, reads: [], ranges: [], writes: [write], readBack: [] };
+  }
+}
