@@ -5,19 +5,20 @@ settings:
   excludeLinksFromLockfile: false
 
 overrides:
-  khonsu-workspace>@khonsu/2pc: '-'
-  khonsu-workspace>@khonsu/cluster: '-'
-  khonsu-workspace>@khonsu/consensus-etcd: '-'
-  khonsu-workspace>@khonsu/core: '-'
-  khonsu-workspace>@khonsu/files: '-'
-  khonsu-workspace>@khonsu/flight: '-'
-  khonsu-workspace>@khonsu/hash-ring: '-'
-  khonsu-workspace>@khonsu/node: '-'
-  khonsu-workspace>@khonsu/paxos: '-'
-  khonsu-workspace>@khonsu/sql: '-'
-  khonsu-workspace>@khonsu/storage-level: '-'
-  khonsu-workspace>@khonsu/testkit: '-'
-  khonsu-workspace>@khonsu/transport-connect: '-'
+  khonsu>@khonsu/2pc: '-'
+  khonsu>@khonsu/cluster: '-'
+  khonsu>@khonsu/consensus-etcd: '-'
+  khonsu>@khonsu/core: '-'
+  khonsu>@khonsu/files: '-'
+  khonsu>@khonsu/flight: '-'
+  khonsu>@khonsu/hash-ring: '-'
+  khonsu>@khonsu/node: '-'
+  khonsu>@khonsu/paxos: '-'
+  khonsu>@khonsu/sql: '-'
+  khonsu>@khonsu/storage-level: '-'
+  khonsu>@khonsu/testkit: '-'
+  khonsu>@khonsu/transport-connect: '-'
+  khonsu>khonsu-workspace: '-'
 
 importers:
 

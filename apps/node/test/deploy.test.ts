@@ -88,3 +88,16 @@ test("the image and the unit start the node alike, with settings that there are"
   });
   expect(config).toMatchObject({ data: "/var/lib/khonsu", listen: { host: "0.0.0.0", port: 50052 } });
 });
+
+test("the image and the instructions for systemd install the DuckDB that SQL is tested with", () => {
+  const { devDependencies } = JSON.parse(textOf("../../../packages/sql/package.json"));
+  const engine = `@duckdb/node-bindings@${devDependencies["@duckdb/node-bindings"]}`;
+  for (const name of ["Dockerfile", "../../../docs/deploy/systemd.md"])
+    expect(/npm install .*/.exec(textOf(name))?.[0]).toContain(engine);
+});
+
+test("the unit lets a node list its interfaces, and survive a refused system call", () => {
+  const unit = textOf("khonsu.service");
+  expect(unit).toMatch(/^RestrictAddressFamilies=.*\bAF_NETLINK\b/m);
+  expect(unit).toMatch(/^SystemCallErrorNumber=EPERM$/m);
+});

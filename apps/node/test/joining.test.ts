@@ -5,7 +5,7 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { startServer } from "@khonsu/transport-connect";
+import { connectCluster, startServer } from "@khonsu/transport-connect";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   PeerService,
@@ -236,4 +236,43 @@ test("the output has the command that joins from another machine", () => {
   const closed = welcome({ ...parts, secret, config: { listen, pages: "nobody" } });
   expect(closed).toContain("Status  shown to nobody");
   expect(closed).not.toContain("khonsu status");
+});
+
+test("the command that joins from another machine has the settings that guard clients", () => {
+  const tls = { certificate: "c", key: "k", peerAuthority: "p", clientAuthority: "a" };
+  const config = { listen: { host: "10.0.0.1" }, tls, tokens: "t", pages: "clients" } as const;
+  const parts = { command: "khonsu", status: sampleStatus(1), folder: "f", isFound: true, secret: undefined };
+  expect(welcome({ ...parts, config })).toMatch(
+    /start --join .*tls\.clientAuthority=\S+ --tokens tokens\.json --set pages=clients\n/,
+  );
+});
+
+test("a node joins a cluster with mutual TLS and tokens, given only its own certificate", async () => {
+  const [nodes, clients] = [await makeAuthority("nodes"), await makeAuthority("clients")];
+  const write = (name: string, text: string) => {
+    writeFileSync(place(name), text);
+    return place(name);
+  };
+  const own = async (name: string) => {
+    const { certificate, key } = await signedBy(nodes, name);
+    return [`tls.certificate=${write(`${name}.pem`, certificate)}`, `tls.key=${write(`${name}.key`, key)}`];
+  };
+  const token = "0123456789abcdef";
+  const shared = [
+    `tls.peerAuthority=${write("peers.pem", nodes.certificate)}`,
+    `tls.clientAuthority=${write("clients.pem", clients.certificate)}`,
+    `tokens=${write("both.json", JSON.stringify({ tokens: [{ name: "a", token }] }))}`,
+  ];
+  const first = await start({ data: place("m1"), settings: [...(await own("m1")), ...shared] });
+  await first.node.ready();
+  announceNode(first);
+  const second = await start({ join: true, settings: await own("m2") });
+  await second.node.ready();
+  const { certificate, key } = await signedBy(clients);
+  const [addresses, ca] = [[second.node.address], nodes.certificate];
+  const refused = { code: "KHONSU_UNAUTHENTICATED" };
+  await expect(connectCluster({ addresses, token, tls: { ca } })).rejects.toMatchObject(refused);
+  await expect(connectCluster({ addresses, tls: { ca, certificate, key } })).rejects.toMatchObject(refused);
+  await using client = await connectCluster({ addresses, token, tls: { ca, certificate, key } });
+  expect(await client.transact((tx) => tx.has("a"))).toBe(false);
 });

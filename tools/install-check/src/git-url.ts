@@ -1,6 +1,8 @@
 /**
  * Checks that one installation from the git URL gives the command and the libraries, with npm and with pnpm.
  */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { newProject } from "./new-project.ts";
 import { ROOT } from "./pack-all.ts";
@@ -18,11 +20,19 @@ export async function gitUrl(folder: string): Promise<void> {
     await run(npm, "npm", "install", URL);
     await runExample(npm);
     await useCommand(npm);
+    const { dependencies } = JSON.parse(readFileSync(join(npm.folder, "package.json"), "utf8"));
+    assert.equal(dependencies.khonsu, URL);
+    const names = JSON.stringify(["@khonsu/core", "khonsu/core", "khonsu-workspace/core"]);
+    const classes = `new Set(await Promise.all(${names}.map(async (name) => (await import(name)).Khonsu)))`;
+    assert.equal(
+      await run(npm, "node", "--input-type=module", "--eval", `console.log(${classes}.size)`),
+      "1\n",
+    );
   });
   const pnpm = { folder: join(folder, "pnpm"), node };
   await seconds("pnpm installed the git URL, and it ran", async () => {
     await newProject(pnpm);
-    const allowed = [`--allow-build=khonsu-workspace@${URL}`, "--allow-build=classic-level"];
+    const allowed = [`--allow-build=khonsu@${URL}`, "--allow-build=classic-level"];
     await run(pnpm, "npx", "-y", "pnpm@12", "add", ...allowed, `khonsu@${URL}`);
     await useCommand(pnpm);
     await run(

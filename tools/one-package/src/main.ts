@@ -7,15 +7,17 @@
  *
  * The root's `package.json` depends on `file:dist/packages/…`, so npm puts each package where `@khonsu/core`
  * is looked up. pnpm does not make the dependencies of a dependency visible in this way. With pnpm,
- * `khonsu-workspace/core` is the same module.
+ * `khonsu/core` is the same module.
  */
-import { execFileSync } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { assemble } from "./assemble.ts";
 import { bundleCommand } from "./bundle-command.ts";
 import { linkPackages } from "./link-packages.ts";
 import { ROOT, readPackages } from "./packages.ts";
+import { step } from "./progress.ts";
 
 const isCheckoutOfPnpm =
   process.env.npm_lifecycle_event === "prepare" && process.env.npm_config_user_agent?.startsWith("pnpm/");
@@ -24,9 +26,13 @@ if (!isCheckoutOfPnpm) {
   const packages = readPackages();
   linkPackages(packages);
   const projects = packages.map(({ directory }) => join(directory, "tsconfig.build.json"));
-  execFileSync(join(ROOT, "node_modules/.bin/tsc"), ["-b", ...projects], { stdio: "inherit" });
-  await bundleCommand();
+  const tsc = join(ROOT, "node_modules/.bin/tsc");
+  await step(`1/3 compiling ${packages.length} packages`, async () => {
+    const [status] = await once(spawn(tsc, ["-b", ...projects], { stdio: "inherit" }), "exit");
+    if (status !== 0) throw new Error(`tsc ended with status ${status}`);
+  });
+  await step("2/3 bundling the command", bundleCommand);
   const target = join(ROOT, "dist");
   rmSync(target, { recursive: true, force: true });
-  assemble(packages, target);
+  await step("3/3 assembling the package", async () => assemble(packages, target));
 }

@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { FORMER_NAME } from "./assemble.ts";
 import { ROOT, readPackages } from "./packages.ts";
 
 const root = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
@@ -27,9 +28,12 @@ test("the root has what packages are built with, also where users may do without
   expect(root.devDependencies).toMatchObject(Object.fromEntries(optional));
 });
 
-test("the root brings each package under its name", () => {
+test("the root brings each package under its name, and itself under its former one", () => {
   const built = readPackages().map(({ name, manifest }) => [manifest.name, `file:dist/packages/${name}`]);
-  expect(root.optionalDependencies).toEqual(Object.fromEntries(built));
+  expect(root.optionalDependencies).toEqual({
+    ...Object.fromEntries(built),
+    [FORMER_NAME]: "file:dist/entries",
+  });
 });
 
 test("a checkout leaves out what only an installation from the git URL has", () => {

@@ -8,7 +8,19 @@ interface StartFlags {
   readonly host?: string;
   readonly port?: number;
   readonly set: readonly string[];
+  readonly certificate?: string;
+  readonly key?: string;
+  readonly ca?: string;
+  readonly tokens?: string;
 }
+
+/** The settings that have a flag of their own. */
+const SETTING_FLAGS = {
+  certificate: "tls.certificate",
+  key: "tls.key",
+  ca: "tls.peerAuthority",
+  tokens: "tokens",
+} as const;
 
 /** After this many milliseconds the command prints what the node is waiting for. */
 const SILENT_MS = 3000;
@@ -41,6 +53,10 @@ export function startCommand(): Command {
         .env("KHONSU_LISTEN_PORT")
         .argParser(wholeNumber(1, 65_535)),
     )
+    .option("--certificate <file>", "certificate (PEM) of this node, which turns on TLS")
+    .option("--key <file>", "private key (PEM) of --certificate")
+    .option("--ca <file>", "CA certificate (PEM) used to verify other nodes")
+    .option("--tokens <file>", "JSON file with the bearer tokens that clients need")
     .option(
       "--set <path=value>",
       "a setting as of khonsu serve, such as placement.shards=4; may be repeated",
@@ -50,7 +66,13 @@ export function startCommand(): Command {
     .action(start);
 }
 
-async function start({ data, join, host, port, set }: StartFlags): Promise<void> {
+async function start(flags: StartFlags): Promise<void> {
+  const { data, join, host, port } = flags;
+  const named = Object.entries(SETTING_FLAGS).flatMap(([flag, setting]) => {
+    const value = flags[flag as keyof typeof SETTING_FLAGS];
+    return value === undefined ? [] : [`${setting}=${value}`];
+  });
+  const settings = [...named, ...flags.set];
   const [
     { openChosenNode },
     { runUntilStopped },
@@ -68,7 +90,7 @@ async function start({ data, join, host, port, set }: StartFlags): Promise<void>
   ]);
   paceCollections();
   const onWarning = (message: string) => process.stderr.write(`khonsu: ${message}\n`);
-  const opened = await openChosenNode({ data, join, host, port, settings: set, onWarning });
+  const opened = await openChosenNode({ data, join, host, port, settings, onWarning });
   const { config, folder, node, secret } = opened;
   announceNode(opened);
   const waiting = setTimeout(() => {

@@ -44,7 +44,10 @@ export async function clusterToJoin(text: string | true, given: Guards): Promise
     throw new CommandError(message, { code: "KHONSU_UNAVAILABLE" });
   }
   const here = runningNodes().find(({ address }) => addresses.includes(address));
-  const guards = { ...(here !== undefined && (await guardsOf(here.data))), ...given };
+  const known = here && (await guardsOf(here.data));
+  // A node that is given only its own certificate keeps the CAs, and so refuses the same clients.
+  const tls = given.tls && { ...known?.tls, ...given.tls };
+  const guards = { ...known, ...given, ...(tls !== undefined && { tls }) };
   return { ...(await introducedBy(await reach(addresses).catch(explained), guards)), guards };
 }
 

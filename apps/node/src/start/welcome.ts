@@ -102,7 +102,15 @@ function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
 
 /** The command that joins the cluster from another machine, with what lets it in. */
 function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
-  const command = `khonsu start --join ${status.address}${config.tls === undefined ? "" : CERTIFICATES}`;
+  const { pages = "everybody", tls, tokens } = config;
+  // Without the settings for clients, the new node would serve the cluster's data to everybody.
+  const command = [
+    `khonsu start --join ${status.address}`,
+    tls === undefined ? "" : CERTIFICATES,
+    tls?.clientAuthority === undefined ? "" : " --set tls.clientAuthority=clients-authority.pem",
+    tokens === undefined ? "" : " --tokens tokens.json",
+    pages === "everybody" ? "" : ` --set pages=${pages}`,
+  ].join("");
   if (secret === undefined) return command;
   const [text] = secret.texts;
   return process.platform === "win32"

@@ -1,5 +1,5 @@
 /**
- * Keeps web pages of other sites away from a node. CORS alone does not: a site can point its own name at the
+ * CL-12: keeps web pages of other sites away. CORS alone does not: a site can point its own name at the
  * node's address (DNS rebinding), and the browser then treats the node as that site. Such a request still
  * names the site in its `Host`, so the node serves only names that no other site can have.
  */
