@@ -31,10 +31,10 @@ public class Example {
 
 
 def python(folder):
-    """An interpreter with the packages; None if they cannot be installed."""
+    """An interpreter with the packages; None if they cannot be installed. Checks can share one environment."""
     if all(importlib.util.find_spec(name) for name in PACKAGES):
         return sys.executable
-    environment = folder / "environment"
+    environment = pathlib.Path(os.environ.get("KHONSU_PYTHON_ENVIRONMENT", folder / "environment"))
     made = subprocess.run([sys.executable, "-m", "venv", environment], capture_output=True)
     interpreter = environment / "bin/python"
     install = [interpreter, "-m", "pip", "install", "--quiet", *PACKAGES.values()]

@@ -3,14 +3,24 @@
  * embedded store in this process, one uses separate processes.
  */
 
-import { chmodSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { Khonsu, type TransactionContext } from "@khonsu/core";
+import { encodeBatches } from "@khonsu/core/values";
 import { readWhole } from "@khonsu/files";
 import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/values";
-import { RecordBatchFileWriter, Schema } from "apache-arrow";
+import { type RecordBatch, RecordBatchFileWriter, Schema } from "apache-arrow";
 import fc from "fast-check";
-import { afterAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import type { ClientTransactOptions, StoreClient } from "../src/client/store-client.ts";
 import { backUp } from "../src/client/transfer/backup.ts";
 import { exportToDirectory } from "../src/client/transfer/export-directory.ts";
@@ -241,6 +251,93 @@ test("what is there already is refused, replaced, or added to", async () => {
   expect((await stored())["p/00000000"]).toHaveLength(10);
   await runImport(store, file, { ...OPTIONS, exists: "replace" }, quiet);
   expect((await stored())["p/00000000"]).toHaveLength(5);
+});
+
+test("a shorter file that replaces an import leaves none of its parts, and other keys alone", async () => {
+  await runImport(store, csv("long.csv", flights(95)), OPTIONS, quiet);
+  await db.transact((tx) => tx.write("p/20260101", batchOfRows([{ id: 0 }])));
+  await runImport(store, csv("short.csv", flights(12)), { ...OPTIONS, exists: "replace" }, quiet);
+  expect(Object.keys(await stored())).toEqual(["p/00000000", "p/00000001", "p/20260101"]);
+});
+
+test("an import that replaces by a column names a key that keeps its rows", async () => {
+  const options = { ...OPTIONS, by: "city", exists: "replace" } as const;
+  await runImport(store, csv("cities.csv", flights(5)), options, quiet);
+  using write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  await runImport(store, csv("basel.csv", flights(1)), options, quiet);
+  expect(write.mock.calls).toEqual([[expect.stringContaining('keep their rows, such as "p/Oslo"')]]);
+});
+
+test("a partitioned folder is imported by its name and by patterns", async () => {
+  for (const year of [2025, 2026]) {
+    mkdirSync(place(`sales/year=${year}`), { recursive: true });
+    csv(`sales/year=${year}/part-0.csv`, [{ id: year - 2025 }]);
+  }
+  writeFileSync(place("sales/_SUCCESS"), "");
+  for (const path of ["sales", "sales/*", "sales/**", "sales/*/*.csv"]) {
+    await runImport(store, place(path), { ...OPTIONS, exists: "replace" }, quiet);
+    expect(await stored()).toEqual({
+      "p/00000000": [
+        { id: 0n, year: 2025n },
+        { id: 1n, year: 2026n },
+      ],
+    });
+  }
+});
+
+describe.each([{}, { by: "city" }])("rows that are too wide for one transaction, with %j,", (how) => {
+  const rows = flights(30).map((row) => ({ ...row, note: String(row.id).repeat(40_000).slice(0, 40_000) }));
+  const options = { ...OPTIONS, ...how, rows: 20 };
+  /** A client that refuses large transactions as a node does, and loses its connection at one commit. */
+  function limited(lostAt: number): StoreClient {
+    let commits = 0;
+    return {
+      ...store,
+      async transact(body, transactOptions) {
+        const result = await store.transact(async (tx) => {
+          using writes = vi.spyOn(tx, "write");
+          using appends = vi.spyOn(tx, "append");
+          const value = await body(tx);
+          const batches = [...writes.mock.calls, ...appends.mock.calls].map(
+            ([, batch]) => batch as RecordBatch,
+          );
+          if (batches.reduce((sum, batch) => sum + encodeBatches([batch]).length, 0) > 300_000)
+            throw Object.assign(new Error("too large"), { code: "KHONSU_TRANSACTION_TOO_LARGE" });
+          return value;
+        }, transactOptions);
+        if (++commits === lostAt) throw new Error("the connection is gone");
+        return result;
+      },
+    };
+  }
+
+  test.each([0, 2, 5, 21, 24])(
+    "are written once under the same keys, with a failure at commit %i",
+    async (lostAt) => {
+      const file = csv("wide.csv", rows);
+      await runImport(store, file, { ...options, prefix: "whole/" }, quiet);
+      if (lostAt > 0)
+        await expect(runImport(limited(lostAt), file, options, quiet)).rejects.toThrow("is gone");
+      const skipped = Object.values(await stored("p/")).flat().length;
+      const result = await runImport(limited(0), file, options, quiet);
+      expect(result).toEqual({ rows: 30, keys: 2, skipped });
+      expect(Object.values(await stored("p/"))).toEqual(Object.values(await stored("whole/")));
+    },
+  );
+});
+
+test("an import resumes after a note without the column for rows", async () => {
+  const file = csv("old.csv", flights(25));
+  await expect(runImport(failing(3, "before", "ECONNRESET"), file, OPTIONS, quiet)).rejects.toThrow();
+  // The name of the source as the first release computed it.
+  const digest = createHash("sha256").update(readFileSync(file)).digest();
+  const source = createHash("sha256")
+    .update(digest)
+    .update('[10,null,"fail",null,null,null]')
+    .digest("base64url");
+  await db.transact((tx) => tx.write("khonsu.import/p/", batchOfRows([{ source, parts: 1 }])));
+  expect(await runImport(store, file, OPTIONS, quiet)).toEqual({ rows: 25, keys: 3, skipped: 10 });
+  expect(Object.values(await stored()).flat()).toEqual(plain(flights(25)));
 });
 
 test("another file does not go on with an import that was interrupted, unless it is begun anew", async () => {

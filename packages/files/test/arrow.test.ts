@@ -1,19 +1,24 @@
 /** Arrow IPC files of pyarrow: complete ones, truncated ones, and forms that cannot be read. */
 import { inflateSync } from "node:zlib";
 import {
+  Dictionary,
   Field,
+  Int8,
   Int64,
   type RecordBatch,
   RecordBatchFileWriter,
   RecordBatchStreamWriter,
   Schema,
+  Utf8,
 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { arrowBytes } from "../src/arrow/arrow-write.ts";
 import { compressLz4, decompressLz4 } from "../src/arrow/lz4-frame.ts";
+import { readWhole } from "../src/read-whole.ts";
 import { readBatches } from "../src/source/read-input.ts";
 import { batchOfRows } from "../src/values/build-batch.ts";
 import { rowsOf } from "../src/values/rows.ts";
+import { file } from "./folder.ts";
 
 /** Files with one column each, compressed with zlib and encoded in base64. pyarrow 26 wrote them. */
 const WRITTEN: readonly (readonly [what: string, rows: readonly unknown[], bytes: string])[] = [
@@ -123,6 +128,15 @@ test("a stream may end without a marker, which is told, but not within a message
     else expect(read).toMatchObject({ code: "KHONSU_FILE_INVALID" });
   }
   expect(ends.size).toBe(0);
+});
+
+test("batches whose dictionaries together overflow their indices are read as one, and written", async () => {
+  const schema = new Schema([new Field("c", new Dictionary(new Utf8(), new Int8()), true)]);
+  const values = ["a", "b"].map((letter) => Array.from({ length: 100 }, (_, i) => ({ c: letter + i })));
+  const batches = values.map((part) => batchOfRows(part, schema));
+  const stream = RecordBatchStreamWriter.writeAll(batches).toUint8Array(true);
+  expect([...rowsOf(await readWhole(file("a.arrows", stream)))]).toEqual(values.flat());
+  expect(await rowsIn(await written(batches, "file"))).toEqual(values.flat());
 });
 
 test("a file that is cut short is refused", async () => {

@@ -10,6 +10,7 @@ test.each<[string[], string, unknown[]]>([
   [["1", "-2"], "int64", [1, -2]],
   [["4.0", "5.0"], "float64", [4, 5]],
   [["1", "2.5"], "float64", [1, 2.5]],
+  [["1e9999999"], "utf8", ["1e9999999"]],
   [["-0"], "float64", [-0]],
   [["9007199254740993", "1"], "int64", [9007199254740993n, 1]],
   [["18446744073709551615"], "uint64", [18446744073709551615n]],
@@ -67,6 +68,8 @@ test.each([
   ['[{"a":1}', 'it is cut short: the list has no "]" at its end'],
   ['{"a":01}\n', "line 1: it is not JSON"],
   ['{"a":"x\ny"}\n', "line 1: there is a control character, such as a line end, within text"],
+  ['{"a":"\\x"}\n', "line 1: it is not JSON: expected an escape"],
+  ['{"a":1}\n{"a":[1,]}\n', "line 2: it is not JSON: expected a value"],
   ["", "it has no rows to infer a schema from"],
   [`{"a":${"[".repeat(3000)}${"]".repeat(3000)}}`, `line 1: it is nested deeper than ${DEPTH_MAX} levels`],
 ])("%j is refused: %s", async (text, reason) => {
@@ -79,6 +82,11 @@ test("decimals keep each digit, also within lists", async () => {
     schema,
   });
   expect(rows).toEqual([["123456789012345678.91", ["123456789012345678.91", "100.00"]]]);
+});
+
+test("objects whose names are data are refused before they fill the memory", async () => {
+  const text = Array.from({ length: 100_000 }, (_, i) => `{"${i}":1}\n`).join("");
+  await expect(json(text)).rejects.toThrow("different names and few of them each");
 });
 
 test("a block may end anywhere in a row", async () => {

@@ -30,6 +30,10 @@ async function found(read: typeof readCsv, text: string | Uint8Array, options: T
   const batches: RecordBatch[] = [];
   const all = { ...options, onNote: (note: string) => notes.push(note) };
   for await (const batch of read(() => bytes(), "f", all)) batches.push(batch);
+  return foundIn(batches, notes);
+}
+
+export function foundIn(batches: readonly RecordBatch[], notes: readonly string[]): Found {
   const rows = batches.flatMap((batch) => [...rowsOf(batch)].map((row) => Object.values(row).map(short)));
   return { schema: schemaText(batches[0]!.schema), rows, notes };
 }

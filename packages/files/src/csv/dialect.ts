@@ -6,7 +6,7 @@ import { type Cells, countLines, MISSING, RAW } from "../text/cells.ts";
 import { type Beginning, RowFault } from "../text/scanner.ts";
 import type { TextOptions } from "../text/text-options.ts";
 import { type CsvForm, CsvScanner, type Quoting } from "./csv-scanner.ts";
-import { findHeader, kindOfFirst, type SampleRow, trimmed } from "./find-header.ts";
+import { findHeader, isTyped, kindOfFirst, type SampleRow, trimmed } from "./find-header.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 const ROWS_LOOKED_AT = 200;
@@ -98,18 +98,25 @@ function hasRowNames({ rows, header, width }: Sample): boolean {
 }
 
 /**
- * Tries all delimiters and takes the one with the most regular rows. If several are equal, the one with the
- * most columns wins.
+ * Tries all delimiters and takes the one with the most regular rows. If several are equal, the one that
+ * gives more numbers and dates wins, as in `2026-01-01;2,5`, and then the one with the most columns.
  */
 function bestSample(text: Buffer, isWhole: boolean, options: CsvOptions): Sample | undefined {
   let best: Sample | undefined;
   for (const delimiter of DELIMITERS) {
     const sample = tried(() => sampleOf(text, isWhole, delimiter, options));
     if (sample === undefined || sample.width < 2 || !hasHeader(sample)) continue;
-    const gain = sample.regularity - (best?.regularity ?? 0);
-    if (gain > 0 || (gain === 0 && sample.width > best!.width)) best = sample;
+    if (best === undefined || isBetter(sample, best)) best = sample;
   }
   return best ?? sampleOf(text, isWhole, DELIMITERS[0]!, options);
+}
+
+function isBetter(a: Sample, b: Sample): boolean {
+  const typedShare = ({ rows }: Sample): number => {
+    const cells = rows.flatMap((row) => row.cells);
+    return cells.filter(isTyped).length / cells.length;
+  };
+  return (a.regularity - b.regularity || typedShare(a) - typedShare(b) || a.width - b.width) > 0;
 }
 
 function tried<T>(find: () => T): T | undefined {
@@ -215,11 +222,16 @@ function endOf({ bytes, end, first }: Cells, row: number): number {
   return at + (bytes[at] === 13 && bytes[at + 1] === 10 ? 2 : 1);
 }
 
-/** The most common number of cells in a row. If two are equally common, the first one wins. */
+/**
+ * The most common number of cells in a row. If two are equally common, the first one wins, unless it is that
+ * of titles.
+ */
 function usualWidth(rows: readonly SampleRow[]): number {
   const counts = new Map<number, number>();
   for (const { cells } of rows) counts.set(cells.length, (counts.get(cells.length) ?? 0) + 1);
-  return [...counts].reduce((best, next) => (next[1] > best[1] ? next : best))[0];
+  return [...counts].reduce((best, next) =>
+    next[1] > best[1] || (next[1] === best[1] && best[0] === 1) ? next : best,
+  )[0];
 }
 
 /** Whether a blank precedes each cell except the first one of a row. */

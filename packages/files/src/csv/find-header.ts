@@ -67,8 +67,8 @@ function compare(
     if (!hasValue(cell)) continue;
     const below = rows.slice(at + 1).filter((row) => hasValue(row.cells[i] ?? ""));
     const kinds = below.reduce((common, row) => common & kindsOf(row.cells[i]!), ANY);
-    // A single line has nothing to compare with, and is data only if it has no name at all.
-    if (below.length === 0 ? rows.length > 1 || !cells.every(isTyped) : kinds === 0) continue;
+    // Without values below it, only a number or a date in a file of one line shows anything.
+    if (below.length === 0 ? rows.length > 1 || !isTyped(cell) || quoted[i] : kinds === 0) continue;
     const isSetApart = quoted[i] && below.some((row) => !row.quoted[i]);
     if ((kinds & kindsOf(cell)) === 0 || isSetApart) names++;
     else values.push(i);
@@ -79,7 +79,8 @@ function compare(
 /** Whether the numbers of a row are years above other values, or count the columns. */
 function areLabels(rows: readonly SampleRow[], at: number, columns: readonly number[]): boolean {
   const row = rows[at]!;
-  if (areYears(row, columns)) return !rows.slice(at + 1).every((below) => areYears(below, columns));
+  if (areYears(row, columns))
+    return at === rows.length - 1 || !rows.slice(at + 1).every((below) => areYears(below, columns));
   const numbers = columns.map((i) => row.cells[i]!.trim());
   // pandas numbers columns from 0. Months and questions count from 1, after a column with a name.
   const first = numbers[0] === "0" ? 0 : 1;

@@ -20,10 +20,18 @@ interface Sheet {
   readonly data: readonly (readonly Cell[])[];
 }
 
+interface Facts {
+  /** Whether dates count from 1904, as in workbooks of old Macs. */
+  readonly is1904: boolean;
+  readonly hasErrors: boolean;
+  readonly hasDurations: boolean;
+}
+
 /** The library holds all sheets in memory, each as a full grid up to its last cell. */
 const BYTES_MAX = 2 ** 28;
 const CELLS_MAX = 20_000_000;
 const DAY_MS = 86_400_000;
+const STYLES = "xl/styles.xml";
 const WORKBOOK = "xl/workbook.xml";
 
 /** @throws FileError `KHONSU_FILE_INVALID` for a document that is a ZIP archive but cannot be read */
@@ -49,14 +57,14 @@ export async function* sheetText(
   files: readonly ArchivedFile[],
   { sheet, onNote }: SheetOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const { is1904, hasErrors } = await inspect(files, name);
+  const facts = await inspect(files, name);
   const { default: readWorkbook } = await import("read-excel-file/node");
   const options = { trim: false, parseNumber: (digits: string) => ({ digits }) };
   const sheets = await readWorkbook(path, options).catch((error: unknown) => {
     throw invalid(name, `the workbook is damaged (${reasonOf(error)})`, error);
   });
   const { data } = chosen(sheets as unknown as readonly Sheet[], sheet, name);
-  if (hasErrors)
+  if (facts.hasErrors)
     onNote?.("cells with errors such as #DIV/0!, or with formulas that have no saved result, are null");
   if (data.some((row) => row.some((cell) => cell instanceof Date && millisecondsOf(cell) % 1000 !== 0)))
     onNote?.("times with fractions of a second may be one millisecond early");
@@ -71,7 +79,7 @@ export async function* sheetText(
         ? ""
         : row
             .slice(left)
-            .map((cell) => cellText(cell, is1904))
+            .map((cell) => cellText(cell, facts))
             .join(","),
     );
     yield Buffer.from(`${lines.join("\n")}\n`);
@@ -79,14 +87,11 @@ export async function* sheetText(
 }
 
 /** Checks the limits and checksums before the library reads anything, and finds what it does not report. */
-async function inspect(
-  files: readonly ArchivedFile[],
-  name: string,
-): Promise<{ readonly is1904: boolean; readonly hasErrors: boolean }> {
+async function inspect(files: readonly ArchivedFile[], name: string): Promise<Facts> {
   const parts = files.filter((file) => /\.(?:xml|rels)$/.test(file.name));
   if (unpackedSize(parts) > BYTES_MAX)
     throw invalid(name, "it unpacks to more than 256 MiB: save its sheet as CSV");
-  let [is1904, hasErrors, cells] = [false, false, 0];
+  let [is1904, hasErrors, hasDurations, cells] = [false, false, false, 0];
   for (const part of parts) {
     let [rows, columns, tail] = [0, 0, ""];
     for await (const bytes of part.read()) {
@@ -94,6 +99,7 @@ async function inspect(
       const text = tail + Buffer.from(bytes).toString("latin1");
       tail = text.slice(-256);
       is1904 ||= part.name === WORKBOOK && /date1904=["'](?:1|true)/.test(text);
+      hasDurations ||= part.name === STYLES && /numFmtId="46"|formatCode="[^"]*\[h+\]/i.test(text);
       hasErrors ||= /<c [^<>]*t="e"|<c r="\w+"(?: s="\d+")?><f>[^<]*<\/f>(?:<v ?\/>|<v><\/v>)?<\/c>/.test(
         text,
       );
@@ -114,7 +120,7 @@ async function inspect(
     if (cells > CELLS_MAX)
       throw invalid(name, "its sheets span more than 20,000,000 cells: save the sheet as CSV");
   }
-  return { is1904, hasErrors };
+  return { is1904, hasErrors, hasDurations };
 }
 
 function chosen(sheets: readonly Sheet[], wanted: string | undefined, name: string): Sheet {
@@ -133,9 +139,9 @@ function chosen(sheets: readonly Sheet[], wanted: string | undefined, name: stri
   throw invalid(name, `it has no sheet ${JSON.stringify(wanted)}: give --sheet one of ${listed(sheets)}`);
 }
 
-function cellText(cell: Cell, is1904: boolean): string {
+function cellText(cell: Cell, facts: Facts): string {
   if (cell === null) return "";
-  if (cell instanceof Date) return dateText(millisecondsOf(cell), is1904);
+  if (cell instanceof Date) return dateText(millisecondsOf(cell), facts);
   if (typeof cell !== "object") return JSON.stringify(cell);
   return /^-?\d+$/.test(cell.digits) ? cell.digits : String(Number(cell.digits));
 }
@@ -145,7 +151,7 @@ function millisecondsOf(date: Date): number {
   return date.getUTCMilliseconds() === 999 ? date.getTime() + 1 : date.getTime();
 }
 
-function dateText(ms: number, is1904: boolean): string {
+function dateText(ms: number, { is1904, hasDurations }: Facts): string {
   const days = Math.floor(ms / DAY_MS);
   if (Number.isNaN(days)) return JSON.stringify("#VALUE!");
   const clock = new Date(ms - days * DAY_MS)
@@ -154,6 +160,9 @@ function dateText(ms: number, is1904: boolean): string {
     .replace(/\.000$/, "");
   const serial = days - (is1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30)) / DAY_MS;
   if (serial === 0) return clock;
+  // The library returns a duration such as 30:00:00 as a date in the first years of the calendar.
+  if (hasDurations && serial > 0 && serial < 1000)
+    return `${24 * serial + Number(clock.slice(0, 2))}${clock.slice(2)}`;
   // Excel counts a 29 February 1900, so its earlier days are one later than the library computes.
   const date = isoDate(!is1904 && serial > 0 && serial < 60 ? days + 1 : days);
   return ms % DAY_MS === 0 ? date : `${date}T${clock}`;

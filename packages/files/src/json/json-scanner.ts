@@ -24,8 +24,15 @@ const COLON = 58;
 const OPEN_LIST = 91;
 const BACKSLASH = 92;
 const CLOSE_LIST = 93;
+const LETTER_U = 117;
 const OPEN_OBJECT = 123;
 const CLOSE_OBJECT = 125;
+const SHORT_ESCAPES = [...Buffer.from('"\\/bfnrt')];
+const HEX = /^[\da-f]{4}$/i;
+/**
+ * Each row has a cell for every name. Objects that use data as names would need the square of their number.
+ */
+const BLOCK_CELLS_MAX = 2 ** 24;
 const WORDS = ["null", "true", "false", "NaN", "Infinity", "-Infinity"].map((word) => Buffer.from(word));
 
 /** The block ends within an object. All cases share one error object, since its stack is not needed. */
@@ -105,6 +112,10 @@ export class JsonScanner implements Scanner {
     if (this.#bytes[this.#at] !== OPEN_OBJECT || this.#isClosed)
       throw new SyntaxError("it is no JSON object");
     let width = this.names.length;
+    if (base > BLOCK_CELLS_MAX)
+      throw new SyntaxError(
+        `its objects have ${width} different names and few of them each: it is not a table`,
+      );
     cells.reserve(base + width + 1);
     for (let at = base; at < base + width; at++) cells.kind[at] = MISSING;
     this.#at++;
@@ -218,12 +229,27 @@ export class JsonScanner implements Scanner {
       if (byte === BACKSLASH) {
         isEscaped = true;
         i++;
+        this.#checkEscape(i);
       }
       if (i >= this.#to) throw UNFINISHED;
       if (byte < 32) throw new SyntaxError("there is a control character, such as a line end, within text");
     }
     this.#at = i + 1;
     return isEscaped;
+  }
+
+  /** @param at the position after a backslash */
+  #checkEscape(at: number): void {
+    const length = this.#bytes[at] === LETTER_U ? 5 : 1;
+    if (at + length > this.#to) throw UNFINISHED;
+    if (
+      length === 1
+        ? SHORT_ESCAPES.includes(this.#bytes[at]!)
+        : HEX.test(this.#bytes.toString("latin1", at + 1, at + 5))
+    )
+      return;
+    this.#at = at - 1;
+    throw this.#unexpected("an escape such as \\n or \\u00e9");
   }
 
   #skipNested(): void {

@@ -2,6 +2,7 @@
 import { Bool, type DataType, Field, Float64, Int64, List, Struct, Uint64, Utf8 } from "apache-arrow";
 import { type Cells, JSON_NESTED, JSON_NUMBER, JSON_WORD, MISSING } from "../text/cells.ts";
 import { longNumber, quickNumber, quickWhole } from "../text/quick-values.ts";
+import { RowFault } from "../text/scanner.ts";
 import { keepsDigits, numberParts, toDouble } from "../values/number-text.ts";
 import { type Json, parseJson } from "./parse-json.ts";
 
@@ -48,8 +49,7 @@ export class JsonTypes {
         )
           this.#numbers &= FLOAT;
         else this.#numbers &= typesOfNumber(cells.textAt(at));
-      } else if (kind[at] === JSON_NESTED)
-        this.#addValue(parseJson(cells.textAt(at), (text) => new Digits(text)));
+      } else if (kind[at] === JSON_NESTED) this.#addValue(nestedAt(cells, at, row));
       else if (kind[at] === JSON_WORD && to - from > 2) this.#addWord(cells.textAt(at));
       else if (!this.#hasOtherText) this.#addText(cells.textAt(at));
     }
@@ -134,12 +134,24 @@ export class JsonTypes {
   }
 }
 
+/** @throws RowFault, since the scanner only counts the brackets of a nested value */
+function nestedAt(cells: Cells, at: number, row: number): Json<Digits> {
+  try {
+    return parseJson(cells.textAt(at), (text) => new Digits(text));
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new RowFault(cells.lineOf(row), `it is not JSON: ${error.message}`);
+  }
+}
+
 /**
  * The types that can hold all digits of a number. A number with a point or an exponent is a float, since 4.0
  * may be followed by 4.5.
  */
 function typesOfNumber(text: string): number {
-  const parts = numberParts(text)!;
+  const parts = numberParts(text);
+  // No type has an exponent of more than six digits.
+  if (parts === undefined) return 0;
   const float = keepsDigits(parts, toDouble(parts)) ? FLOAT : 0;
   if (!/^-?\d+$/.test(text) || text === "-0") return float;
   const value = BigInt(text);

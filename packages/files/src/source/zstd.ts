@@ -53,14 +53,14 @@ export function isZstd(start: Uint8Array): boolean {
  */
 export async function* zstdBytes(
   source: AsyncIterable<Uint8Array>,
-  own = native.createZstdDecompress,
+  own = native.createZstdDecompress ?? null,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const reader = new ByteReader(source);
   try {
     for (let magic = await reader.take(4); magic.length > 0; magic = await reader.take(4)) {
       if (!isZstd(magic)) throw new Error("a frame is followed by other data");
       if (integerOf(magic) !== MAGIC) await exactly(reader, integerOf(await exactly(reader, 4)));
-      else if (own === undefined) yield* decompressed(frameOf(magic, reader));
+      else if (own === null) yield* decompressed(frameOf(magic, reader));
       else yield* pipeline(frameOf(magic, reader), own({ chunkSize: 2 ** 17 }), () => {});
     }
   } finally {

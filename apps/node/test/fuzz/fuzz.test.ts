@@ -1,0 +1,27 @@
+/**
+ * The quick form of the fuzzer. It has a process of its own, so that a hang or a trap fails only this test.
+ */
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { howMany } from "../../../../tools/properties/src/how-many.ts";
+
+test("damaged files give rows or KHONSU_FILE_INVALID within the limits of time and memory", {
+  timeout: 300_000,
+}, () => {
+  const command = [
+    "--max-old-space-size=512",
+    join(import.meta.dirname, "main.ts"),
+    "1",
+    String(howMany(40, 250)),
+  ];
+  const { status, stdout, stderr } = spawnSync(process.execPath, command, {
+    encoding: "utf8",
+    timeout: 280_000,
+  });
+  expect({ status, stderr, stdout }).toEqual({
+    status: 0,
+    stderr: "",
+    stdout: expect.stringMatching(/^(ok \S+\n){11}$/),
+  });
+});
