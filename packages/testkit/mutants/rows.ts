@@ -53,7 +53,8 @@ const mutants: readonly Mutant[] = [
     description: "A late commit does not show in later versions.",
     file: shard("versions.ts"),
     search: "      this.#replace(version, ShardValue.change(base.value, own, key, rules));",
-    replace: "      if (own.length > 99) this.#replace(version, ShardValue.change(base.value, own, key, rules));",
+    replace:
+      "      if (own.length > 99) this.#replace(version, ShardValue.change(base.value, own, key, rules));",
   },
   {
     name: "tx-39-below-floor",
@@ -76,6 +77,41 @@ const mutants: readonly Mutant[] = [
     search: 'return mayBeLate(prepared) ? answer?.kind !== "aborted" : !isHarmlessToNewest(answer);',
     replace: "return !isHarmlessToNewest(answer);",
   },
+  {
+    name: "tx-40-prepared-rows-not-counted",
+    description: "A vote does not keep room for the rows of prepared transactions.",
+    file: shard("certify.ts"),
+    search: "  if (locks.isEmpty || rules < WIDENING_VERSION) return undefined;",
+    replace: "  if (locks.isEmpty || rules > 0) return undefined;",
+  },
+  {
+    name: "tx-41-prepared-keeps-chunks",
+    description: "A prepared value keeps its chunks when the feature version changes, unless it is restored.",
+    file: shard("state-machine.ts"),
+    search: "{ ...prepared, installs: certified.installs }",
+    replace: "prepared",
+  },
+  {
+    name: "tx-42-chunks-by-rows",
+    description: "The chunks of a table are bounded in rows.",
+    file: shard("shard-value.ts"),
+    search: "version >= WIDENING_VERSION ? partsBySize(table) :",
+    replace: "version < 0 ? partsBySize(table) :",
+  },
+  {
+    name: "tx-42-compaction-at-each-change",
+    description: "A table with few wide rows is written again at each change.",
+    file: shard("shard-value.ts"),
+    search: "this.#changesBytes >= this.#columnsBytes",
+    replace: "this.#changesBytes >= 0",
+  },
+  {
+    name: "tx-43-new-rules-at-once",
+    description: "An earlier log is replayed with dictionaries that widen.",
+    file: shard("certify.ts"),
+    search: "isVote: true",
+    replace: "isVote: false",
+  },
 ];
 
 export const rowsMutants: MutantSuite = {
@@ -85,7 +121,7 @@ export const rowsMutants: MutantSuite = {
     command: [
       "sh",
       "-c",
-      "node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default src/shard/rows.test.ts",
+      "node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default src/shard/rows.test.ts src/shard/tables test/released-logs",
     ],
     minutesMax: 10,
   },

@@ -12,6 +12,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
   shifts: async () => (await import("../../mutants/shifts.ts")).shiftsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
+  values: async () => (await import("../../mutants/values.ts")).valuesMutants,
 };
 
 export const suiteNames: readonly string[] = Object.keys(loaders);

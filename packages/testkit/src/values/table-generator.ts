@@ -24,7 +24,7 @@ import { buildData, buildSliced, DictionaryFull, type Model } from "./build-data
 import { randomModels } from "./models.ts";
 import { Random } from "./random.ts";
 import { describeModel, describeRows } from "./read-models.ts";
-import { randomType, TYPE_CASES } from "./types.ts";
+import { randomType, TYPE_CASES, withFixedDictionaryIds } from "./types.ts";
 
 /** The first two columns of a generated table, both Int32. */
 export interface GeneratedRow {
@@ -80,7 +80,9 @@ export class TableGenerator {
     const random = new Random(seed);
     const kinds = columns ?? random.shuffle(COLUMN_KINDS).slice(0, 1 + random.below(4));
     this.#seed = seed;
-    this.#columns = kinds.map((kind, position) => columnOf(kind, position, random, blobBytesMax));
+    this.#columns = withFixedDictionaryIds(() =>
+      kinds.map((kind, position) => columnOf(kind, position, random, blobBytesMax)),
+    );
     this.schema = new Schema([
       new Field("id", new Int32(), false),
       new Field("stamp", new Int32(), false),

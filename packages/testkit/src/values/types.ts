@@ -84,6 +84,17 @@ export const SCALAR_TYPES: Readonly<Record<string, readonly (() => DataType)[]>>
 /** Dictionary ids stay the same from run to run: apache-arrow counts them up by itself otherwise. */
 let nextDictionaryId = 1_000;
 
+/** Makes types whose dictionary ids do not depend on the types that were made before. */
+export function withFixedDictionaryIds<T>(make: () => T): T {
+  const outer = nextDictionaryId;
+  nextDictionaryId = 100;
+  try {
+    return make();
+  } finally {
+    nextDictionaryId = outer;
+  }
+}
+
 function dictionary(values: DataType, indices: DataType): DataType {
   return new arrow.Dictionary(values, indices as never, nextDictionaryId++);
 }

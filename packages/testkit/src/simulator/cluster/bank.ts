@@ -3,28 +3,33 @@
 
 import type { ClusterSession } from "@khonsu/cluster";
 import { isKhonsuError } from "@khonsu/core";
-import { observed, rows } from "../core/execute.ts";
+import { PLAIN_VALUES } from "../core/execute.ts";
 import { ensure } from "../failure.ts";
 import { ACCOUNTS } from "./plan.ts";
 
 const OPENING = 100;
 const keys = Array.from({ length: ACCOUNTS }, (_, account) => `account/${account}`);
 
-export function openAccounts(session: ClusterSession): Promise<void> {
+export function openAccounts(session: ClusterSession, values = PLAIN_VALUES): Promise<void> {
   return session.transact((tx) => {
-    for (const key of keys) tx.write(key, rows(OPENING));
+    for (const key of keys) tx.write(key, values.rows(OPENING, false));
   });
 }
 
 /** Moves 1 between two accounts. Returns whether the transfer is known to have taken place. */
-export async function transfer(session: ClusterSession, from: number, to: number): Promise<boolean> {
+export async function transfer(
+  session: ClusterSession,
+  from: number,
+  to: number,
+  values = PLAIN_VALUES,
+): Promise<boolean> {
   return attempt(() =>
     session.transact(
       async (tx) => {
-        const source = Number(observed(await tx.read(keys[from]!), false));
-        const target = Number(observed(await tx.read(keys[to]!), false));
-        tx.write(keys[from]!, rows(source - 1));
-        tx.write(keys[to]!, rows(target + 1));
+        const source = Number(values.observed(await tx.read(keys[from]!), false));
+        const target = Number(values.observed(await tx.read(keys[to]!), false));
+        tx.write(keys[from]!, values.rows(source - 1, false));
+        tx.write(keys[to]!, values.rows(target + 1, false));
       },
       { maxRetries: 2 },
     ),
@@ -35,12 +40,16 @@ export async function transfer(session: ClusterSession, from: number, to: number
  * Reads all accounts. Returns whether that succeeded. @throws SimulationFailure of safety if the total is
  * wrong
  */
-export async function audit(session: ClusterSession, maxRetries = 2): Promise<boolean> {
+export async function audit(
+  session: ClusterSession,
+  maxRetries = 2,
+  values = PLAIN_VALUES,
+): Promise<boolean> {
   return attempt(async () => {
     const balances = await session.transact(
       async (tx) => {
         const found: number[] = [];
-        for (const key of keys) found.push(Number(observed(await tx.read(key), false)));
+        for (const key of keys) found.push(Number(values.observed(await tx.read(key), false)));
         return found;
       },
       { readOnly: true, maxRetries },

@@ -19,6 +19,8 @@ import { type ExecutedOnCluster, executeOnCluster, ignorableSteps, unread } from
 import type { ClusterOperation, ClusterSetup } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import type { TestCluster } from "./test-cluster.ts";
+import { withinLimit } from "./values/message-limit.ts";
+import { RealValues } from "./values/real-values.ts";
 
 type TransactionOperation = Extract<ClusterOperation, { kind: "transaction" }>;
 
@@ -35,6 +37,7 @@ export class Clients {
   readonly nearby = new Set<Operation>();
   readonly ages = new Ages();
   readonly counts = { transfers: 0, audits: 0 };
+  readonly values: RealValues;
   readonly #cluster: TestCluster;
   readonly #setup: ClusterSetup;
   /**
@@ -53,6 +56,7 @@ export class Clients {
   constructor(cluster: TestCluster, setup: ClusterSetup) {
     this.#cluster = cluster;
     this.#setup = setup;
+    this.values = new RealValues(cluster, setup.valueSeed);
   }
 
   /** Resolves once every client has finished its operations. */
@@ -85,8 +89,8 @@ export class Clients {
     if (operation.kind === "transaction") return this.#transaction(operation, through, late);
     const attempt = this.#cluster.onNode(through, (node) =>
       operation.kind === "audit"
-        ? audit(node.session())
-        : transfer(node.session(), operation.from, operation.to),
+        ? audit(node.session(), undefined, this.values)
+        : transfer(node.session(), operation.from, operation.to, this.values),
     );
     const isDone = (await Promise.race([attempt, late])) === true;
     if (isDone) this.counts[operation.kind === "audit" ? "audits" : "transfers"] += 1;
@@ -119,6 +123,7 @@ export class Clients {
         isInTables,
         isList,
         sleep,
+        values: this.values,
       });
       this.#noteToken(process, session.observed);
       this.#positions.set(process, session.position);
@@ -169,8 +174,11 @@ export class Clients {
     if (runtime === undefined) return node.session();
     const { clock, coordinators, turnBoard } = node;
     const shards = this.#shardsFor(process, node);
-    if (again === undefined)
-      return new ClusterSession({ shards, coordinator: coordinators, clock, runtime, turnBoard });
+    const { messageBytes } = this.#setup;
+    if (again === undefined) {
+      const coordinator = withinLimit(coordinators, messageBytes);
+      return new ClusterSession({ shards, coordinator, clock, runtime, turnBoard });
+    }
     const through = async () => {
       await cluster.runtime.sleep(again.afterMs);
       return cluster.isServing(again.node) ? cluster.node(again.node).coordinators : undefined;
@@ -179,7 +187,12 @@ export class Clients {
       through,
       observe: (check) => cluster.observe(check),
     });
-    return new ClusterSession({ shards, coordinator, clock, runtime });
+    return new ClusterSession({
+      shards,
+      coordinator: withinLimit(coordinator, messageBytes),
+      clock,
+      runtime,
+    });
   }
 
   /** Amid shifts every second client is outside the nodes, and learns of shifts from answers alone. */

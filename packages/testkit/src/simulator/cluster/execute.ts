@@ -5,11 +5,11 @@ import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, isKhonsuError } from "@khonsu/core";
 import type { MicroOp, Outcome } from "../../history/index.ts";
 import { KEY_PREFIX } from "../../workloads/index.ts";
-import { executeStep, observed, rows } from "../core/execute.ts";
+import { executeStep, PLAIN_VALUES, type StepValues } from "../core/execute.ts";
 import { executeRowStep } from "./row-steps.ts";
 import { type ClusterStep, isReading, type Manner } from "./workload.ts";
 
-const UNKNOWN_OUTCOMES: readonly string[] = ["KHONSU_IN_DOUBT", "KHONSU_OUTCOME_EXPIRED"];
+export const UNKNOWN_OUTCOMES: readonly string[] = ["KHONSU_IN_DOUBT", "KHONSU_OUTCOME_EXPIRED"];
 
 export interface ExecutedOnCluster {
   readonly outcome: Outcome;
@@ -29,12 +29,14 @@ export interface Execution {
   readonly isList: boolean;
   /** Whether the keys are rows of tables. */
   readonly isInTables: boolean;
+  /** Default: plain numbers. */
+  readonly values?: StepValues;
   readonly sleep: (milliseconds: number) => Promise<void>;
 }
 
 export async function executeOnCluster(
   session: ClusterSession,
-  { isolation, isInTables, isList, manner, sleep, steps }: Execution,
+  { isolation, isInTables, isList, manner, sleep, steps, values = PLAIN_VALUES }: Execution,
 ): Promise<ExecutedOnCluster> {
   const { consistency, onConflict, pausesMs } = manner;
   const pause = (index: number) => {
@@ -48,9 +50,9 @@ export async function executeOnCluster(
     last = { tx, ops };
     for (const [index, step] of steps.entries()) {
       await pause(index);
-      if (ignorable.includes(step)) ops.push(writeOrIgnore(tx, step));
+      if (ignorable.includes(step)) ops.push(writeOrIgnore(tx, step, values));
       else if (isInTables) ops.push(await executeRowStep(tx, step as MicroOp));
-      else ops.push(...(await execute(tx, step, isList)));
+      else ops.push(...(await execute(tx, step, isList, values)));
     }
     await pause(steps.length);
   };
@@ -91,33 +93,38 @@ export function ignorableSteps(steps: readonly ClusterStep[]): readonly ClusterS
   return writes.length > 1 ? writes.slice(1) : writes;
 }
 
-function writeOrIgnore(tx: ClusterTransaction, step: ClusterStep): MicroOp {
+function writeOrIgnore(tx: ClusterTransaction, step: ClusterStep, values: StepValues): MicroOp {
   const key = String(step[1]);
   if (step[0] === "delete") {
     tx.delete(key, { onConflict: "ignore" });
     return ["delete", key];
   }
   const value = Number(step[2]);
-  tx.write(key, rows(value), { onConflict: "ignore" });
+  tx.write(key, values.rows(value, false), { onConflict: "ignore" });
   return ["w", key, value];
 }
 
-async function execute(tx: ClusterTransaction, step: ClusterStep, isList: boolean): Promise<MicroOp[]> {
+async function execute(
+  tx: ClusterTransaction,
+  step: ClusterStep,
+  isList: boolean,
+  values: StepValues,
+): Promise<MicroOp[]> {
   switch (step[0]) {
     case "insert": {
       const [, key, value] = step;
-      tx.write(key, rows(value), { ifAbsent: true });
+      tx.write(key, values.rows(value, isList), { ifAbsent: true });
       return [["r", key, null], written(key, value, isList)];
     }
     case "page": {
       const [, limit, reverse] = step;
       const found: MicroOp[] = [];
       for await (const [key, batch] of tx.scan({ prefix: KEY_PREFIX, limit, reverse }))
-        found.push(["r", key, observed(batch, isList)]);
+        found.push(["r", key, values.observed(batch, isList)]);
       return found;
     }
     default:
-      return [await executeStep(tx, step, isList)];
+      return [await executeStep(tx, step, isList, values)];
   }
 }
 

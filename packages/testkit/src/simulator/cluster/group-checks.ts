@@ -171,6 +171,6 @@ function isShard(
 }
 
 function describeAnswer({ installed, status }: Applied): string {
-  const installs = installed?.installs.map(({ key, value }) => [key, value?.hash]);
+  const installs = installed?.installs.map(({ key, value }) => [key, value?.hash, value?.chunkCount]);
   return JSON.stringify([status, installed?.timestamp, installs]);
 }

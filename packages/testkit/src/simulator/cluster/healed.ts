@@ -7,6 +7,7 @@ import { isKhonsuError } from "@khonsu/core";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";
 import type { TestCluster } from "./test-cluster.ts";
+import { compareContents } from "./values/compare-contents.ts";
 
 /** The cluster must be at rest after this much virtual time, in milliseconds. */
 const LIMIT_MS = 60_000;
@@ -50,12 +51,14 @@ function unrest(cluster: TestCluster): string | undefined {
 function checkStates(cluster: TestCluster): void {
   for (const { group, nodes } of groupsOf(cluster)) {
     if (group === DIRECTORY_GROUP) continue;
-    const states = nodes.flatMap((node) => {
-      const replica = cluster.isRunning(node) ? cluster.node(node).replicaOf(group) : undefined;
-      if (replica === undefined) return [];
-      return [`${replica.consensus.status().applied} ${stateHash(replica.log.machine)}`];
-    });
+    const replicas = nodes.flatMap(
+      (node) => (cluster.isRunning(node) && cluster.node(node).replicaOf(group)) || [],
+    );
+    const states = replicas.map(
+      ({ consensus, log }) => `${consensus.status().applied} ${stateHash(log.machine)}`,
+    );
     ensure(new Set(states).size <= 1, "state-hash", () => `replicas of shard ${group}: ${states.join(", ")}`);
+    compareContents(replicas.map(({ log }) => log.machine));
   }
 }
 

@@ -9,6 +9,7 @@ import type { NetworkQuality } from "../network.ts";
 import { Prng } from "../prng.ts";
 import { type Plan, profileOf } from "../target.ts";
 import { PROFILE_NAMES, PROFILES, type Profile, type ProfileName, type Span } from "./profiles.ts";
+import { drawTableOperations, type TableOperation } from "./values/table-clients.ts";
 import { type ClusterStep, drawManner, drawSteps, type Manner } from "./workload.ts";
 
 /** An operation of a client, and the node that it goes through. */
@@ -24,7 +25,10 @@ export type ClusterOperation = {
   | { readonly kind: "audit" }
 );
 
-export type ClusterPart = ClusterOperation | { readonly kind: "fault"; readonly event: FaultEvent };
+export type ClusterPart =
+  | ClusterOperation
+  | TableOperation
+  | { readonly kind: "fault"; readonly event: FaultEvent };
 
 export interface ClusterSetup {
   readonly profile: ProfileName;
@@ -32,6 +36,12 @@ export interface ClusterSetup {
   readonly shards: number;
   /** Whether shards are divided and merged all the time, and clients have maps of keys of their own. */
   readonly isAmidShifts?: true;
+  /** Whether shards are split or merged a few times, beside the faults of the profile. */
+  readonly hasShifts: boolean;
+  /** The largest entry of a log, in bytes. */
+  readonly messageBytes: number;
+  /** Selects the columns and values of the rows. */
+  readonly valueSeed: number;
   readonly processes: number;
   readonly network: NetworkQuality;
   readonly syncMeanUs: number;
@@ -69,20 +79,39 @@ export function planCluster(seed: string): ClusterPlan {
   const isAmidShifts = seed.startsWith(`${AMID_SHIFTS}:`);
   // A shift takes some hundred milliseconds, and transactions are to meet each of them.
   const longer = { faultsMs: [2000, 4000], thinkMs: undefined, mayLose: false } as const;
-  const profile = isAmidShifts ? { ...PROFILES[name], ...longer } : PROFILES[name];
-  const setup = { ...drawSetup(prng.split("setup"), name, profile), ...(isAmidShifts && { isAmidShifts }) };
+  const values = drawValues(prng.split("values"));
+  // A new shard needs all nodes.
+  const ordinary = values.hasShifts ? { ...PROFILES[name], mayLose: false } : PROFILES[name];
+  const profile = isAmidShifts ? { ...PROFILES[name], ...longer } : ordinary;
+  const setup = {
+    ...drawSetup(prng.split("setup"), name, profile),
+    ...values,
+    ...(isAmidShifts && { isAmidShifts }),
+  };
   const faults = drawFaults(prng.split("faults"), setup, profile);
   if (isAmidShifts) faults.push(...drawShifts(prng.split("shifts"), setup));
+  else if (setup.hasShifts) faults.push(...drawFewShifts(prng.split("shifts"), setup));
+  const tables = drawTableOperations(prng.split("tables"), setup);
   const operations = drawOperations(prng.split("operations"), seed, setup, profile);
   return {
     seed,
     options: { ...setup },
     setup,
-    parts: [...faults.map((event): ClusterPart => ({ kind: "fault", event })), ...operations],
+    parts: [...faults.map((event): ClusterPart => ({ kind: "fault", event })), ...operations, ...tables],
   };
 }
 
-function drawSetup(prng: Prng, name: ProfileName, profile: Profile): ClusterSetup {
+type ValuesSetup = Pick<ClusterSetup, "hasShifts" | "messageBytes" | "valueSeed">;
+
+function drawValues(prng: Prng): ValuesSetup {
+  return {
+    hasShifts: prng.chance(1 / 3),
+    messageBytes: prng.pick([2 ** 15, 2 ** 16]),
+    valueSeed: prng.uint32(),
+  };
+}
+
+function drawSetup(prng: Prng, name: ProfileName, profile: Profile): Omit<ClusterSetup, keyof ValuesSetup> {
   const isCalm = Object.keys(profile.faults).length === 0;
   const within = ([min, max]: Span) => prng.integer(min, max);
   const wipes = profile.mayLose && profile.faults.wipe !== undefined && prng.chance(0.3);
@@ -136,6 +165,17 @@ function drawShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEv
     lastingMeanUs: 30_000,
     weights: { target: 1 },
     targetFaults: { shift: 1, transfer: 1 },
+  });
+}
+
+function drawFewShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
+  return planFaults(prng, {
+    nodes: Array.from({ length: nodes }, (_, index) => index + 1),
+    durationUs: faultsUntilUs,
+    gapMeanUs: faultsUntilUs / 5,
+    lastingMeanUs: 30_000,
+    weights: { target: 1 },
+    targetFaults: { shift: 1 },
   });
 }
 

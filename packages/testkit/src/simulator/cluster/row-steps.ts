@@ -1,25 +1,52 @@
 // Executes the steps of a workload on rows: each key of the workload is a row of one of a few tables. The
 // checkers see a row as a key.
 
-import { rowType, type TransactionContext } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { isDeepStrictEqual } from "node:util";
+import { optional, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
+import { Binary, Int32, Int64, Utf8 } from "apache-arrow";
 import type { Key, MicroOp, Observed } from "../../history/index.ts";
 import { KEY_PREFIX } from "../../workloads/index.ts";
+import { ensure } from "../failure.ts";
 
 /** Tables of several shards, so that transactions prepare different rows of one table at the same time. */
 const TABLES = ["t0", "t1", "t2"] as const;
 
-const Register = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
+const COLUMNS = {
+  id: new Int32(),
+  value: new Int32(),
+  large: new Int64(),
+  text: optional(new Utf8()),
+  bytes: new Binary(),
+};
+const Register = rowType(COLUMNS, { key: "id" });
+type Row = RowOf<typeof COLUMNS>;
+
+/** The other columns follow from the value, so that a row whose columns are of different writes is noticed. */
+function rowOf(id: number, value: number): Row {
+  const text = value % 5 === 0 ? null : "ü".repeat(value % 3);
+  const bytes = new Uint8Array(2 ** (value % 11)).fill(value);
+  return { id, value, large: 2n ** 60n + BigInt(value), text, bytes };
+}
+
+function valueIn(row: Row | undefined): number | null {
+  if (row === undefined) return null;
+  ensure(
+    isDeepStrictEqual({ ...row }, rowOf(row.id, row.value)),
+    "row-bits",
+    () => `row ${row.id} with ${row.value} has changed`,
+  );
+  return row.value;
+}
 
 export async function executeRowStep(tx: TransactionContext, op: MicroOp): Promise<MicroOp> {
   switch (op[0]) {
     case "r": {
       const { id, table } = placeOf(op[1]);
-      return ["r", op[1], (await tx.table(table, Register).get(id))?.value ?? null];
+      return ["r", op[1], valueIn(await tx.table(table, Register).get(id))];
     }
     case "w": {
       const { id, table } = placeOf(op[1]);
-      tx.table(table, Register).upsert({ id, value: Number(op[2]) });
+      tx.table(table, Register).upsert(rowOf(id, Number(op[2])));
       return op;
     }
     case "delete": {
@@ -30,8 +57,8 @@ export async function executeRowStep(tx: TransactionContext, op: MicroOp): Promi
     case "scan": {
       const found: [string, Observed][] = [];
       for (const table of TABLES) {
-        for (const { id, value } of await tx.table(table, Register).rows())
-          found.push([`${KEY_PREFIX}${id}`, value]);
+        for (const row of await tx.table(table, Register).rows())
+          found.push([`${KEY_PREFIX}${row.id}`, valueIn(row)]);
       }
       return ["scan", op[1], found];
     }

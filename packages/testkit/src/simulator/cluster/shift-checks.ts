@@ -11,8 +11,11 @@ export class ShiftChecks {
   /** What the giver had, by shift. */
   readonly #given = new Map<number, readonly unknown[]>();
 
+  /** The feature version of the giver when it gave the keys, by shift. */
+  readonly #versions = new Map<number, number>();
+
   /** Is called after each entry that a replica applies. */
-  applied({ shard, shifting, versions }: ShardStateMachine): void {
+  applied({ rules, shard, shifting, versions }: ShardStateMachine): void {
     const { edition } = shifting;
     if (edition <= (this.#editions.get(shard) ?? 0)) return;
     this.#editions.set(shard, edition);
@@ -24,11 +27,18 @@ export class ShiftChecks {
       return value !== undefined && isMoved(keys.hashOf(key)) ? [[key, timestamp]] : [];
     });
     if (shard === giver) this.#given.set(edition, found);
+    if (shard === giver) this.#versions.set(edition, rules);
     const given = this.#given.get(edition);
     ensure(
       given !== undefined,
       "PL-1",
       () => `shards ${giver} and ${shard} own the keys of shift ${edition}`,
+    );
+    const version = this.#versions.get(edition)!;
+    ensure(
+      rules >= version,
+      "TX-38",
+      () => `shard ${shard} has feature version ${rules}, its source ${version}`,
     );
     ensure(isDeepStrictEqual(found, given), "SH-8", () => `shift ${edition} gave ${given} and took ${found}`);
   }

@@ -4,7 +4,7 @@
 // must be present, and the replicas must agree.
 
 import process from "node:process";
-import { shiftsOf } from "@khonsu/cluster";
+import { LATEST_VERSION, shiftsOf } from "@khonsu/cluster";
 import { asFailure, SimulationFailure } from "../failure.ts";
 import { describeFault } from "../fault.ts";
 import { FaultAtlas } from "../fault-atlas.ts";
@@ -17,16 +17,11 @@ import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
-import {
-  AMID_SHIFTS,
-  type ClusterOperation,
-  type ClusterPart,
-  type ClusterPlan,
-  planCluster,
-} from "./plan.ts";
+import { AMID_SHIFTS, type ClusterPart, type ClusterPlan, planCluster } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
 import { TestCluster } from "./test-cluster.ts";
+import { TableClients } from "./values/table-clients.ts";
 
 /** How long an operator takes to notice a fenced node and restart it, in milliseconds. */
 const OPERATOR_MS = 300;
@@ -58,6 +53,7 @@ export const clusterTarget: Target<ClusterPart, ClusterPlan> = {
 function describePart(part: ClusterPart): string {
   if (part.kind === "fault")
     return `${(part.event.atUs / 1_000).toFixed(1)} ms: ${describeFault(part.event.fault)}`;
+  if (part.kind === "tables") return `table client ${JSON.stringify(part)}`;
   const who = `client ${part.process} through node ${part.node}`;
   if (part.kind === "audit") return `${who}: audit`;
   if (part.kind === "transfer") return `${who}: transfer from ${part.from} to ${part.to}`;
@@ -106,6 +102,7 @@ class ClusterSimulation {
   readonly #cluster: TestCluster;
   readonly #prng: Prng;
   readonly #clients: Clients;
+  readonly #tables: TableClients;
   readonly #injector: FaultInjector;
   readonly #starting = new Set<number>();
   /** The node that stays down at the end. */
@@ -118,6 +115,7 @@ class ClusterSimulation {
     this.#cluster = cluster;
     this.#prng = new Prng(`cluster/${plan.seed}/simulation`);
     this.#clients = new Clients(cluster, plan.setup);
+    this.#tables = new TableClients(cluster, plan.setup);
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));
@@ -128,27 +126,41 @@ class ClusterSimulation {
   async run(): Promise<void> {
     const { parts, setup } = this.#plan;
     const { runtime } = this.#cluster;
-    if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session()));
+    await runtime.settle(this.#switchShards());
+    const { values } = this.#clients;
+    if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
     const startUs = runtime.scheduler.nowUs;
     const events = parts.flatMap((part) => (part.kind === "fault" ? [part.event] : []));
     this.#injector.schedule(events.map((event) => ({ ...event, atUs: startUs + event.atUs })));
-    const working = this.#clients.run(
-      parts.filter((part): part is ClusterOperation => part.kind !== "fault"),
-    );
+    const working = Promise.all([
+      this.#clients.run(parts.filter((part) => part.kind !== "fault" && part.kind !== "tables")),
+      this.#tables.run(parts.filter((part) => part.kind === "tables")),
+    ]);
     working.catch(() => {}); // a rejection is handled where it is awaited below
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
     this.#heal();
     await this.#during(runtime.settle(working, 600_000));
     const { targetFaults } = PROFILES[setup.profile];
-    if (setup.isAmidShifts || "join" in targetFaults) await this.#during(this.#checkMembers());
+    const isShifted = setup.isAmidShifts || setup.hasShifts;
+    if (isShifted || "join" in targetFaults) await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
-    if (setup.isAmidShifts || "shift" in targetFaults) checkShards(this.#cluster);
+    if (isShifted || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
     this.#requireNoFailure();
     checkHistory(PROFILES[setup.profile], this.#clients);
     // A node that starts again tells the age by its date, which may be wrong.
     const { counts } = this.#injector;
     if (AGES_NEED_NONE.every((fault) => counts[fault] === undefined)) this.#clients.ages.check();
+  }
+
+  /** Switches the shards to the latest feature version, which takes all nodes, before faults begin. */
+  async #switchShards(): Promise<void> {
+    const { router } = this.#cluster.node(1);
+    for (let shard = 0; shard < this.#plan.setup.shards; ) {
+      const answer = await router.ask(shard, { kind: "rules", isOfNode: false }).catch(() => undefined);
+      if (answer?.kind === "rules" && answer.version === LATEST_VERSION) shard++;
+      else await this.#cluster.runtime.sleep(20);
+    }
   }
 
   /** Checks that every replica is on its node, and that no node keeps one that has moved away. */
@@ -179,7 +191,14 @@ class ClusterSimulation {
     const outcomes = (name: string) => history.filter(({ outcome }) => outcome === name).length;
     const { done, removed } = shiftsOf(this.#cluster.members[0]?.directory.state ?? {});
     const shifts = done.length === 0 ? {} : { shifts: done.length, removals: removed.length };
-    return { ...counts, ...shifts, ok: outcomes("ok"), fail: outcomes("fail"), unknown: outcomes("unknown") };
+    return {
+      ...counts,
+      ...this.#tables.counts,
+      ...shifts,
+      ok: outcomes("ok"),
+      fail: outcomes("fail"),
+      unknown: outcomes("unknown"),
+    };
   }
 
   /** Waits for `work`, then ends the run if a check has failed meanwhile inside the product. */
@@ -261,8 +280,11 @@ class ClusterSimulation {
   async #checkPresent(): Promise<void> {
     const { parts, setup } = this.#plan;
     const through = this.#cluster.ids.find((id) => this.#cluster.isServing(id)) ?? 1;
+    await this.#tables.check(through);
     if (setup.profile === "bank") {
-      const isRead = await this.#cluster.runtime.settle(audit(this.#cluster.node(through).session(), 20));
+      const isRead = await this.#cluster.runtime.settle(
+        audit(this.#cluster.node(through).session(), 20, this.#clients.values),
+      );
       if (!isRead) throw new SimulationFailure("liveness", "final-read", "the accounts cannot be read");
       return;
     }

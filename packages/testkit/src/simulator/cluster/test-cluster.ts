@@ -19,7 +19,7 @@ import {
 } from "@khonsu/cluster";
 import { type Envelope, foundingConfiguration, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import type { DiskBatch } from "../disk.ts";
-import { SimulationFailure } from "../failure.ts";
+import { ensure, SimulationFailure } from "../failure.ts";
 import { Network, type NetworkQuality, type NodeName } from "../network.ts";
 import { linksOf } from "../partition.ts";
 import { describeEffect } from "../paxos/describe.ts";
@@ -67,6 +67,8 @@ export interface TestClusterOptions {
   readonly shardBytesMax?: number;
   /** The number of entries between two checkpoints of a group. Default 50. */
   readonly checkpointEntries?: number;
+  /** The largest entry of a log, in bytes. The run fails if a node proposes a larger one. Default 1 MiB. */
+  readonly messageBytes?: number;
   /** How many of the last lines of the trace are kept. Default 0. */
   readonly traceLinesMax?: number;
 }
@@ -181,6 +183,20 @@ export class TestCluster {
     return running!.member.node.router.placement;
   }
 
+  get #messageBytes(): number {
+    return this.#options.messageBytes ?? 2 ** 20;
+  }
+
+  /** TX-42: the product would take the refusal of a large entry for a shard that is unavailable. */
+  #checkProposals(log: ReplicatedLog, group: number): void {
+    const propose = log.propose.bind(log);
+    log.propose = (command, ...rest) => {
+      const describe = () => `an entry of group ${group} has ${command.length} bytes`;
+      this.observe(() => ensure(command.length <= this.#messageBytes, "TX-42", describe));
+      return propose(command, ...rest);
+    };
+  }
+
   get #founders(): number[] {
     return Array.from({ length: this.#options.nodes }, (_, index) => index + 1);
   }
@@ -265,6 +281,7 @@ export class TestCluster {
       },
       askNode: (to, question) => this.#questions.ask(id, process, to, { channel: "directory" }, question),
       runtime: process,
+      pieceBytes: this.#messageBytes / 4,
       ...(retention === undefined ? {} : { retention }),
       ...(rulesOf === undefined ? {} : { rules: rulesOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),
@@ -273,6 +290,7 @@ export class TestCluster {
       wallClock: () => epochMs + machine.wall.nowUs / 1000,
       openConsensus: async (group, application, how) => {
         const log = await this.#openLog(process, id, group, application, how);
+        this.#checkProposals(log, group);
         groups.set(group, log);
         return log;
       },
@@ -324,6 +342,7 @@ export class TestCluster {
         seed: Math.floor(process.random() * 2 ** 31),
         checkpointEntries: this.#options.checkpointEntries ?? 50,
         retainEntries: 10,
+        batchBytesMax: this.#messageBytes,
       },
       reserveDelayMilliseconds: 10,
       storage: {

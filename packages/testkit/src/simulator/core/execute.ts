@@ -11,6 +11,15 @@ export interface Executed {
   readonly ops: readonly MicroOp[];
 }
 
+/** Turns the numbers of a workload into the rows of a key, and back. */
+export interface StepValues {
+  rows(value: number, isList: boolean): RecordBatch;
+  observed(batch: RecordBatch | undefined, isList: boolean): Observed;
+}
+
+/** One row with the number alone. */
+export const PLAIN_VALUES: StepValues = { rows, observed };
+
 /** Executes one step, and returns it with what it has read. */
 export type ExecuteStep = (tx: TransactionContext, op: MicroOp) => Promise<MicroOp>;
 
@@ -49,22 +58,27 @@ export async function execute(
  *
  * @param isList whether keys hold lists with appended elements; otherwise they hold registers.
  */
-export async function executeStep(tx: TransactionContext, op: MicroOp, isList: boolean): Promise<MicroOp> {
+export async function executeStep(
+  tx: TransactionContext,
+  op: MicroOp,
+  isList: boolean,
+  values = PLAIN_VALUES,
+): Promise<MicroOp> {
   switch (op[0]) {
     case "r":
-      return ["r", op[1], observed(await tx.read(String(op[1])), isList)];
+      return ["r", op[1], values.observed(await tx.read(String(op[1])), isList)];
     case "append":
-      tx.append(String(op[1]), rows(Number(op[2])));
+      tx.append(String(op[1]), values.rows(Number(op[2]), true));
       return op;
     case "w":
-      tx.write(String(op[1]), rows(Number(op[2])));
+      tx.write(String(op[1]), values.rows(Number(op[2]), false));
       return op;
     case "delete":
       tx.delete(String(op[1]));
       return op;
     case "scan": {
       const found: [string, Observed][] = [];
-      for await (const [key, batch] of tx.scan(op[1])) found.push([key, observed(batch, isList)]);
+      for await (const [key, batch] of tx.scan(op[1])) found.push([key, values.observed(batch, isList)]);
       return ["scan", op[1], found];
     }
     default:

@@ -1,0 +1,78 @@
+// Mutants that bring back faults which only real values show (TX-38, TX-40 to TX-42 of
+// docs/spec/transactions.md). `pnpm mutants values` shows that the simulation of a cluster notices each one.
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const cluster = (file: string): string => `packages/cluster/src/${file}`;
+const core = (file: string): string => `packages/core/src/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "tx-40-decision-overflows",
+    description: "Prepared rows are applied by the rules of earlier releases, and can overflow a dictionary.",
+    file: cluster("shard/state-machine.ts"),
+    search: "      return this.versions.change(key, timestamp, changes, { version: this.#rules });",
+    replace: "      return this.versions.change(key, timestamp, changes, { version: 2, isVote: true });",
+  },
+  {
+    name: "tx-40-dictionary-refuses",
+    description: "A dictionary keeps replaced values and refuses rows at its limit, as in earlier releases.",
+    file: core("table/gathering.ts"),
+    search: 'this.#ranges, "used", ordered);',
+    replace: 'this.#ranges, "keep", ordered);',
+    also: [
+      {
+        file: core("arrow/gather.ts"),
+        search: "  const gathered = { fields, columns:",
+        replace: `  if (dictionaries === "keep" && reducesSome(plans) && ordered === undefined && columns[0]!.length > 2) {
+    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", "Cannot combine dictionaries");
+  }
+  const gathered = { fields, columns:`,
+      },
+    ],
+  },
+  {
+    name: "tx-41-reads-keep-values",
+    description: "A read copies replaced values into the dictionaries of a table, where they stay.",
+    file: core("table/gathering.ts"),
+    search: 'this.#ranges, "used", ordered);',
+    replace: 'this.#ranges, "used", ordered && undefined);',
+  },
+  {
+    name: "tx-41-compaction-by-reads",
+    description: "Only a replica that has served a read of a table writes it in new chunks.",
+    file: cluster("shard/shard-value.ts"),
+    search: "      this.#changesBytes >= CHANGES_BYTES_MIN &&",
+    replace: "      this.#rows !== undefined &&\n      this.#changesBytes >= CHANGES_BYTES_MIN / 8 &&",
+  },
+  {
+    name: "tx-42-chunks-sent-whole",
+    description: "A key migration sends each chunk in one entry, whatever its size.",
+    file: cluster("shifts/copy-keys.ts"),
+    search: "if (isLarge && !(await this.#target.takesFragments()))",
+    replace: "if (isLarge)",
+    profile: "amid-shifts",
+  },
+  {
+    name: "tx-42-fragments-not-in-checkpoint",
+    description: "A checkpoint leaves out the fragments of a chunk that have arrived.",
+    file: cluster("shard/state-machine.ts"),
+    search: "new Fragments(checkpoint?.fragments)",
+    replace: "new Fragments()",
+    profile: "amid-shifts",
+  },
+  {
+    name: "tx-38-version-not-inherited",
+    description: "The target of a key migration keeps its own feature version.",
+    file: cluster("shifts/copy-keys.ts"),
+    search: "      await this.#target.inherit(giver.log.machine.rules);\n",
+    replace: "",
+    profile: "amid-shifts",
+  },
+];
+
+export const valuesMutants: MutantSuite = {
+  packages: ["cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
+  trial: { kind: "simulator", target: "cluster", profile: "lists", seedsMax: 200, minutesMax: 3 },
+  mutants,
+};

@@ -1,0 +1,95 @@
+// Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42, TX-43).
+
+import { KeyMap, type ShardChange } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
+import { expect, test } from "vitest";
+import { inCluster, outsideSession, shift } from "../in-cluster.ts";
+import type { TestCluster } from "../test-cluster.ts";
+
+const SPLIT: ShardChange = { kind: "split", shard: 0 };
+/** A key that the first split of a single shard moves. */
+const MOVED = ["a", "b", "c", "d"].find((key) => new KeyMap({ shardCount: 2 }).shardOf(key) === 1)!;
+const Note = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+
+function cities(from: number, count: number): Table {
+  const ids = Array.from({ length: count }, (_, row) => from + row);
+  const city = vectorFromArray(ids.map(String), new Dictionary(new Utf8(), new Int8()));
+  return new Table({ id: vectorFromArray(ids, new Int32()), city });
+}
+
+function versionOf(cluster: TestCluster, shard: number): number {
+  return cluster.node(cluster.leaderOf(shard)!).replicaOf(shard)!.log.machine.rules;
+}
+
+async function restart(cluster: TestCluster, node: number): Promise<void> {
+  await cluster.runtime.settle(cluster.start(node));
+  await cluster.until(() => cluster.isServing(node));
+  await cluster.runtime.elapse(6000);
+}
+
+test("a shard refuses a full dictionary while an older node is a member, and widens it afterwards", () => {
+  let oldest = 2;
+  return inCluster({ shards: 1, rulesOf: (node) => (node === 3 ? oldest : 3) }, async (cluster) => {
+    const add = (table: Table) =>
+      cluster.runtime.settle(
+        cluster
+          .node(1)
+          .session()
+          .transact((tx) => tx.upsert("t", table)),
+      );
+    await add(cities(0, 128));
+    await expect(add(cities(128, 1))).rejects.toMatchObject({ code: "KHONSU_UNSUPPORTED_TYPE" });
+    expect(versionOf(cluster, 0)).toBe(2);
+    oldest = 3;
+    await restart(cluster, 3);
+    expect(versionOf(cluster, 0)).toBe(2);
+    await add(cities(128, 1));
+    expect(versionOf(cluster, 0)).toBe(3);
+  });
+});
+
+test("writes of whole values switch nothing, and the first append does", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, cities(0, 128))));
+    await shift(cluster, SPLIT);
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 1]);
+    await cluster.runtime.settle(session.transact((tx) => tx.append(MOVED, cities(128, 1))));
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
+  }));
+
+test.each([2, 3])("a transaction that read a row before a split commits after it, at version %i", (version) =>
+  inCluster({ shards: 1, rulesOf: () => version }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = outsideSession(cluster);
+    await runtime.settle(session.transact((tx) => tx.table(MOVED, Note).upsert({ id: 1, text: "a" })));
+    const tx = session.begin();
+    await runtime.settle(tx.table(MOVED, Note).get(1));
+    await shift(cluster, SPLIT);
+    // With a node down, the new shard could not switch by asking all nodes.
+    cluster.crash(3);
+    await cluster.until(() => cluster.leaderOf(1) !== undefined);
+    expect(versionOf(cluster, 1)).toBe(version);
+    tx.table(MOVED, Note).upsert({ id: 2, text: "b" });
+    await runtime.settle(tx.commit());
+  }),
+);
+
+test("a client with an old map of keys asks the new owner for its feature version", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const stale = outsideSession(cluster);
+    await shift(cluster, SPLIT);
+    await cluster.runtime.settle(stale.transact((tx) => tx.table(MOVED, Note).get(1)));
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
+  }));
+
+test("a value that fills a message moves in fragments, while replicas restart from checkpoints", () =>
+  inCluster({ shards: 1, messageBytes: 2 ** 15, restores: 0.5 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const notes = [{ id: 1, text: "0123456789".repeat(3200) }];
+    await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, Note.toBatch(notes))));
+    await shift(cluster, SPLIT);
+    const found = await cluster.runtime.settle(session.transact((tx) => tx.read(MOVED)));
+    expect([Note.rows(found!), cluster.failure, cluster.problems]).toEqual([notes, undefined, []]);
+  }));
