@@ -6,8 +6,10 @@ const MIB = 2 ** 20;
 /** The young generation has three semi-spaces, by default of up to 64 MiB, and fewer on a small heap. */
 const YOUNG_BYTES_MAX = 3 * 64 * MIB;
 const YOUNG_SHARE_MAX = 0.2;
-/** V8 gives up before the limit, when collections free little. Deletions and checkpoints need room too. */
+/** V8 aborts from 80 % of the limit on if collections free little. `limits.memoryPercent` comes on top. */
 const USABLE_SHARE = 0.9;
+/** For requests, deletions and checkpoints on a node that is full. */
+const RESERVE_BYTES = 24 * MIB;
 /** A full collection of a larger heap pauses the node long enough for an election. */
 const COLLECTED_BYTES_MAX = 512 * MIB;
 /** Forced collections take at most this share of the time. */
@@ -37,7 +39,7 @@ const OLD_LIMIT_BYTES = oldGenerationLimit(
 
 /** The bytes that live objects may take. */
 export function usableHeapBytes(): number {
-  return Math.floor(OLD_LIMIT_BYTES * USABLE_SHARE);
+  return Math.floor(OLD_LIMIT_BYTES * USABLE_SHARE - Math.min(RESERVE_BYTES, OLD_LIMIT_BYTES / 4));
 }
 
 /** The bytes of all objects. Young ones count, because those that survive move to the old generation. */

@@ -14,7 +14,7 @@ import {
   type ShardAccess,
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
-import { decodeForeign, encodeBatches } from "@khonsu/core/values";
+import { decodeForeign } from "@khonsu/core/values";
 import * as pb from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import { outcomeOf, parseOutcomeId } from "../outcome.ts";
 import { toConnectError } from "./client-error.ts";
@@ -98,8 +98,7 @@ class Calls {
     const { signal } = context;
     return this.#session().transact(
       async (tx) => {
-        const response = await readKey(tx, key);
-        new ResponseSize(context).add(response.rows);
+        const response = await readKey(tx, key, new ResponseSize(context));
         return Object.assign(response, ageOf(tx));
       },
       { readOnly: true, signal, ...(available !== undefined && nearby(available)) },
@@ -129,16 +128,14 @@ class Calls {
     );
     const steps = operations.map(({ operation }) => toStep(operation));
     const gets: pb.GetResponse[] = [];
-    const size = new ResponseSize(context);
+    const size = new ResponseSize(context, { isLimited: true });
     const timestamp = await this.#commit(
       async (tx) => {
         gets.length = 0;
         size.reset();
         for (const step of steps) {
-          const got = await step(tx);
-          if (got === undefined) continue;
-          size.addWithinLimit(got.rows);
-          gets.push(got);
+          const got = await step(tx, size);
+          if (got !== undefined) gets.push(got);
         }
       },
       context,
@@ -176,9 +173,8 @@ class Calls {
     for await (const [key, batch] of tx.scan({ ...selection, reverse, ...(limit > 0 && { limit }) })) {
       context.signal.throwIfAborted();
       this.#principal(context);
-      const rows = encodeBatches([batch]);
       size.reset();
-      size.add(rows);
+      const rows = size.encode(batch);
       yield create(pb.ScanResponseSchema, { key, rows, ...ageOf(tx) });
     }
   }
@@ -199,8 +195,11 @@ class Calls {
     const size = new ResponseSize(context);
     for await (const { shard, timestamp, changes } of watch) {
       this.#principal(context);
-      const fields = { shard, timestamp: BigInt(timestamp), changes: changes.map(fromChange) };
-      for (const { rows } of fields.changes) size.add(rows);
+      const fields = {
+        shard,
+        timestamp: BigInt(timestamp),
+        changes: changes.map((change) => fromChange(change, size)),
+      };
       yield create(pb.WatchResponseSchema, fields);
       size.reset();
     }

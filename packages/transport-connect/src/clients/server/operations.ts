@@ -6,8 +6,9 @@ import { create } from "@bufbuild/protobuf";
 import { type ClusterChange, ClusterError, type ClusterTransaction } from "@khonsu/cluster";
 import type { KeySelection, WriteOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeForeign, encodeBatches } from "@khonsu/core/values";
+import { decodeForeign } from "@khonsu/core/values";
 import * as pb from "../../gen/khonsu/client/v1/khonsu_pb.ts";
+import type { ResponseSize } from "./response-size.ts";
 
 export const ISOLATION = {
   [pb.Isolation.UNSPECIFIED]: "serializable",
@@ -25,14 +26,14 @@ export const ON_CONFLICT = {
 } as const;
 
 /** Resolves with what was read, if the operation reads. */
-export type Step = (tx: ClusterTransaction) => Promise<pb.GetResponse | undefined>;
+export type Step = (tx: ClusterTransaction, size: ResponseSize) => Promise<pb.GetResponse | undefined>;
 
 /** The call for an operation. Rows are decoded here, before the transaction begins. */
 export function toStep(operation: pb.Operation["operation"]): Step {
   switch (operation.case) {
     case "get": {
       const { key } = operation.value;
-      return (tx) => readKey(tx, key);
+      return (tx, size) => readKey(tx, key, size);
     }
     case "put": {
       const { key, rows, expect } = operation.value;
@@ -67,10 +68,14 @@ function silently(step: (tx: ClusterTransaction) => void | Promise<void>): Step 
   };
 }
 
-export async function readKey(tx: ClusterTransaction, key: string): Promise<pb.GetResponse> {
+export async function readKey(
+  tx: ClusterTransaction,
+  key: string,
+  size: ResponseSize,
+): Promise<pb.GetResponse> {
   const batch = await tx.read(key);
   const response = create(pb.GetResponseSchema, { version: BigInt((await tx.version(key)) ?? 0) });
-  if (batch !== undefined) response.rows = encodeBatches([batch]);
+  if (batch !== undefined) response.rows = size.encode(batch);
   return response;
 }
 
@@ -115,9 +120,9 @@ export function selectionOf(selection: pb.Selection | undefined): KeySelection {
   return { key, prefix, from, to } as KeySelection;
 }
 
-export function fromChange({ key, batch }: ClusterChange): pb.Change {
+export function fromChange({ key, batch }: ClusterChange, size: ResponseSize): pb.Change {
   const change = create(pb.ChangeSchema, { key });
-  if (batch !== undefined) change.rows = encodeBatches([batch]);
+  if (batch !== undefined) change.rows = size.encode(batch);
   return change;
 }
 

@@ -3,6 +3,8 @@
  * is refused before it takes the memory, and before anything is committed (CL-10).
  */
 import type { HandlerContext } from "@connectrpc/connect";
+import { encodeBatches } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import { TransportError } from "../../errors.ts";
 import { messageBytesKey } from "../../server/limits.ts";
 import { type CallMemory, memoryKey } from "./request-memory.ts";
@@ -16,9 +18,10 @@ export class ResponseSize {
   readonly #isJson: boolean;
   #bytes = 0;
 
-  constructor({ requestHeader, values }: HandlerContext) {
+  /** @param isLimited whether all values together have to fit one message */
+  constructor({ requestHeader, values }: HandlerContext, { isLimited = false } = {}) {
     this.#memory = values.get(memoryKey);
-    this.#bytesMax = values.get(messageBytesKey);
+    this.#bytesMax = isLimited ? values.get(messageBytesKey) : Number.POSITIVE_INFINITY;
     this.#isJson = requestHeader.get("content-type")?.includes("json") === true;
   }
 
@@ -28,23 +31,25 @@ export class ResponseSize {
     this.#memory.hold("response", 0);
   }
 
-  /** Counts a value of any size. @throws TransportError `KHONSU_OVERLOADED` */
-  add(rows: Uint8Array | undefined): void {
-    this.#bytes += this.#encodedBytes(rows);
-    this.#memory.hold("response", this.#bytes);
-  }
-
-  /** @throws TransportError `KHONSU_FRAME_TOO_LARGE` if the values exceed one message, `KHONSU_OVERLOADED` */
-  addWithinLimit(rows: Uint8Array | undefined): void {
-    if (this.#bytes + this.#encodedBytes(rows) > this.#bytesMax) {
+  /**
+   * Encodes a value for the response. Room is reserved first, since the copies of many refused calls would
+   * fill the memory before they are collected.
+   *
+   * @throws TransportError `KHONSU_OVERLOADED`; `KHONSU_FRAME_TOO_LARGE` if the response is limited
+   */
+  encode(batch: RecordBatch): Uint8Array {
+    this.#memory.hold("response", this.#bytes + this.#encodedBytes(batch.data.byteLength));
+    const rows = encodeBatches([batch]);
+    this.#bytes += this.#encodedBytes(rows.length);
+    if (this.#bytes > this.#bytesMax) {
       const message = `Cannot run the transaction: the values that it reads take more than ${this.#bytesMax} bytes. Nothing was changed. Read them with Get or Scan`;
       throw new TransportError("KHONSU_FRAME_TOO_LARGE", message);
     }
-    this.add(rows);
+    this.#memory.hold("response", this.#bytes);
+    return rows;
   }
 
-  #encodedBytes(rows: Uint8Array | undefined): number {
-    const bytes = rows?.length ?? 0;
+  #encodedBytes(bytes: number): number {
     return this.#isJson ? Math.ceil(bytes / 3) * 4 + FIELD_BYTES.json : bytes + FIELD_BYTES.binary;
   }
 }
