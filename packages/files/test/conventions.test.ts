@@ -82,6 +82,7 @@ describe("the first line", () => {
     ["Harvest\nby region\n\n,2023,2024\nNorth,5,6\n", "column_1: utf8, 2023: int64, 2024: int64"],
     ["Sales,,\nshop,2026-01-01,2026-02-01\nA,1,2\n", "shop: utf8, 2026-01-01: int64, 2026-02-01: int64"],
     ["Sales,,\nshop,sum,\nA,1,late\n", "shop: utf8, sum: int64, column_3: utf8"],
+    ["id,10,20\n5,3,4\n", "id: int64, 10: int64, 20: int64"],
     ["0,1\n0.5,0.1\n", "0: float64, 1: float64"],
   ])("of %j or a later one is the header", async (text, schema) => {
     expect((await csv(text)).schema).toBe(schema);

@@ -48,7 +48,7 @@ export function kindOfFirst(rows: readonly SampleRow[]): "header" | "labels" | "
   const { names, values } = compare(rows, 0);
   if (values.length === 0) return "header";
   if (areLabels(rows, 0, values)) return names > 0 || areYears(rows[0]!, values) ? "header" : "labels";
-  return values.length > names ? "data" : "labels";
+  return names === 0 ? "data" : "labels";
 }
 
 /**

@@ -109,13 +109,22 @@ export function topColumns(footer: ThriftStruct): readonly TopColumn[] {
   return columns;
 }
 
-/** @throws Error if the file does not contain the chunk */
-export async function readChunk(file: RandomAccess, group: ThriftStruct, index: number): Promise<Chunk> {
+/**
+ * The `ColumnMetaData` of a chunk, and the chunk's place in the file.
+ * @throws Error if the file does not contain the chunk
+ */
+export function chunkAt(
+  group: ThriftStruct,
+  index: number,
+  fileSize: number,
+): { readonly column: ThriftStruct; readonly start: number; readonly length: number } {
   const chunk = group.struct(GROUP.chunks, index);
   const column = chunk?.struct(CHUNK.column);
   if (column === undefined) throw new Error("its metadata is damaged");
   if (chunk!.text(CHUNK.path)) throw new Error("it only describes rows that are in other files: name those");
-  return { column, bytes: await file.read(startOf(column), countOf(column, COLUMN.bytes)) };
+  const [start, length] = [startOf(column), countOf(column, COLUMN.bytes)];
+  if (start + length > fileSize) throw new Error("it points beyond its end: it is damaged or cut short");
+  return { column, start, length };
 }
 
 function startOf(column: ThriftStruct): number {
@@ -126,10 +135,10 @@ function startOf(column: ThriftStruct): number {
 }
 
 /** Describes a row group whose chunks follow each other from `position` on, without page indexes. */
-export function groupAt(position: number, rows: number, chunks: readonly Chunk[]): ThriftStruct {
+export function groupAt(position: number, rows: number, columns: readonly ThriftStruct[]): ThriftStruct {
   let at = position;
   let plainBytes = 0;
-  const described = chunks.map(({ column, bytes }) => {
+  const described = columns.map((column) => {
     const dictionaryBytes = countOf(column, COLUMN.dataAt) - startOf(column);
     const moved = column.with({
       [COLUMN.dataAt]: thrift.i64(at + dictionaryBytes),
@@ -138,7 +147,7 @@ export function groupAt(position: number, rows: number, chunks: readonly Chunk[]
       [COLUMN.bloomAt]: undefined,
       [COLUMN.bloomBytes]: undefined,
     });
-    at += bytes.length;
+    at += countOf(column, COLUMN.bytes);
     plainBytes += countOf(column, COLUMN.plainBytes);
     return new ThriftStruct({ [CHUNK.offset]: thrift.i64(0), [CHUNK.column]: thrift.struct(moved) });
   });

@@ -4,27 +4,21 @@
  */
 import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/values";
 import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
+import type { PlainFile } from "../source/plain-file.ts";
 import { batchOfColumns, fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
-import { checkPages } from "./check-pages.ts";
 import {
-  type Chunk,
-  COLUMN,
   countOf,
   ELEMENT,
-  encodeFooter,
   FILE,
   GROUP,
-  groupAt,
   MAGIC,
   metadataOf,
-  type RandomAccess,
-  REPEATED,
-  readChunk,
   readFooter,
   type TopColumn,
   topColumns,
   withMetadata,
 } from "./footer.ts";
+import { encodeGroupFooter, GroupReader } from "./group-reader.ts";
 import { asBytes, exceedsNanoseconds, fromInt96, fromInterval, isInt96, isInterval } from "./legacy-types.ts";
 import { withLibrary } from "./library.ts";
 import {
@@ -56,7 +50,7 @@ const STEP_BYTES = 2 ** 26;
  * @throws Error that says what is wrong
  */
 export async function* parquetBatches(
-  file: RandomAccess,
+  file: PlainFile,
   { rowsPerBatch = 65_536, onRead }: ParquetReadOptions = {},
 ): AsyncGenerator<RecordBatch, void, undefined> {
   const footer = await readFooter(file);
@@ -87,7 +81,7 @@ export async function* parquetBatches(
  * The INT96 leaves that need microseconds. All batches get one type, so these columns are read in advance.
  */
 async function findFarTimes(
-  file: RandomAccess,
+  file: PlainFile,
   footer: ThriftStruct,
   all: readonly TopColumn[],
 ): Promise<ReadonlySet<ThriftStruct>> {
@@ -133,7 +127,7 @@ interface Decoding extends Pick<ParquetReadOptions, "onRead"> {
 
 /** At least one batch of these columns. */
 async function* decode(
-  file: RandomAccess,
+  file: PlainFile,
   footer: ThriftStruct,
   columns: readonly TopColumn[],
   { hint, batchSize, onRead }: Decoding,
@@ -150,50 +144,19 @@ async function* decode(
   if (total < countOf(footer, FILE.rows))
     throw new Error("its row groups have fewer rows than its footer says");
   if (total === 0 || batchSize === 0) {
-    const empty = fileOf(head, 0, []);
+    const empty = Buffer.concat([MAGIC, encodeGroupFooter(head, 0, [])]);
     yield emptyBatch(schemaOf(withLibrary(({ readSchema }) => readSchema(empty).intoIPCStream())));
     return;
   }
+  const reader = new GroupReader(file, head, columns);
   let read = 0;
   for (const group of groups) {
     const rows = countOf(group, GROUP.rows);
-    const bytes = fileOf(head, rows, await checkedChunks(file, group, columns));
+    const bytes = await reader.read(group);
     read += bytes.length;
     onRead?.(Math.min(read, file.size));
     yield* decodeGroup(bytes, rows, rowsPerStep(group, bytes.length), batchSize);
   }
-}
-
-async function checkedChunks(
-  file: RandomAccess,
-  group: ThriftStruct,
-  columns: readonly TopColumn[],
-): Promise<Chunk[]> {
-  const chunks: Chunk[] = [];
-  for (const { elements, leaves } of columns) {
-    const name = elements[0]!.text(ELEMENT.name) ?? "";
-    const isFlat = elements.length === 1 && elements[0]!.number(ELEMENT.repetition) !== REPEATED;
-    for (const { element, index } of leaves) {
-      const { column, bytes } = await readChunk(file, group, index);
-      checkPages({ column, bytes }, name);
-      if (isFlat && column.number(COLUMN.values) !== group.number(GROUP.rows))
-        throw new Error(
-          `column ${JSON.stringify(name)} is damaged: it has another number of rows than its row group`,
-        );
-      const changes = {
-        [COLUMN.type]: asBytes(element).fields[ELEMENT.type],
-        [COLUMN.statistics]: undefined,
-      };
-      chunks.push({ column: column.with(changes), bytes });
-    }
-  }
-  return chunks;
-}
-
-function fileOf(head: ThriftStruct, rows: number, chunks: readonly Chunk[]): Uint8Array {
-  const groups = rows === 0 ? [] : [groupAt(MAGIC.length, rows, chunks)];
-  const footer = head.with({ [FILE.rows]: thrift.i64(rows), [FILE.groups]: thrift.structs(groups) });
-  return Buffer.concat([MAGIC, ...chunks.map(({ bytes }) => bytes), encodeFooter(footer)]);
 }
 
 /** Each step copies the whole group into the library, so a step decodes at least as many bytes as that. */

@@ -12,6 +12,7 @@ import { dictionaryChunk, hasCategories } from "./dictionary-chunk.ts";
 import {
   type Chunk,
   COLUMN,
+  chunkAt,
   ELEMENT,
   encodeFooter,
   FILE,
@@ -22,7 +23,6 @@ import {
   metadataOf,
   OPTIONAL,
   type RandomAccess,
-  readChunk,
   readFooter,
   topColumns,
   withMetadata,
@@ -71,7 +71,13 @@ export async function* parquetBytes(
     head ??= headOf(footer, batch.schema, intervals);
     if (batch.numRows === 0) continue;
     const chunks = await chunksOf(file, footer, stored, intervals);
-    groups.push(groupAt(position, batch.numRows, chunks));
+    groups.push(
+      groupAt(
+        position,
+        batch.numRows,
+        chunks.map(({ column }) => column),
+      ),
+    );
     rows += batch.numRows;
     for (const { bytes } of chunks) {
       position += bytes.length;
@@ -159,7 +165,8 @@ async function chunksOf(
   for (const [i, { leaves }] of topColumns(footer).entries()) {
     const data = batch.data.children[i]!;
     for (const { element, index } of leaves) {
-      const { column, bytes } = await readChunk(file, footer.struct(FILE.groups, 0)!, index);
+      const { column, start, length } = chunkAt(footer.struct(FILE.groups, 0)!, index, file.size);
+      const bytes = await file.read(start, length);
       const isOptional = element.number(ELEMENT.repetition) === OPTIONAL;
       if (hasCategories(data)) chunks.push(dictionaryChunk(data as Data<Dictionary>, isOptional, column));
       // Intervals have no order, and so no minimum or maximum.

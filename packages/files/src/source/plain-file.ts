@@ -25,12 +25,18 @@ export class PlainFile implements AsyncDisposable {
     if (!(position >= 0 && length >= 0 && position + length <= this.size))
       throw new Error("it points beyond its end: it is damaged or cut short");
     const bytes = new Uint8Array(length);
+    await this.readInto(bytes, position);
+    return bytes;
+  }
+
+  /** Fills `bytes`. @throws Error if the file ends before that */
+  async readInto(bytes: Uint8Array, position: number): Promise<void> {
+    const { length } = bytes;
     for (let filled = 0; filled < length; ) {
       const { bytesRead } = await this.#handle.read(bytes, filled, length - filled, position + filled);
       if (bytesRead === 0) throw new Error("it became shorter while it was read");
       filled += bytesRead;
     }
-    return bytes;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
