@@ -9,6 +9,8 @@ import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@kh
 const OVERHEAD_BYTES = 64;
 /** The maximum size of the key of a row that was read, without its text. */
 const ROW_KEY_BYTES = 32;
+/** The maximum size of a key in a list, without its text. */
+const LIST_ITEM_BYTES = 4;
 /** The maximum size of a key's code unit in UTF-8. */
 const BYTES_PER_CODE_UNIT = 3;
 
@@ -16,8 +18,10 @@ const BYTES_PER_CODE_UNIT = 3;
 export function limited(inner: CommitCoordinator, bytesMax: number): CommitCoordinator {
   return {
     commit: (id, requests) => {
+      // The votes of the other shards, and the decision, name the keys whose writes were ignored.
+      const ignored = requests.size === 1 ? 0 : ignorableBytes(requests.values());
       for (const [shard, request] of requests) {
-        const bytes = bytesOf(request);
+        const bytes = bytesOf(request) + ignored;
         if (bytes <= bytesMax) continue;
         const message = `Cannot commit: what the transaction does in shard ${shard} takes up to ${bytes} bytes, and limits.messageBytes is ${bytesMax}`;
         return Promise.reject(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
@@ -26,6 +30,18 @@ export function limited(inner: CommitCoordinator, bytesMax: number): CommitCoord
     },
     recover: (id, participants) => inner.recover(id, participants),
   };
+}
+
+function ignorableBytes(requests: Iterable<ShardTransaction>): number {
+  let bytes = 0;
+  for (const { writes } of requests) {
+    for (const { key, onConflict, operation } of writes) {
+      const resolutions =
+        operation.kind === "rows" ? operation.steps.map((step) => step.onConflict) : [onConflict];
+      if (resolutions.includes("ignore")) bytes += LIST_ITEM_BYTES + Buffer.byteLength(key);
+    }
+  }
+  return bytes;
 }
 
 /** An upper bound of the entry's size. */

@@ -9,13 +9,13 @@
  * - If that is too much for the index type, or the sources have other index types, only the values that the
  *   rows use are kept (`used-dictionaries.ts`).
  */
-import { type Data, type DataType, type Dictionary, Type, type Vector } from "apache-arrow";
+import { type Data, DataType, type Dictionary, Type, type Vector } from "apache-arrow";
 import { indexCapacity, isSameIndexType } from "./index-types.ts";
 import { dictionaryKeys, isKeyType, type KeyValue } from "./key-value.ts";
 import { childTypes, someType } from "./layout.ts";
 import { pushRange, type RowRange } from "./ranges.ts";
 import { UsedValues } from "./used-dictionaries.ts";
-import { identityOfKey } from "./value-identity.ts";
+import { dictionaryIdentities } from "./value-identity.ts";
 
 /**
  * Whether a dictionary that all sources share is kept, or copied into new buffers, or whether dictionaries
@@ -145,7 +145,7 @@ class DictionaryUnion {
   add(dictionary: Vector): Int32Array {
     const isFirst = this.#chunks === 0;
     const remap = new Int32Array(dictionary.length);
-    const keys = this.#hasEquality ? dictionaryKeys(dictionary).map(identityOfKey) : undefined;
+    const keys = this.#hasEquality ? identitiesOf(dictionary) : undefined;
     let index = 0;
     for (const data of dictionary.data) {
       for (let row = 0; row < data.length; row++, index++) {
@@ -162,4 +162,11 @@ class DictionaryUnion {
     }
     return remap;
   }
+}
+
+/** The keys of other values than floats are their identities, and are remembered. */
+function identitiesOf(dictionary: Vector): readonly (KeyValue | null)[] {
+  if (!DataType.isFloat(dictionary.type)) return dictionaryKeys(dictionary);
+  const identityAt = dictionaryIdentities(dictionary);
+  return Array.from({ length: dictionary.length }, (_, index) => identityAt(index));
 }

@@ -1,15 +1,10 @@
-/** Compares values of any type, for the entries of dictionaries. Unlike keys, 0 and -0 differ. */
+/** Compares values of any type, for the entries of dictionaries. Floats are equal only in all bits. */
 import { type Data, DataType, type Union, type Vector } from "apache-arrow";
-import { isKeyType, type KeyReader, type KeyValue, keyReader } from "./key-value.ts";
+import { bytesKey, isKeyType, type KeyReader, type KeyValue, keyReader } from "./key-value.ts";
 import { layoutOf, strideOf } from "./layout.ts";
 
 /** A primitive that is equal for equal values of one type. */
 export type Identity = KeyValue | null;
-
-/** The string "-0" is not the key of any number. */
-export function identityOfKey(key: KeyValue | null): Identity {
-  return Object.is(key, -0) ? "-0" : key;
-}
 
 /** Reads the identity of a dictionary's value by its index. */
 export function dictionaryIdentities(dictionary: Vector): KeyReader {
@@ -30,7 +25,13 @@ export function identityReader(data: Data): KeyReader {
   }
   if (isKeyType(type)) {
     const keyAt = keyReader(data);
-    return (row) => identityOfKey(keyAt(row));
+    if (!DataType.isFloat(type)) return keyAt;
+    return (row) => {
+      const key = keyAt(row);
+      if (!Number.isNaN(key) && !Object.is(key, -0)) return key;
+      const { buffer, byteOffset, BYTES_PER_ELEMENT: width } = data.values;
+      return bytesKey(new Uint8Array(buffer, byteOffset + row * width, width), 0, width);
+    };
   }
   const children = data.children.map(identityReader);
   const layout = layoutOf(type);

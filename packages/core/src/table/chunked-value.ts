@@ -11,7 +11,7 @@
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
-import { concatBatches, concatWidening, gatherRows } from "../arrow/concat.ts";
+import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
 import { haveSameIndexTypes } from "../arrow/index-types.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -68,6 +68,9 @@ export class ChunkedValue {
   append(batch: RecordBatch, key: string): ChunkedValue {
     assertRowsFit(this.schema, batch.schema, key);
     if (batch.numRows === 0) return this;
+    // A caller may have written a few rows of a widened table, which fit the declared index types.
+    const first = this.#parent === undefined ? narrowed(this.#last) : this.#last;
+    if (!haveSameIndexTypes(this.schema, first.schema)) return ChunkedValue.of(first).append(batch, key);
     if (haveSameIndexTypes(this.schema, batch.schema)) return this.#link(retypeBatch(batch, this.#last));
     const converted = gatherRows(this.#last, [batch], wholeRanges([batch.data]));
     const isConverted = haveSameIndexTypes(this.schema, converted.schema);

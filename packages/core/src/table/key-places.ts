@@ -111,6 +111,22 @@ export class KeyPlaces {
   }
 
   /**
+   * Whether the version has the key at another place than `place`. `find` cannot tell: which of two places it
+   * returns depends on earlier searches and on other versions.
+   */
+  hasOther(key: KeyValue, place: number, version: KeyedPlaces): boolean {
+    const hash = hashOf(key);
+    const { places, tags } = this.#tables[this.#tableOf(hash)]!;
+    const mask = places.length - 1;
+    const tag = tagOf(hash);
+    for (let at = hash & mask; places[at] !== 0; at = (at + 1) & mask) {
+      const other = places[at]! - 1;
+      if (tags[at] === tag && other !== place && isSameKey(version.keyAt(other), key)) return true;
+    }
+    return false;
+  }
+
+  /**
    * The index with another place: itself, unless a table was full.
    *
    * @param version the rows that the result has to have beside the new one

@@ -365,8 +365,7 @@ export class Rows implements KeyedPlaces, RowTable {
     for (let place = this.#indexed; place < places; place++) {
       const key = this.keyAt(place);
       if (key === null || key === undefined) continue;
-      const found = this.#index.find(key, this);
-      if (found >= 0 && found !== place) throw duplicateKey(this.schema, this.column, key, name);
+      if (this.#index.hasOther(key, place, this)) throw duplicateKey(this.schema, this.column, key, name);
       this.#index = this.#index.add(key, place, this);
     }
     this.#indexed = places;

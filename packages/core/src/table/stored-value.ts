@@ -4,7 +4,7 @@
  * functions here accept all three.
  */
 import { type RecordBatch, Table } from "apache-arrow";
-import { concatWidening, gatherRows, withUsedValues } from "../arrow/concat.ts";
+import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -139,7 +139,7 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
   if (hasDictionaries(first.schema)) {
     for (const { schema } of rest) assertRowsFit(first.schema, schema, "");
     const load = chunks.map((chunk, i) => loadOf(chunk, chunks[i - 1])).reduce(addLoads);
-    if (!fits(first.schema, load)) return concatWidening(chunks);
+    if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
   }
   return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);
 }

@@ -4,9 +4,11 @@ import {
   type DataType,
   Dictionary,
   Field,
+  Float32,
   Int8,
   Int32,
   makeData,
+  makeVector,
   type RecordBatch,
   Struct,
   Table,
@@ -95,6 +97,26 @@ test("a read returns to the declared type once the live values fit, also after e
     expect(indicesOf(findRows(value, [128], "id", "k"))).toBe("Int8");
     expect(indicesOf(value)).toBe("Int16");
   }
+});
+
+test.each([append, upsert])(
+  "a few rows of a widened table return to the declared type at a change: %#",
+  (add) => {
+    const few = toBatch(upsert(rows(range(0, 128)), rows([128]))).slice(0, 2);
+    expect(indicesOf(add(few, rows([500])))).toBe("Int8");
+  },
+);
+
+test.each([append, upsert])("NaNs with different bits stay different dictionary values: %#", (add) => {
+  const nan = (id: number): RecordBatch => {
+    const dictionary = makeVector(new Float32Array(Uint32Array.of(0x7fc00000 + id).buffer));
+    const type = new Dictionary(new Float32(), new Int8(), 0);
+    return rows([id]).setChildAt(
+      1,
+      makeVector(makeData({ type, length: 1, data: Int8Array.of(0), dictionary })),
+    );
+  };
+  expect(describeRows(toBatch(add(nan(1), nan(2))))).toEqual([nan(1), nan(2)].flatMap(describeRows));
 });
 
 test("replaced values are freed, with or without reads in between", () => {

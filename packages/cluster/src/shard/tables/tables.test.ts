@@ -137,6 +137,15 @@ describe("TX-41: replicas agree", () => {
     }
   });
 
+  test.each([false, true])("on a duplicate key from an append; rows were read by key: %s", (isRead) => {
+    const log = new TableLog(WIDENING_VERSION);
+    log.commit(put(cities([4, 1, 2, 3])));
+    log.commit(change(cities([4])));
+    if (isRead) log.value.find([1, 2, 3], "id", "table");
+    log.commit(merge(cities([4])));
+    expect(log.commit(change(cities([9])))).toBe("KHONSU_KEY_COLUMN_DUPLICATE");
+  });
+
   test("on a transaction that was prepared before the feature version changed", () => {
     const log = new TableLog(ROWS_VERSION);
     log.commit(put(cities([1, 2])));
