@@ -9,8 +9,8 @@
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
 export { checkRows } from "./arrow/check-rows.ts";
-export { concatWidening, doAllValuesFit, gatherRows, withUsedValues } from "./arrow/concat.ts";
-export { hasDictionaries, indexCapacity } from "./arrow/index-types.ts";
+export { concatWidening, doAllValuesFit, gatherRows, narrowed, withUsedValues } from "./arrow/concat.ts";
+export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/index-types.ts";
 export type { KeyValue } from "./arrow/key-value.ts";
 export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";
 export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";

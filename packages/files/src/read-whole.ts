@@ -1,13 +1,13 @@
 /** Reads a file as one batch. Its types come from all rows, or from the key that the rows are written to. */
 import { buffer } from "node:stream/consumers";
-import { concatWidening } from "@khonsu/core/values";
+import { concatWidening, widestSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { InputFormat } from "./source/formats.ts";
 import { listFiles } from "./source/list-files.ts";
 import { type SourceOptions, streamOf } from "./source/open-sources.ts";
 import { readListed } from "./source/read-files.ts";
 import type { TextOptions } from "./text/text-options.ts";
-import { fitBatch } from "./values/fit-batch.ts";
+import { fitRows } from "./values/fit-batch.ts";
 import { parseSchema } from "./values/type-text.ts";
 
 export interface WholeOptions
@@ -59,12 +59,12 @@ export function wholeInput(path: string, { inputFormat, schema, ...text }: Whole
       // original form.
       ...(named !== undefined || into === undefined
         ? { schema: named }
-        : { schema: into, schemaOf: "key" as const, isPartial }),
+        : { schema: widestSchema(into), schemaOf: "key" as const, isPartial }),
     };
     const batches: RecordBatch[] = [];
     const files = (await listFiles([path], onNote)).map((file) => ({ ...file, stream: stream() }));
     for await (const batch of readListed(files, options)) batches.push(batch);
     const rows = concatWidening(batches);
-    return into === undefined ? rows : fitBatch(rows, into, { name: path, isPartial });
+    return into === undefined ? rows : fitRows(rows, into, { name: path, isPartial });
   };
 }

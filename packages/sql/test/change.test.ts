@@ -1,4 +1,5 @@
 /** Changes, and the transactions that they are part of. */
+import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { fixture, rows } from "./fixture.ts";
 
@@ -166,4 +167,33 @@ test.each(["truncate", "truncate table"])("%s removes all rows", async (words) =
   await db.transact((tx) => tx.write("filled/up", rows("x: int32", { x: 5 }, { x: 6 })));
   expect(await run(`${words} filled.up;`)).toBe(2);
   expect(await run("select * from filled.up")).toEqual([]);
+});
+
+test.each([200, 1200])("changes widen and narrow a dictionary of a table with %i rows", async (count) => {
+  const key = `categories${count}`;
+  const all = Array.from({ length: count }, (_, id) => ({ id, city: `c${id % 100}` }));
+  const type = new Dictionary(new Utf8(), new Int8());
+  const [id, city] = [
+    vectorFromArray(
+      all.map(({ id }) => id),
+      new Int32(),
+    ),
+    vectorFromArray(
+      all.map(({ city }) => city),
+      type,
+    ),
+  ];
+  await db.transact((tx) => tx.write(key, new Table({ id, city })));
+  const after = async (statement: string): Promise<unknown[]> => {
+    await run(statement);
+    const column = (await db.transact((tx) => tx.read(key)))!.getChild("city")!;
+    return [String(column.type.indices), new Set(column).size];
+  };
+  expect(await after(`update ${key} set city = 'u' || id where id < 50`)).toEqual(["Int16", 150]);
+  expect(await after(`update ${key} set city = 'v' || id`)).toEqual(["Int16", count]);
+  expect(await after(`delete from ${key} where id >= 128`)).toEqual(["Int8", 128]);
+  expect(await after(`insert into ${key} select 5000 + range, 'i' || range from range(300)`)).toEqual([
+    "Int16",
+    428,
+  ]);
 });

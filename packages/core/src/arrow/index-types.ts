@@ -76,14 +76,24 @@ export function withFields(schema: Schema, fields: readonly Field[]): Schema {
 
 /** The schema with the index types that were declared; the same object if none was widened. */
 export function declaredSchema(schema: Schema): Schema {
-  return hasDictionaries(schema) ? withFields(schema, schema.fields.map(declaredField)) : schema;
+  return withIndexTypes(schema, declaredIndicesOf);
 }
 
-function declaredField(field: Field): Field {
-  const { type } = field;
-  if (!DataType.isDictionary(type)) return withChildFields(field, (type.children ?? []).map(declaredField));
-  const values = declaredField(new Field("", type.dictionary)).type;
-  return withDictionaryTypes(field, declaredIndicesOf(field), values);
+/**
+ * The schema with index types that address any number of values. Rows for a value can be built in it before
+ * their values are counted, and then be `narrowed`.
+ */
+export function widestSchema(schema: Schema): Schema {
+  return withIndexTypes(schema, ({ type }) => indexTypeFor((type as Dictionary).indices, 2 ** 31 - 1));
+}
+
+function withIndexTypes(schema: Schema, indicesOf: (field: Field) => IndexType): Schema {
+  const changed = (field: Field): Field => {
+    const { type } = field;
+    if (!DataType.isDictionary(type)) return withChildFields(field, (type.children ?? []).map(changed));
+    return withDictionaryTypes(field, indicesOf(field), changed(new Field("", type.dictionary)).type);
+  };
+  return hasDictionaries(schema) ? withFields(schema, schema.fields.map(changed)) : schema;
 }
 
 /** Metadata that names no narrower type of the same signedness is ignored. */

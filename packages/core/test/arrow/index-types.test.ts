@@ -17,6 +17,7 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
+import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { describeRows, Random, TableGenerator } from "../../../testkit/src/values/index.ts";
 import { type CommitRecord, Khonsu, MemoryStorage } from "../../src/index.ts";
 import {
@@ -158,7 +159,7 @@ test("an ordered dictionary keeps each value in the order of arrival, and none o
 });
 
 test("generated tables give the same rows, types and sizes whatever was read, discarded or encoded", () => {
-  for (let seed = 0; seed < 24; seed++) {
+  for (let seed = 0; seed < howMany(6, 100); seed++) {
     const random = new Random(seed);
     const generator = new TableGenerator(
       seed,

@@ -3,7 +3,7 @@
  * change is refused.
  */
 import { isUtf8 } from "node:buffer";
-import { assertSchemaFits, retypeBatch } from "@khonsu/core/values";
+import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
@@ -67,6 +67,11 @@ export function fitBatch(
     }
   });
   return batchOfColumns(schema, children, batch.numRows);
+}
+
+/** As `fitBatch`, for rows that are added to a key: dictionaries get wider indices if they need them. */
+export function fitRows(batch: RecordBatch, schema: Schema, options?: FitOptions): RecordBatch {
+  return narrowed(fitBatch(batch, widestSchema(schema), options));
 }
 
 /** @throws RowError */

@@ -6,7 +6,7 @@ export { type Json, parseJson, plainNumber } from "../json/parse-json.ts";
 export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts";
 export { buildColumn, RowError } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
-export { type FitOptions, fitBatch } from "./fit-batch.ts";
+export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";
 export { fromJson, type Plain, toJson, toText } from "./plain.ts";
 export type { Reader } from "./read-value.ts";

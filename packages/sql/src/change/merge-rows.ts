@@ -1,6 +1,7 @@
 /** Puts the rows that a change returns into the rows of its table. */
 import { concatBatches } from "@khonsu/core";
-import { makeData, RecordBatch, Struct } from "apache-arrow";
+import { concatWidening, narrowed } from "@khonsu/core/values";
+import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 
 /** The rows at these positions, in this order. */
 export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
@@ -63,25 +64,27 @@ export function replaceRows(current: RecordBatch, { positions, rows }: ChangedRo
     i = end;
   }
   if (done < current.numRows) parts.push(current.slice(done, current.numRows));
-  return parts.length === 0 ? current : concatBatches(parts);
+  return parts.length === 0 ? current : narrowed(concatWidening(parts));
 }
 
 export function removeRows(current: RecordBatch, positions: readonly number[]): RecordBatch {
   const removed = new Set(positions);
   const rest: number[] = [];
   for (let row = 0; row < current.numRows; row++) if (!removed.has(row)) rest.push(row);
-  return takeRows([current], rest);
+  return narrowed(takeRows([current], rest));
 }
 
 /** The batch with the columns of `changed` in place of those with the same names. */
 function withColumns(batch: RecordBatch, changed: RecordBatch): RecordBatch {
   const { schema, numRows: length } = batch;
-  const children = schema.fields.map((field, i) => {
-    const at = changed.schema.fields.findIndex(({ name }) => name === field.name);
-    return at < 0 ? batch.data.children[i]! : changed.data.children[at]!;
-  });
+  const found = schema.fields.map((field) =>
+    changed.schema.fields.findIndex(({ name }) => name === field.name),
+  );
+  const children = found.map((at, i) => (at < 0 ? batch.data.children[i]! : changed.data.children[at]!));
+  // The dictionary of a changed column may have other indices.
+  const fields = found.map((at, i) => (at < 0 ? schema.fields[i]! : changed.schema.fields[at]!));
   return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(schema.fields), length, nullCount: 0, children }),
+    new Schema(fields, schema.metadata),
+    makeData({ type: new Struct(fields), length, nullCount: 0, children }),
   );
 }

@@ -4,7 +4,7 @@
  */
 import { concatBatches } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
-import { fitBatch } from "@khonsu/files/values";
+import { fitRows } from "@khonsu/files/values";
 import { DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -191,7 +191,7 @@ export function fitted(rows: RecordBatch, schema: Schema): RecordBatch {
       `SQL cannot write the union column ${quotedName(union.name)}`,
     );
   try {
-    return fitBatch(rows, schema, { isPartial: true });
+    return fitRows(rows, schema, { isPartial: true });
   } catch (error) {
     if (error instanceof FileError) throw new SqlError("KHONSU_SQL_INVALID", error.message, { cause: error });
     throw error;

@@ -7,9 +7,10 @@ import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
+import { narrowed, widestSchema } from "@khonsu/core/values";
 import { FileError, jsonRows, type RowsInput, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files";
 import {
-  fitBatch,
+  fitRows,
   type Json,
   type Plain,
   parseJson,
@@ -115,9 +116,9 @@ function inputOf(text: string, { schema, directory }: Surroundings): RowsInput {
     try {
       if (schema !== undefined || into === undefined) {
         const rows = await jsonRows(text, { schema });
-        return into === undefined ? rows : fitBatch(rows, into, { isPartial });
+        return into === undefined ? rows : fitRows(rows, into, { isPartial });
       }
-      return await jsonRows(text, { schema: into, schemaOf: "key", isPartial });
+      return narrowed(await jsonRows(text, { schema: widestSchema(into), schemaOf: "key", isPartial }));
     } catch (error) {
       if (!(error instanceof FileError) || !(error.cause instanceof Error)) throw error;
       throw new Mistake(error.cause.message);

@@ -4,7 +4,7 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
-import { fitBatch } from "@khonsu/files/values";
+import { fitRows } from "@khonsu/files/values";
 import { CommandError, codeOf, reasonOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { type ImportNote, noteKey, otherImport, readNote, writeNote } from "./import-note.ts";
@@ -234,7 +234,7 @@ class Import {
       // Equal rows of a file are separate rows, so they are not merged by a key column.
       if (exists === "append" || this.#written.has(key)) {
         const there = fits ? undefined : await tx.read(key);
-        const fitting = there === undefined ? rows : fitBatch(rows, there.schema, { isBase64: false });
+        const fitting = there === undefined ? rows : fitRows(rows, there.schema, { isBase64: false });
         tx.append(key, fitting, { keyColumn: null });
       } else tx.write(key, rows, exists === "fail" ? { ifAbsent: true } : {});
     }
