@@ -31,6 +31,8 @@ export interface RoomOptions {
 const AGE_MAX_MS = 100;
 /** A measurement also ends once commits have added this much, since a small heap can fill up sooner. */
 const ADDED_BYTES_MAX = 2 ** 20;
+/** About what V8 does not count: the program's code, and the buffers of LevelDB and of the network. */
+const NATIVE_BYTES = 64 * 2 ** 20;
 /** About what a write takes in memory beside its key and rows. */
 const WRITE_BYTES = 512;
 
@@ -122,13 +124,11 @@ function liveMemory(percent: number): MemoryUse {
 /** @param garbageBytes of the heap */
 function memoryOfProcess(garbageBytes: number): MemoryUse {
   const { external, heapTotal } = process.memoryUsage();
-  const limitBytes = memoryLimit();
+  const [usedBytes, limitBytes] = [heapTotal + external + NATIVE_BYTES, memoryLimit()];
   const [heapLimit, heapUsed] = [usableHeapBytes(), usedHeapBytes() - garbageBytes];
   // The heap has a limit of its own. Whichever is nearer to its limit counts.
-  const isHeapNearer = heapUsed / heapLimit > (heapTotal + external) / limitBytes;
-  return isHeapNearer
-    ? { usedBytes: heapUsed, limitBytes: heapLimit }
-    : { usedBytes: heapTotal + external, limitBytes };
+  const isHeapNearer = heapUsed / heapLimit > usedBytes / limitBytes;
+  return isHeapNearer ? { usedBytes: heapUsed, limitBytes: heapLimit } : { usedBytes, limitBytes };
 }
 
 function mebibytes(bytes: number): string {
