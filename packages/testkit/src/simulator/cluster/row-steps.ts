@@ -21,7 +21,7 @@ const COLUMNS = {
 const Register = rowType(COLUMNS, { key: "id" });
 type Row = RowOf<typeof COLUMNS>;
 
-/** The other columns follow from the value, so that a row whose columns are of different writes is noticed. */
+/** The other columns follow from the value, so that a row with columns of different writes is noticed. */
 function rowOf(id: number, value: number): Row {
   const text = value % 5 === 0 ? null : "ü".repeat(value % 3);
   const bytes = new Uint8Array(2 ** (value % 11)).fill(value);
