@@ -5,7 +5,7 @@ import type { Consensus, ReplicaIdentity, StartMode } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { EtcdClient, EtcdLogs, type EtcdLogsOptions } from "../src/index.ts";
+import { EtcdClient, EtcdError, EtcdLogs, type EtcdLogsOptions } from "../src/index.ts";
 import { EtcdProcesses, hasEtcd } from "./etcd/etcd-processes.ts";
 import { type EtcdFaults, FaultyEtcd } from "./etcd/faulty-etcd.ts";
 import { command, largeCommand, Recorder } from "./etcd/recorder.ts";
@@ -85,6 +85,36 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await second.logs.dissolve(3);
     expect(await keysOfGroup()).toEqual(["group/3/members"]);
     await other.log.propose(command("another group goes on"));
+  });
+
+  test("a replica catches up by reads whose ranges end after a few entries", async () => {
+    const { log } = await nodeOf(1).open();
+    for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));
+    const late = nodeOf(2);
+    const counts: bigint[] = [];
+    const txn = late.etcd.txn.bind(late.etcd);
+    late.etcd.txn = async (request) => {
+      const answer = await txn(request);
+      // The count is that of the whole range, which etcd has walked.
+      for (const { response } of answer.responses)
+        if (response.case === "responseRange") counts.push(response.value.count);
+      return answer;
+    };
+    const { application } = await late.open();
+    expect(application.commands).toHaveLength(40);
+    expect(Math.max(...counts.map(Number))).toBe(16);
+  });
+
+  test("a compaction that fails is a warning until one succeeds", async () => {
+    let changes = 0;
+    const { etcd, logs, open } = nodeOf(1, { historyMs: 20, onSpaceChange: () => changes++ });
+    etcd.compact = () => Promise.reject(new EtcdError("KHONSU_ETCD_ACCESS_DENIED", "permission denied"));
+    await open();
+    const patience = { timeout: 20_000 };
+    await expect.poll(() => logs.warnings, patience).toEqual([expect.stringContaining("permission denied")]);
+    etcd.compact = async () => {};
+    await expect.poll(() => logs.warnings, patience).toEqual([]);
+    expect(changes).toBeGreaterThanOrEqual(2);
   });
 
   test("commands larger than a request arrive whole, amid those of others, in one order (ET-5)", async () => {

@@ -46,6 +46,7 @@ test("the schema of SqlInfo is the only one that ADBC survives", async () => {
   expect(values.get(SqlInfo.FLIGHT_SQL_SERVER_NAME)).toBe("Khonsu");
   expect(values.get(SqlInfo.FLIGHT_SQL_SERVER_TRANSACTION)).toBe(1);
   expect(values.get(SqlInfo.SQL_DEFAULT_TRANSACTION_ISOLATION)).toBe(4n);
+  expect(values.get(SqlInfo.SQL_OUTER_JOINS_SUPPORT_LEVEL)).toBe(0b110);
   expect(values.get(SqlInfo.SQL_SUPPORTS_COLUMN_ALIASING)).toBe(true);
   expect(values.get(SqlInfo.SQL_MAX_CONNECTIONS)).toBe(0n);
   expect([...values.get(SqlInfo.SQL_SYSTEM_FUNCTIONS)]).toContain("coalesce");

@@ -136,3 +136,33 @@ test("a question that may wait for a change is repeated for longer than others",
   expect(Math.floor(usual.tookMs / 1000) * 1000).toBe(totalMs);
   expect(Math.floor(patient.tookMs / 1000) * 1000).toBe(15_000 + answerMs);
 });
+
+test("a final deadline ends the last attempt, and a slow request is reported once", async () => {
+  const clock = Object.assign(new ManualClock(), { random: () => 0.5 });
+  const open = async (address: string): Promise<ClientLink> => ({
+    address,
+    description: create(DescribeResponseSchema, { clusterId: "c", node: 1 }),
+    broken: new Promise(() => {}),
+    retire: () => {},
+    close: () => {},
+    ask: (_, limitMs) =>
+      new Promise((_, reject) => {
+        clock.schedule(limitMs, () => reject(new TransportError("KHONSU_PEER_TIMEOUT", "no answer")));
+      }),
+  });
+  const connections = new Connections({ addresses: ["a:1"], open, runtime: clock, connectMs: 100 });
+  const slowAt: number[] = [];
+  const patience = { ...DEFAULT_REMOTE_PATIENCE, isFinal: true, onSlow: () => slowAt.push(clock.now()) };
+  const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0] };
+  let endedAt: number | undefined;
+  new RemoteCluster(placement, connections, clock, patience)
+    .ask(0, { kind: "identities", keys: [] })
+    .catch(() => {
+      endedAt = clock.now();
+    });
+  for (let turn = 0; turn < 200 && endedAt === undefined; turn++) {
+    for (let step = 0; step < 50; step++) await Promise.resolve();
+    clock.pass(100);
+  }
+  expect([endedAt, slowAt]).toEqual([10_000, [2000]]);
+});

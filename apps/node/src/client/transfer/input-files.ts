@@ -1,5 +1,6 @@
 /** Expands the patterns among the arguments of an import. A shell passes a quoted pattern on unchanged. */
 import { stat } from "node:fs/promises";
+import { isAbsolute } from "node:path";
 import { FileError } from "@khonsu/files";
 import { glob, isDynamicPattern } from "tinyglobby";
 
@@ -7,19 +8,25 @@ import { glob, isDynamicPattern } from "tinyglobby";
  * The paths in the given order. The matches of a pattern are sorted by name. They are files and
  * folders.
  *
+ * @param platform Default: this one
  * @throws FileError `KHONSU_FILE_FAILED` if a pattern matches nothing
  */
-export async function expandPatterns(paths: readonly string[]): Promise<readonly string[]> {
+export async function expandPatterns(
+  paths: readonly string[],
+  platform: NodeJS.Platform = process.platform,
+): Promise<readonly string[]> {
   const found: (readonly string[])[] = [];
   for (const path of paths) {
-    const isPattern = isDynamicPattern(path) && (await stat(path).catch(() => undefined)) === undefined;
-    found.push(isPattern ? await matchesOf(path) : [path]);
+    // A backslash separates folders on Windows, and escapes the next character in a pattern.
+    const pattern = platform === "win32" ? path.replaceAll("\\", "/") : path;
+    const isPattern = isDynamicPattern(pattern) && (await stat(path).catch(() => undefined)) === undefined;
+    found.push(isPattern ? await matchesOf(pattern) : [path]);
   }
   return found.flat();
 }
 
 async function matchesOf(pattern: string): Promise<readonly string[]> {
-  const options = { expandDirectories: false, onlyFiles: false, absolute: pattern.startsWith("/") };
+  const options = { expandDirectories: false, onlyFiles: false, absolute: isAbsolute(pattern) };
   const matches = await glob(pattern, options);
   if (matches.length === 0)
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file fits this pattern`);
