@@ -4,13 +4,12 @@
  */
 import { execFile, spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { Agent, get } from "node:https";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { connectionOf, startServer, type TlsIdentity } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { writeCertificates } from "../../src/certificates/certificate-folder.ts";
 import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 
@@ -20,13 +19,11 @@ const textOf = (...names: string[]) => names.map((name) => readFileSync(place(na
 const has = (command: string, flag: string) => spawnSync(command, [flag]).status === 0;
 const run = (command: string, ...args: string[]) =>
   promisify(execFile)(command, args, { cwd: directory.path });
-const HOLDERS = [
-  { kind: "node", name: "1", hosts: ["127.0.0.1"] },
-  { kind: "client", name: "a", hosts: [] },
-] as const;
-const OPTIONS = { days: 1, isRenewed: false };
+/** In another process, because its X.509 library disturbs the one that other tests load into this worker. */
+const certify = (folder: string) =>
+  quickKhonsu({}, "certificates", place(folder), "--node", "1=127.0.0.1", "--client", "a");
 
-beforeAll(() => writeCertificates(place("new"), HOLDERS, OPTIONS));
+beforeAll(() => certify("new"));
 afterAll(() => directory[Symbol.dispose]());
 
 /** A node's files with the certificate from one folder, and the CAs from some. */
@@ -120,17 +117,9 @@ test.runIf(has("openssl", "version")).each([
 test.runIf(has("openssl", "version"))(
   "CAs with empty names are replaced without a refused connection",
   async () => {
-    await writeCertificates(place("old"), [], OPTIONS);
+    mkdirSync(place("old"));
     for (const name of ["nodes", "clients"]) await makeCertificate(`old/${name}-authority`, "/");
-    const made = await quickKhonsu(
-      {},
-      "certificates",
-      place("old"),
-      "--node",
-      "1=127.0.0.1",
-      "--client",
-      "a",
-    );
+    const made = await certify("old");
     expect(made.stderr).toContain("has an empty name");
     const steps = [
       ["old", ["old"]],
