@@ -20,14 +20,38 @@ export { batchForIpc } from "./ipc/ipc-input.ts";
 export type { IsolationLevel } from "./isolation/active-transaction.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/timestamp.ts";
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
-export { KeyedTable } from "./row-api/keyed-table.ts";
-export { type Row, RowCodec } from "./row-codec/row-codec.ts";
+export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
+export type {
+  IndexContext,
+  NewRow,
+  Page,
+  PageOptions,
+  RangeOptions,
+  RowChanges,
+  RowTableContext,
+  TableDescription,
+} from "./row-api/table-api.ts";
 export {
+  type Column,
   type Columns,
+  type ColumnType,
+  date,
+  decimal,
+  list,
   type OptionalColumn,
   optional,
+  type PlainValue,
+  struct,
+  type ValueOf,
+  vector,
+} from "./row-codec/column-types.ts";
+export { type Row, RowCodec } from "./row-codec/row-codec.ts";
+export {
+  type IndexOptions,
   type RowOf,
+  type RowOfColumns,
   type RowType,
+  type RowTypeOptions,
   rowType,
 } from "./row-codec/row-type.ts";
 export { MemoryStorage } from "./storage/memory-storage.ts";
@@ -45,6 +69,7 @@ export type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } fro
 export { type Runtime, systemRuntime } from "./store/runtime.ts";
 export type { ConflictCounts, Stats } from "./store/stats.ts";
 export { Khonsu } from "./store/store.ts";
+export type { AlterOptions, TableOptions } from "./table-rules/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-resolution.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
@@ -55,8 +80,6 @@ export type {
   MaybePromise,
   MergeOptions,
   OpenTransaction,
-  RowChanges,
-  RowTableContext,
   ScanOptions,
   TransactionContext,
   WriteOptions,

@@ -4,9 +4,8 @@
  * options.
  */
 
-export { AsyncTable, type TableAccess } from "./row-api/async-table.ts";
-export { exactRowOf, rowOf } from "./row-api/row-access.ts";
-export { checkKeyUnchanged, upsertsOf } from "./row-api/row-changes.ts";
+export { rowOf } from "./row-api/row-access.ts";
+export { checkKeyUnchanged } from "./row-api/row-changes.ts";
 export { type Baselines, RowChange, RowsOperation } from "./row-api/rows-operation.ts";
 export {
   checkExpectation,

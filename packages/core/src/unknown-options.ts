@@ -1,4 +1,14 @@
-/** Reports misspelled options. Released methods have always ignored them, so they warn and do not throw. */
+/** Reports misspelled options. Methods that ignored them in a release only warn, for compatibility. */
+import { KhonsuError } from "./errors.ts";
+
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with known options alone */
+export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
+  const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
+  const unknown = isObject ? Object.keys(options).find((name) => !known.includes(name)) : undefined;
+  if (isObject && unknown === undefined) return;
+  const found = isObject ? `has no option ${JSON.stringify(unknown)}` : "takes an object of options";
+  throw new KhonsuError("KHONSU_INVALID_OPTION", `${method} ${found}. Its options are ${known.join(", ")}`);
+}
 
 const warned = new Set<string>();
 /** Option names may come from a program's input, so the set is bounded. */

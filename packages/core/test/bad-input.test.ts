@@ -11,6 +11,7 @@ import {
   Khonsu,
   KhonsuError,
   type OpenOptions,
+  rowType,
   type Transaction,
 } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
@@ -268,6 +269,13 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       await db.transact((tx) => tx.write("twice", sameKeyTwice));
       await db.transact((tx) => tx.upsert("twice", rows(1))).finally(() => removed(db, "twice"));
     },
+  },
+  KHONSU_CONSTRAINT_VIOLATED: {
+    "an insert of a key that is taken": (db) =>
+      db.transact((tx) => {
+        const table = tx.table("t", rowType({ id: new Int32() }, { key: "id" }));
+        for (const id of [1, 1]) table.insert({ id });
+      }),
   },
   KHONSU_UNSUPPORTED_TYPE: {
     "a key column without equality": byHand((tx) => tx.upsert("n", keyIsAStruct)),

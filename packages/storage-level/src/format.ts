@@ -22,6 +22,8 @@ export interface Format {
 const NAME = "khonsu-store";
 /** The version of stores that have records of single rows. */
 const TABLE_VERSION = 3;
+/** The version of stores whose table records may have a definition. */
+const DEFINITION_VERSION = 4;
 
 /** All layouts of a store. Versions 1 and 2 differ in their journal alone. */
 const STORE_FORMATS = {
@@ -29,31 +31,42 @@ const STORE_FORMATS = {
   journaled: { format: NAME, version: 2 },
   tables: { format: NAME, version: TABLE_VERSION, journal: false },
   journaledTables: { format: NAME, version: TABLE_VERSION, journal: true },
+  definitions: { format: NAME, version: DEFINITION_VERSION, journal: false },
+  journaledDefinitions: { format: NAME, version: DEFINITION_VERSION, journal: true },
 } as const satisfies Record<string, Format>;
 
 export const STORE_FORMAT: Format = STORE_FORMATS.plain;
 
-/** The layout of a store. It stays as it is until rows are changed by key, so that older programs read it. */
-export function formatFor(store: { readonly isJournaled: boolean; readonly hasTables: boolean }): Format {
-  const { plain, journaled, tables, journaledTables } = STORE_FORMATS;
+/** The layout of a store. It is the oldest one that can hold the data, so that older programs read it. */
+export function formatFor(store: {
+  readonly isJournaled: boolean;
+  readonly hasTables: boolean;
+  readonly hasDefinitions?: boolean;
+}): Format {
+  const { plain, journaled, tables, journaledTables, definitions, journaledDefinitions } = STORE_FORMATS;
+  if (store.hasDefinitions === true) return store.isJournaled ? journaledDefinitions : definitions;
   if (store.hasTables) return store.isJournaled ? journaledTables : tables;
   return store.isJournaled ? journaled : plain;
 }
 
 /** Whether the store may have records of single rows. */
 export function hasTables(format: Format | undefined): boolean {
-  return format?.version === TABLE_VERSION;
+  return format?.version === TABLE_VERSION || hasDefinitions(format);
+}
+
+export function hasDefinitions(format: Format | undefined): boolean {
+  return format?.version === DEFINITION_VERSION;
 }
 
 /** Whether a store with this format needs its journal. */
 export function needsJournal(format: Format): boolean {
-  return isSame(format, STORE_FORMATS.journaled) || isSame(format, STORE_FORMATS.journaledTables);
+  const { journaled, journaledTables, journaledDefinitions } = STORE_FORMATS;
+  return [journaled, journaledTables, journaledDefinitions].some((each) => isSame(format, each));
 }
 
 /** The layouts of a store that can be read with its journal, or without one. */
 export function readableFormats(isJournaled: boolean): readonly Format[] {
-  const { plain, journaled, tables, journaledTables } = STORE_FORMATS;
-  return isJournaled ? [plain, journaled, tables, journaledTables] : [plain, tables];
+  return Object.values(STORE_FORMATS).filter((format) => isJournaled || !needsJournal(format));
 }
 
 /** Writes the format record. */

@@ -15,7 +15,7 @@ import { KhonsuError } from "@khonsu/core";
 import type { Contents } from "./contents.ts";
 import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
 import { corrupt, failed, readFailure } from "./failures.ts";
-import { type Format, formatFor, hasTables, isSame, writeFormat } from "./format.ts";
+import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
 import { FreeSpace } from "./free-space.ts";
 import { foldGroup, type KeyChange } from "./group.ts";
 import { loadEntries } from "./load-entries.ts";
@@ -53,6 +53,7 @@ const PROGRESS_BYTES = 2 ** 20;
 
 export class LevelStorage implements Storage {
   readonly takesRows = true;
+  readonly takesDefinitions = true;
   readonly #database: LevelDatabase;
   readonly #contents: Contents;
   readonly #merger: SegmentMerger;
@@ -107,7 +108,11 @@ export class LevelStorage implements Storage {
     try {
       const { contents, head, format } = await verify(database, options.onProgress);
       if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
-      const wanted = formatFor({ isJournaled: database.isJournaled === true, hasTables: hasTables(format) });
+      const wanted = formatFor({
+        isJournaled: database.isJournaled === true,
+        hasTables: hasTables(format),
+        hasDefinitions: hasDefinitions(format),
+      });
       if (format === undefined || !isSame(format, wanted))
         await declare(database, wanted, head, contents, sync);
       return new LevelStorage(database, contents, head?.timestamp ?? 0, wanted, options);
@@ -195,8 +200,10 @@ export class LevelStorage implements Storage {
       this.#merger.notice(key, contents.replaceFrom(key, keep, chunks, timestamp, batch));
     }
     if (table === undefined) return;
-    if (!hasTables(this.#format)) {
-      this.#format = formatFor({ isJournaled: this.#database.isJournaled === true, hasTables: true });
+    const isDeclared = table.table.definition !== undefined;
+    if (!(isDeclared ? hasDefinitions(this.#format) : hasTables(this.#format))) {
+      const isJournaled = this.#database.isJournaled === true;
+      this.#format = formatFor({ isJournaled, hasTables: true, hasDefinitions: isDeclared });
       writeFormat(this.#format, batch);
     }
     const inSegments = contents.rowsInSegments(key);

@@ -59,7 +59,7 @@ async function loadTable(
   { chunks: batches, timestamp: lastSegment }: Segments,
   onBytes: (bytes: number) => void,
 ): Promise<StoredEntry> {
-  const { chunkPlaces, keyColumn, timestamp: changed } = tables.header(key)!;
+  const { chunkPlaces, keyColumn, definition, timestamp: changed } = tables.header(key)!;
   let timestamp = Math.max(lastSegment, changed);
   let places = 0;
   const segments: TableSegment[] = [];
@@ -87,7 +87,7 @@ async function loadTable(
   const rows: readonly TableRow[] = decoded.rows;
   timestamp = Math.max(timestamp, decoded.timestamp);
   if (segments.length === 0 && chunks.length === 0) throw corrupt(`table ${quoted(key)} has no schema`);
-  const table = tableOf({ keyColumn, chunkPlaces, places, segments, chunks, rows }, key);
+  const table = tableOf({ keyColumn, definition, chunkPlaces, places, segments, chunks, rows }, key);
   return {
     key,
     timestamp: timestamp as CommitTimestamp,

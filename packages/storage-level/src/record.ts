@@ -42,6 +42,8 @@ export interface TableHeader {
   /** The number of places in a chunk. */
   readonly chunkPlaces: number;
   readonly keyColumn: string;
+  /** Of a declared table, from format 4 on. */
+  readonly definition?: string | undefined;
 }
 
 /** The head record: the last commit, and the totals of all schema and segment records. */
@@ -96,9 +98,18 @@ export function decodeSegmentHeader(value: Uint8Array): SegmentHeader | undefine
   };
 }
 
+/** Separates the key column from the definition. UTF-8 has no such byte. */
+const DEFINITION_MARK = 0xff;
+
 /** The record of a table, without its checksum. */
-export function encodeTable({ timestamp, chunkPlaces, keyColumn }: TableHeader): Uint8Array {
-  const value = Buffer.concat([new Uint8Array(TABLE_HEADER_BYTES), Buffer.from(keyColumn, "utf8")]);
+export function encodeTable({ timestamp, chunkPlaces, keyColumn, definition }: TableHeader): Uint8Array {
+  const declared =
+    definition === undefined ? [] : [Uint8Array.of(DEFINITION_MARK), Buffer.from(definition, "utf8")];
+  const value = Buffer.concat([
+    new Uint8Array(TABLE_HEADER_BYTES),
+    Buffer.from(keyColumn, "utf8"),
+    ...declared,
+  ]);
   setUint32(value, 4, chunkPlaces);
   setUint64(value, 8, timestamp);
   return value;
@@ -108,8 +119,11 @@ export function encodeTable({ timestamp, chunkPlaces, keyColumn }: TableHeader):
 export function decodeTable(value: Uint8Array): TableHeader | undefined {
   if (value.byteLength < TABLE_HEADER_BYTES) return undefined;
   const view = viewOf(value);
-  const keyColumn = Buffer.from(value.subarray(TABLE_HEADER_BYTES)).toString("utf8");
-  return { chunkPlaces: view.getUint32(4, true), timestamp: getUint64(view, 8), keyColumn };
+  const text = Buffer.from(value.subarray(TABLE_HEADER_BYTES));
+  const mark = text.indexOf(DEFINITION_MARK);
+  const keyColumn = text.toString("utf8", 0, mark < 0 ? text.length : mark);
+  const header = { chunkPlaces: view.getUint32(4, true), timestamp: getUint64(view, 8), keyColumn };
+  return mark < 0 ? header : { ...header, definition: text.toString("utf8", mark + 1) };
 }
 
 /**

@@ -19,6 +19,7 @@ import type { WriteBatch } from "./write-batch.ts";
 interface StoredTable extends TableHeader {
   /** The record of the table itself. */
   record: Counted;
+  definition?: string | undefined;
   /** By the numbers of the chunks. */
   readonly chunks: Map<number, Counted>;
   /** The records of rows by their places, for each chunk that has some. */
@@ -100,6 +101,11 @@ export class TableDirectory {
     const isWhole = changed === undefined || (known !== undefined && !isSame);
     if (isWhole) this.delete(key, batch);
     const stored = this.#tables.get(key) ?? this.#create(key, table, timestamp, batch);
+    const { definition } = table;
+    if (stored.definition !== definition) {
+      stored.definition = definition;
+      this.#rewriteHeader(key, stored, timestamp, batch);
+    }
     const write = { key, stored, table, timestamp, batch, inSegments: isWhole ? 0 : inSegments };
     if (isWhole) {
       const chunks = Math.max(1, Math.ceil(table.places / table.chunkPlaces));
@@ -123,12 +129,18 @@ export class TableDirectory {
   }
 
   #create(key: string, table: RowTable, timestamp: CommitTimestamp, batch: WriteBatch): StoredTable {
-    const { chunkPlaces, keyColumn } = table;
-    const header = { timestamp, chunkPlaces, keyColumn };
+    const { chunkPlaces, keyColumn, definition } = table;
+    const header = { timestamp, chunkPlaces, keyColumn, definition };
     const record = this.#putHeader(key, header, batch);
     const stored = { ...header, record, chunks: new Map(), rows: new Map() };
     this.#tables.set(key, stored);
     return stored;
+  }
+
+  #rewriteHeader(key: string, stored: StoredTable, timestamp: CommitTimestamp, batch: WriteBatch): void {
+    const record = this.#putHeader(key, { ...stored, timestamp }, batch);
+    this.#counter.uncount(stored.record);
+    stored.record = record;
   }
 
   #putHeader(key: string, header: TableHeader, batch: WriteBatch): Counted {
@@ -170,9 +182,7 @@ export class TableDirectory {
       if (former === undefined) return;
       stored.chunks.delete(number);
       this.#discard(recordKey, former, batch);
-      const header = this.#putHeader(key, { ...stored, timestamp }, batch);
-      this.#counter.uncount(stored.record);
-      stored.record = header;
+      this.#rewriteHeader(key, stored, timestamp, batch);
       return;
     }
     const [part] = packed([chunk?.rows ?? table.rowsAt([])]);

@@ -409,7 +409,7 @@ const rowsMutants: readonly Mutant[] = [
     name: "rw-1-row-read-without-name",
     description: "A row that was read does not count as read.",
     file: source("row-api/row-names.ts"),
-    search: "  readName(state, nameOfRow(table, row));",
+    search: "  if (row !== undefined) readName(state, nameOfRow(table, row));",
     replace: "",
   },
   {

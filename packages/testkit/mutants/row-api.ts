@@ -52,8 +52,8 @@ const mutants: readonly Mutant[] = [
     name: "rw-15-key-rounded",
     description: "A row is read with a rounded key.",
     file: core("row-codec/row-type.ts"),
-    search: "if (this.#keyOf(value) === stored) return;",
-    replace: "if (value !== undefined) return;",
+    search: "if (this.mayRoundKeys) this.#checkExactKeys(batch);",
+    replace: "",
   },
 ];
 

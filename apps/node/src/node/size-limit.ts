@@ -51,20 +51,21 @@ function bytesOf({ ranges, readBack, reads, rows: rowReads = [], writes }: Shard
   for (const { key } of reads) units += key.length;
   for (const { low, high } of ranges) units += low.length + (high?.length ?? 0);
   for (const key of readBack) units += key.length;
-  for (const { key, operation } of writes) {
-    units += key.length;
+  for (const { key, operation, definition = "" } of writes) {
+    units += key.length + definition.length;
     if (operation.kind === "put") bytes += operation.value.length;
     if (operation.kind === "merge")
-      for (const { rows } of operation.steps) bytes += rows.length + OVERHEAD_BYTES;
+      for (const { rows, change = "" } of operation.steps)
+        bytes += rows.length + change.length * BYTES_PER_CODE_UNIT + OVERHEAD_BYTES;
     if (operation.kind === "rows") {
       units += operation.keyColumn.length;
       for (const { put, deleted } of operation.steps)
         bytes += (put?.length ?? 0) + (deleted?.length ?? 0) + OVERHEAD_BYTES;
     }
   }
-  for (const { key, keyColumn, rows } of rowReads) {
+  for (const { key, keyColumn, rows, query = "" } of rowReads) {
     bytes += OVERHEAD_BYTES + ROW_KEY_BYTES * rows.length;
-    units += key.length + keyColumn.length;
+    units += key.length + keyColumn.length + query.length;
     for (const row of rows) if (typeof row === "string") units += row.length;
   }
   return bytes + units * BYTES_PER_CODE_UNIT;

@@ -242,6 +242,8 @@ export class ShardReplica {
     if (log.machine.rules < ROWS_VERSION) {
       if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
       await this.#features.attempt();
+    } else if (edition !== undefined && consensus.status().isLeader) {
+      await this.#features.attempt();
     }
     return { kind: "rules", version: log.machine.rules };
   }

@@ -12,10 +12,10 @@ import { ClusterError } from "../errors.ts";
 import type { Answer, ReadTime } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import type { ReadEntry, ReadRequest } from "../shard/read.ts";
+import type { FoundRows, ReadEntry, ReadRequest } from "../shard/read.ts";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shifting.ts";
-import type { PointRead } from "../shard/transaction.ts";
+import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadAnswer, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
@@ -23,8 +23,9 @@ import { type NearbyCut, takeCut, timeIn } from "./nearby-cut.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
-import { ownerTakesRows } from "./row-rules.ts";
+import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
+import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
 /**
@@ -103,6 +104,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
   #isRenewed = false;
+  #tables: TableReads | undefined = undefined;
 
   constructor(host: ClusterHost, options: ClusterStateOptions) {
     super(host, options.isManaged);
@@ -137,8 +139,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The value of `key` after the transaction's own write. */
   async applied(intent: Intent, key: string): Promise<StoredValue | undefined> {
-    const needsBase = intent.kind !== "put" && intent.kind !== "delete";
-    return applyIntent(intent, needsBase ? (await this.committed(key)).value : undefined, key);
+    if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
+    const { value } = await this.committed(key);
+    // The definition decides how the rows are merged.
+    if (value !== undefined && (await this.takesRows(key)) && this.knowsTables(key))
+      await this.tables.head(key);
+    return applyIntent(intent, this.#tables?.declared(key, value) ?? value, key);
   }
 
   /** What is committed under `key`, as of the snapshot. */
@@ -241,7 +247,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Replaces the transaction's write of a key. */
-  setWrite(key: string, intent: Intent, policy: ConflictPolicy, expected?: CommitTimestamp): void {
+  setWrite(
+    key: string,
+    intent: Intent,
+    policy: ConflictPolicy,
+    expected?: CommitTimestamp,
+    ownsDefinition = false,
+  ): void {
     const former = this.writes.get(key);
     const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
     this.writes.set({
@@ -251,6 +263,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       expected: expected ?? former?.expected,
       basis: isFirst ? this.basisOf(key, intent) : former.basis,
       isReadBack: former?.isReadBack ?? false,
+      ownsDefinition: former?.ownsDefinition === true || intent.kind === "delete" || ownsDefinition,
     });
   }
 
@@ -290,23 +303,46 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (known !== undefined) return known;
     if ((!isNewest && this.reads.get(table) !== undefined) || !(await this.takesRows(table)))
       return undefined;
-    const asked = { key: table, keyColumn, rows: [row] };
-    const answer = await this.#atOwner(table, (part) =>
-      this.fetch(part, { keys: [], ranges: [], rows: [asked] }),
-    );
-    const { found, version } = answer.rows![0]!;
+    const query = this.knowsTables(table) ? "" : undefined;
+    const answer = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
+    const { found, version } = answer;
     // The table has no such column, or a key stands twice. The whole table tells.
     if (found === undefined && version > 0) return undefined;
     const seen = { version, found: found && toBatch(decodeRows(found)) };
     this.followKeys();
+    if (query !== undefined && seen.found !== undefined) this.tables.note(answer, seen.found);
     this.reads.rows.add(table, keyColumn, row, seen);
     return seen;
   }
 
+  async fetchRows(read: RowsRead): Promise<FoundRows> {
+    const answer = await this.#atOwner(read.key, (part) =>
+      this.fetch(part, { keys: [], ranges: [], rows: [read] }),
+    );
+    return answer.rows![0]!;
+  }
+
   /** Whether the shard of `key` takes changes of single rows. */
-  takesRows(key: string): Promise<boolean> {
+  async takesRows(key: string): Promise<boolean> {
     const { runtime, shards } = this.host;
-    return ownerTakesRows(shards, runtime, key, this.consistency !== "available");
+    const request = { wanted: TABLES_VERSION, mayAsk: this.consistency !== "available" };
+    const version = await versionOfOwner(shards, runtime, key, request);
+    return (version ?? this.#reportedVersion(key)) >= ROWS_VERSION;
+  }
+
+  /** Whether the shard of `key` has reported that it keeps definitions and matches columns by name. */
+  knowsTables(key: string): boolean {
+    return this.#reportedVersion(key) >= TABLES_VERSION;
+  }
+
+  #reportedVersion(key: string): number {
+    const { placement } = this.host.shards;
+    return reportedVersion(this.host.shards, (placement.keys ?? placement).shardOf(key));
+  }
+
+  get tables(): TableReads {
+    this.#tables ??= new TableReads(this);
+    return this.#tables;
   }
 
   /** The newest committed version of a key, for a resolver function. */

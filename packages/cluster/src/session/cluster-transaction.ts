@@ -3,30 +3,43 @@
  * and writes stay in the client until the commit.
  */
 import {
+  type AlterOptions,
   type BatchInput,
   checkKey,
   type MergeOptions,
   type OpenTransaction,
+  type Row,
   type RowType,
   type ScanOptions,
+  type TableDescription,
+  type TableOptions,
   type WriteOptions,
 } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
+  alterOf,
+  defineOf,
+  describeTable,
+  type SomeRowType,
+  type TableChange,
+  upsertsOf,
+} from "@khonsu/core/tables";
+import {
+  type ConflictPolicy,
   checkExpectation,
   mergePolicy,
   rowPolicy,
   scanPlan,
   TransactionHandle,
   upsertPolicy,
-  upsertsOf,
 } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import type { RecordBatch, Table } from "apache-arrow";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { ClusterTable, changeRows } from "./cluster-table.ts";
+import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
+import { changeRows, knownOwnHead, ownHead, ownValue, prepareDefinition } from "./tables/own-tables.ts";
 import { type Intent, mayChangeRows, withRows } from "./write-buffer.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
@@ -132,28 +145,36 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
-    const state = this.#state;
-    const policy = mergePolicy(state.policy, options);
+    const policy = mergePolicy(this.#state.policy, options);
     const batch = toRecordBatch(rows);
-    state.operations.write(() => {
-      state.setWrite(key, withRows(state.writes.get(key)?.intent, batch, undefined, key), policy);
-    });
+    this.#state.operations.write(() => this.#addRows(key, batch, undefined, policy));
   }
 
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const state = this.#state;
     const policy = upsertPolicy(state.policy, options);
-    const { keyColumn } = policy;
     const batch = toRecordBatch(rows);
-    state.operations.write(() => {
-      const former = state.writes.get(key)?.intent;
-      if (state.hasRowBaselines(key) && mayChangeRows(former, batch, policy)) {
-        changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
-      } else {
-        state.setWrite(key, withRows(former, batch, keyColumn, key), policy);
-      }
-    });
+    const add = () => this.#addRows(key, batch, policy.keyColumn, policy);
+    // Without the default key column the rows can only be meant for a declared table.
+    const needsHead =
+      !policy.isKeyColumnRequired && !batch.schema.fields.some(({ name }) => name === policy.keyColumn);
+    if (needsHead) void state.operations.modify(() => ownHead(state, key), add);
+    else state.operations.write(add);
+  }
+
+  #addRows(key: string, batch: RecordBatch, givenKey: string | undefined, policy: ConflictPolicy): void {
+    const state = this.#state;
+    const head = knownOwnHead(state, key);
+    const isDeclared = head?.definition !== undefined;
+    const keyColumn =
+      givenKey !== undefined && isDeclared && !policy.isKeyColumnRequired ? head.keyColumn : givenKey;
+    const former = state.writes.get(key)?.intent;
+    if (keyColumn !== undefined && state.hasRowBaselines(key) && mayChangeRows(former, batch, policy)) {
+      changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
+    } else {
+      state.setWrite(key, withRows(former, batch, keyColumn, key, isDeclared), policy);
+    }
   }
 
   /**
@@ -163,14 +184,68 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
    * can only decide about whole tables.
    */
-  override table<R extends object, K extends keyof R & string>(
+  override table(
     key: string,
-    type: RowType<R, K>,
+    type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
-  ): ClusterTable<R, K> {
+  ): ClusterTable<Row, never, unknown>;
+  override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+    key: string,
+    type: RowType<R, K, Key, I>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): ClusterTable<R, K, Key, I>;
+  override table(
+    key: string,
+    type?: SomeRowType<Row>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): ClusterTable<Row, string, unknown> {
     this.#state.checkUsable(this.#scope);
     checkKey(key);
     return new ClusterTable(this.#state, this.#scope, key, type, rowPolicy(this.#state.policy, options));
+  }
+
+  /**
+   * Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing.
+   *
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has
+   *   nodes of earlier releases. The commit rejects with `KHONSU_CONSTRAINT_VIOLATED` for a duplicate.
+   */
+  override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
+    key: string,
+    type: RowType<R, K, Key, I> | TableOptions,
+  ): Promise<void> {
+    return this.#changeDefinition(key, () => defineOf(type));
+  }
+
+  /** Renames and drops columns of a declared table, and drops indexes. @throws as `defineTable` */
+  override alterTable(key: string, options: AlterOptions): Promise<void> {
+    return this.#changeDefinition(key, () => alterOf(options));
+  }
+
+  /** The columns, key, indexes and number of rows; undefined if the key is absent. */
+  override async describeTable(key: string): Promise<TableDescription | undefined> {
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    checkKey(key);
+    const describe = async () => {
+      const head = await ownHead(state, key);
+      const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
+      const rowCount = counted ?? (await state.value(key))?.numRows;
+      return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
+    };
+    return await state.operations.modify(describe, (description) => description);
+  }
+
+  #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {
+    const state = this.#state;
+    return state.startWrite(this.#scope, () => {
+      checkKey(key);
+      const change = changeOf();
+      return state.operations.modify(
+        () => prepareDefinition(state, key, change),
+        (apply) => apply(),
+      );
+    });
   }
 
   update(
@@ -245,7 +320,16 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const expected = ifVersion ?? (ifAbsent === true ? (0 as CommitTimestamp) : undefined);
     const state = this.#state;
     const policy = mergePolicy(state.policy, options);
-    state.operations.write(() => state.setWrite(key, intent, policy, expected));
+    state.operations.write(() => {
+      // The shard applies the committed definition. One that the transaction has changed goes with the rows.
+      const isRedefined = intent.kind === "put" && state.writes.get(key)?.ownsDefinition === true;
+      state.setWrite(
+        key,
+        isRedefined ? { kind: "put", value: ownValue(state, key, intent.value) } : intent,
+        policy,
+        expected,
+      );
+    });
   }
 
   #value(key: string): Promise<StoredValue | undefined> {

@@ -5,6 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { ConflictDetail, WriteConflict } from "@khonsu/core";
+import { constraintViolated } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
@@ -112,6 +113,11 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
+    if (refusal?.kind === "unmergeable" && refusal.index !== undefined) {
+      const { key: table, index, value } = refusal;
+      const { code, message } = constraintViolated(table, index, value === "null" ? undefined : value);
+      throw Object.assign(new ClusterError(code, message, { transactionId: id }), { table, index, value });
+    }
     if (refusal?.kind === "unmergeable" && refusal.code === "KHONSU_SCHEMA_MISMATCH") {
       const message = await describeMismatch(tx, refusal.key);
       if (message !== undefined) throw new ClusterError(refusal.code, message, { transactionId: id });

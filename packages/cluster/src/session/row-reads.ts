@@ -21,6 +21,14 @@ interface SeenRows {
 export class RowReads {
   /** Most transactions read few tables. */
   readonly #tables: SeenRows[] = [];
+  /** The ranges of indexes and the definitions that were read. */
+  readonly #queries: RowsRead[] = [];
+
+  /** @param query as in `RowsRead` */
+  addQuery(key: string, keyColumn: string, query: string): void {
+    const isKnown = this.#queries.some((each) => each.query === query && each.key === key);
+    if (!isKnown) this.#queries.push({ key, keyColumn, rows: [], query });
+  }
 
   get(key: string, keyColumn: string, row: KeyValue): SeenRow | undefined {
     return this.#find(key, keyColumn)?.rows.get(row);
@@ -39,15 +47,17 @@ export class RowReads {
 
   /** The keys of the tables, some of them several times. */
   keys(): string[] {
-    return this.#tables.map(({ key }) => key);
+    return [...this.#tables, ...this.#queries].map(({ key }) => key);
   }
 
   /** The reads of tables for which `isWanted` is true. Undefined: there are none. */
   of(isWanted: (key: string) => boolean): readonly RowsRead[] | undefined {
     const wanted = this.#tables.filter(({ key }) => isWanted(key));
-    if (wanted.length === 0) return undefined;
+    const queries = this.#queries.filter(({ key }) => isWanted(key));
+    if (wanted.length + queries.length === 0) return undefined;
     return wanted
-      .map(({ key, keyColumn, rows }) => ({ key, keyColumn, rows: [...rows.keys()] }))
+      .map(({ key, keyColumn, rows }): RowsRead => ({ key, keyColumn, rows: [...rows.keys()] }))
+      .concat(queries)
       .sort((a, b) => byCodeUnits(a.key, b.key));
   }
 

@@ -1,55 +1,81 @@
 /**
- * Learns which shards take changes of single rows. While nodes of earlier releases run, none does, and
- * transactions change whole tables in their place (TX-38).
+ * Learns the feature versions of shards (TX-38). While nodes of earlier releases run, a shard may take no
+ * single rows, and transactions change whole tables in their place. Or it may keep no definitions.
  */
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Answer } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { ROWS_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 
-/** How long a client believes that a shard takes no rows, in milliseconds. */
-const REFUSED_MS = 5000;
+/** How long a client believes that a shard has an earlier version than the latest, in milliseconds. */
+const EARLIER_MS = 5000;
 /** The same if the shard could not be asked. */
 const UNKNOWN_MS = 200;
 
 interface Known {
   /** Undefined: the shard could not be asked. */
-  readonly takesRows: Promise<boolean | undefined>;
+  readonly version: Promise<number | undefined>;
   /** The shard epoch in the client's map at the time. */
   readonly edition: number;
   /** By the clock of the runtime. */
   until: number;
+  /** The highest version that the shard has reported. It never falls. */
+  reported: number;
 }
 
 const known = new WeakMap<ShardAccess, Map<number, Known>>();
 
-/** As `takesRows`, for the shard that owns `key`, also if the client's map of keys is out of date. */
-export async function ownerTakesRows(
-  shards: ShardAccess,
-  runtime: Runtime,
-  key: string,
-  mayAsk: boolean,
-): Promise<boolean> {
-  const { placement } = shards;
-  for (;;) {
-    const { keys } = placement;
-    const isTaken = await takesRows(shards, runtime, (keys ?? placement).shardOf(key), mayAsk);
-    if (placement.keys?.shifts.length === keys?.shifts.length) return isTaken;
-  }
+export interface VersionRequest {
+  /** The version that the caller would like. A shard that is known to have it is not asked. */
+  readonly wanted: number;
+  /** Whether to ask the shard, which needs a majority if it has no rows yet. */
+  readonly mayAsk: boolean;
+  /** Whether to ask again although the shard has recently reported an earlier version. */
+  readonly isExact?: boolean;
 }
 
 /**
- * Never rejects: a shard that cannot be asked takes no rows for now.
- *
- * @param mayAsk whether to ask the shard, which needs a majority if it has no rows yet. Default: yes
+ * The feature version of the shard that owns `key`, also if the client's map of keys is out of date. Never
+ * rejects. Undefined: the shard could not be asked.
  */
+export async function versionOfOwner(
+  shards: ShardAccess,
+  runtime: Runtime,
+  key: string,
+  request: VersionRequest,
+): Promise<number | undefined> {
+  const { placement } = shards;
+  for (;;) {
+    const { keys } = placement;
+    const version = await versionOfShard(shards, runtime, (keys ?? placement).shardOf(key), request);
+    if (placement.keys?.shifts.length === keys?.shifts.length) return version;
+  }
+}
+
+/** The highest version that the shard has reported to this client. */
+export function reportedVersion(shards: ShardAccess, shard: number): number {
+  return known.get(shards)?.get(shard)?.reported ?? MERGE_VERSION;
+}
+
+/** Whether the shard takes single rows. A shard that cannot be asked takes none for now. */
 export async function takesRows(
   shards: ShardAccess,
   runtime: Runtime,
   shard: number,
   mayAsk = true,
 ): Promise<boolean> {
+  return (
+    ((await versionOfShard(shards, runtime, shard, { wanted: ROWS_VERSION, mayAsk })) ?? 0) >= ROWS_VERSION
+  );
+}
+
+async function versionOfShard(
+  shards: ShardAccess,
+  runtime: Runtime,
+  shard: number,
+  { wanted, mayAsk, isExact }: VersionRequest,
+): Promise<number | undefined> {
   let byShard = known.get(shards);
   if (byShard === undefined) {
     byShard = new Map();
@@ -57,26 +83,34 @@ export async function takesRows(
   }
   const edition = shards.placement.keys?.editionOf(shard) ?? 0;
   const before = byShard.get(shard);
-  if (before !== undefined && runtime.now() < before.until) {
-    const isTaken = (await before.takesRows) === true;
-    // The feature version of a shard never falls, but new keys may have raised it.
-    if (isTaken || before.edition === edition) return isTaken;
-  }
-  if (!mayAsk) return false;
-  const asked: Known = { takesRows: ask(shards, shard, edition), edition, until: Number.POSITIVE_INFINITY };
+  if (before !== undefined && before.reported >= wanted) return before.reported;
+  // New keys may have raised the version.
+  if (before?.edition === edition && runtime.now() < before.until && isExact !== true) return before.version;
+  if (!mayAsk) return undefined;
+  const reported = before?.reported ?? MERGE_VERSION;
+  const asked: Known = {
+    version: ask(shards, shard, edition),
+    edition,
+    until: Number.POSITIVE_INFINITY,
+    reported,
+  };
   byShard.set(shard, asked);
-  const isTaken = await asked.takesRows;
-  if (isTaken !== true) asked.until = runtime.now() + (isTaken === undefined ? UNKNOWN_MS : REFUSED_MS);
-  return isTaken === true;
+  const version = await asked.version;
+  const current = byShard.get(shard)!;
+  current.reported = Math.max(current.reported, Math.min(version ?? 0, LATEST_VERSION));
+  asked.until = runtime.now() + (version === undefined ? UNKNOWN_MS : EARLIER_MS);
+  return version;
 }
 
-async function ask(shards: ShardAccess, shard: number, edition: number): Promise<boolean | undefined> {
+async function ask(shards: ShardAccess, shard: number, edition: number): Promise<number | undefined> {
   try {
     const answer = await askWithEpoch(shards, shard, edition);
     if (answer.kind === "moved") shards.placement.learn?.(answer.layout);
-    return answer.kind === "rules" && answer.version >= ROWS_VERSION;
+    return answer.kind === "rules" ? answer.version : MERGE_VERSION;
   } catch (error) {
-    return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED" ? false : undefined;
+    return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED"
+      ? MERGE_VERSION
+      : undefined;
   }
 }
 

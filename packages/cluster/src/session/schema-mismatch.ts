@@ -1,6 +1,7 @@
 /** Finds the column that caused a schema mismatch. A shard's refusal has only the key and the error code. */
 import { isKhonsuError } from "@khonsu/core";
-import { RowsOperation } from "@khonsu/core/transactions";
+import { batchOfWrites, conformRows, emptyBatchOf } from "@khonsu/core/tables";
+import { DELETED, RowsOperation } from "@khonsu/core/transactions";
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
@@ -12,11 +13,27 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
   if (intent === undefined) return undefined;
   const written =
     intent.kind === "put"
-      ? [intent.value.schema]
-      : stepsOf(intent).map((step) => (step instanceof RowsOperation ? step.schema : step.rows.schema));
+      ? [{ rows: toBatch(intent.value), isPartial: false }]
+      : stepsOf(intent).flatMap((step) => {
+          if ("change" in step) return [];
+          if (!(step instanceof RowsOperation)) return { rows: toBatch(step.rows), isPartial: false };
+          return {
+            rows: batchOfWrites(
+              step.schema,
+              step.effective().filter(({ row }) => row !== DELETED),
+            ),
+            isPartial: true,
+          };
+        });
   try {
-    const committed = (await committedSchema(tx, key, intent)) ?? written[0]!;
-    for (const schema of written) assertSchemaFits(committed, schema, key);
+    const schema = (await committedSchema(tx, key, intent)) ?? written[0]?.rows.schema;
+    const isDeclared = tx.tables.known(key)?.definition !== undefined;
+    for (const { rows, isPartial } of written) {
+      if (!tx.knowsTables(key)) assertSchemaFits(schema!, rows.schema, key);
+      else conformRows(emptyBatchOf(schema!), rows, undefined, key, isPartial || isDeclared);
+    }
+    // A change of the definition, or the key column, does not fit.
+    if (tx.knowsTables(key)) await tx.applied(intent, key);
     return undefined;
   } catch (error) {
     return isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH") ? error.message : undefined;
@@ -25,8 +42,9 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
 
 /** Reads a single row where the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
+  if (tx.knowsTables(key)) return (await tx.tables.head(key))?.schema;
   const [step] = stepsOf(intent);
-  if (step?.keyColumn !== undefined) {
+  if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {
     const row =
       step instanceof RowsOperation
         ? step.effective()[0]?.key

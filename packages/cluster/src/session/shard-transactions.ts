@@ -1,14 +1,19 @@
 import { BEFORE_ANY } from "@khonsu/core/isolation";
+import { definitionOf, encodeDefinition } from "@khonsu/core/tables";
+import type { StoredValue } from "@khonsu/core/values";
 import {
   type Baseline,
   byCodeUnits,
   type Operation,
   type ShardTransaction,
+  TABLES_VERSION,
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { reportedVersion } from "./row-rules.ts";
 import { toRowsOperation } from "./row-steps.ts";
 import {
+  hasInserts,
   isOfRows,
   mergeBy,
   namedResolution,
@@ -42,6 +47,8 @@ export async function shardTransactions(tx: ClusterState): Promise<Map<number, S
       ? await Promise.all(made)
       : (made as Write[]);
     if (writes.length > 1) writes.sort((a, b) => byCodeUnits(a.key, b.key));
+    // Other transactions keep the encoding that every release reads.
+    const isPlain = tx.reads.rowsOf(shard) === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
       isolation: tx.isolation,
       snapshot,
@@ -56,15 +63,27 @@ export async function shardTransactions(tx: ClusterState): Promise<Map<number, S
         .map(({ key }) => key)
         .sort(),
       edition: keys?.editionOf(shard),
+      knowsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
     });
   }
   return requests;
+}
+
+function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write): boolean {
+  return (
+    definition === undefined &&
+    kind !== "rows" &&
+    kind !== "merge" &&
+    (kind !== "put" || onConflict !== "append")
+  );
 }
 
 /** Most writes need no question to a shard, and then no promise. An error is a rejection in either case. */
 function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | Promise<Write> {
   const { intent, expected } = write;
   if (intent.kind === "rows" || intent.kind === "merge") return toWriteOfRows(tx, write, shard);
+  if (intent.kind === "put" && write.ownsDefinition === true)
+    return toPutWithDefinition(tx, write, intent.value, shard);
   try {
     const operation = toOperation(intent)!;
     const baseline = expected ?? baselineOf(tx, write, shard);
@@ -76,23 +95,57 @@ function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | P
   }
 }
 
-async function toWriteOfRows(tx: ClusterState, write: WriteIntent, shard: number): Promise<Write> {
+/** A put after the transaction has deleted the key or changed its definition. */
+async function toPutWithDefinition(
+  tx: ClusterState,
+  write: WriteIntent,
+  value: StoredValue,
+  shard: number,
+): Promise<Write> {
+  const own = definitionOf(value);
+  const isKept = own !== undefined || (await tx.tables.keepsDefinitions(write.key));
+  const put = writeOf(
+    write,
+    toOperation({ kind: "put", value })!,
+    write.expected ?? (await baselineOf(tx, write, shard)),
+  );
+  return isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put;
+}
+
+async function toWriteOfRows(tx: ClusterState, given: WriteIntent, shard: number): Promise<Write> {
+  const takesRows = await tx.takesRows(given.key);
+  const isByRow = takesRows && isOfRows(given);
+  const write =
+    isByRow || isResolvable(given)
+      ? given
+      : { ...given, policy: { ...given.policy, onConflict: "fail" as const } };
   const { intent, isReadBack, key, policy, expected } = write;
-  if (isOfRows(write) && (await tx.takesRows(key))) {
+  if (isByRow) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = intent.kind === "rows" && typeof write.basis === "number";
     const baseline = hasOwnBaselines ? undefined : await baselineOf(tx, write, shard);
     const operation =
       intent.kind === "rows"
-        ? toRowsOperation(intent.rows, baseline, isReadBack)
+        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.knowsTables(key))
         : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
     return writeOf(write, operation, undefined);
   }
-  // This may read the key, on which the baseline depends.
-  const operation = await wholeOperation(tx, write);
-  const isReadNow = operation.kind !== "merge" && write.basis === "unread";
-  const based = isReadNow ? { ...write, basis: undefined } : write;
-  return writeOf(write, operation, expected ?? (await baselineOf(tx, based, shard)));
+  const operation = toOperation(intent, tx.knowsTables(key));
+  if (operation !== undefined)
+    return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
+  // This reads the key, on which the baseline then depends.
+  const value = await tx.applied(intent, key);
+  const based = write.basis === "unread" ? { ...write, basis: undefined } : write;
+  if (value !== undefined && write.ownsDefinition === true)
+    return toPutWithDefinition(tx, based, value, shard);
+  const whole = toOperation(value === undefined ? { kind: "delete" } : { kind: "put", value })!;
+  return writeOf(write, whole, expected ?? (await baselineOf(tx, based, shard)));
+}
+
+/** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */
+function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean {
+  const mayDrop = policy.onConflict === "ignore" || typeof policy.onConflict === "function";
+  return !hasInserts(intent) && !(mayDrop && ownsDefinition === true);
 }
 
 function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, baseline: Baseline): Write {
@@ -105,13 +158,6 @@ function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, b
     mergeBy: mergeBy(policy),
     isConditional: expected !== undefined,
   };
-}
-
-async function wholeOperation(tx: ClusterState, { intent, key }: WriteIntent): Promise<Operation> {
-  const operation = toOperation(intent);
-  if (operation !== undefined) return operation;
-  const value = await tx.applied(intent, key);
-  return value === undefined ? { kind: "delete" } : toOperation({ kind: "put", value })!;
 }
 
 /**

@@ -2,7 +2,16 @@
  * The writes of a transaction before its commit: one intent for each key. An intent is replaced and never
  * changed, so that a savepoint is a position in the list of replaced intents.
  */
+
 import type { BatchInput, ConflictResolution } from "@khonsu/core";
+import {
+  applyTableChange,
+  batchOfWrites,
+  encodeTableChange,
+  isOwnStep,
+  mergeRows,
+  type TableChange,
+} from "@khonsu/core/tables";
 import {
   type ConflictPolicy,
   DELETED,
@@ -28,8 +37,14 @@ interface MergeRows {
   readonly keyColumn: string | undefined;
 }
 
-/** Changes of single rows, which follow other changes of the whole value. */
-type MergeStep = MergeRows | RowsOperation;
+/** A change of the definition. */
+interface DefinitionStep {
+  readonly change: TableChange;
+  readonly keyColumn?: undefined;
+}
+
+/** A `RowsOperation` has changes of single rows, which follow other changes of the whole value. */
+type MergeStep = MergeRows | RowsOperation | DefinitionStep;
 
 export type Intent =
   | { readonly kind: "put"; readonly value: StoredValue }
@@ -51,6 +66,8 @@ export interface WriteIntent {
    */
   readonly basis: Basis | undefined;
   isReadBack: boolean;
+  /** Whether the transaction has dropped or changed the definition, so that a put replaces it. */
+  readonly ownsDefinition?: boolean;
 }
 
 /** The intent after adding rows. */
@@ -59,13 +76,15 @@ export function withRows(
   rows: BatchInput,
   keyColumn: string | undefined,
   key: string,
+  isDeclared = false,
 ): Intent {
   const batch = toRecordBatch(rows);
-  if (former?.kind === "put") return { kind: "put", value: appendRows(former.value, batch, keyColumn, key) };
+  if (former?.kind === "put") return { kind: "put", value: mergeRows(former.value, batch, keyColumn, key) };
   if (former?.kind === "delete") return { kind: "put", value: appendRows(undefined, batch, keyColumn, key) };
   const steps = stepsOf(former);
   const last = steps.at(-1);
-  if (last === undefined || last instanceof RowsOperation || last.keyColumn !== keyColumn) {
+  const isSameKind = last !== undefined && "rows" in last && last.keyColumn === keyColumn;
+  if (!isSameKind || isOwnStep(last.rows.schema, batch.schema, isDeclared)) {
     return {
       kind: "merge",
       steps: [...steps, { rows: appendRows(undefined, batch, keyColumn, key), keyColumn }],
@@ -126,18 +145,40 @@ export function applyIntent(
     case "merge":
       return intent.steps.reduce<StoredValue | undefined>((value, step) => {
         if (step instanceof RowsOperation) return step.merge(value);
+        if ("change" in step) return redefined(step, value, key);
         return value === undefined ? step.rows : merged(step, value, key);
       }, base);
   }
 }
 
 /** The last result of each step. A transaction that reads many rows back needs the same one each time. */
-const lastMerges = new WeakMap<MergeRows, { readonly base: StoredValue; readonly result: StoredValue }>();
+const lastMerges = new WeakMap<
+  MergeStep,
+  { readonly base: StoredValue | undefined; readonly result: StoredValue }
+>();
+
+function redefined(step: DefinitionStep, base: StoredValue | undefined, key: string): StoredValue {
+  const last = lastMerges.get(step);
+  if (last !== undefined && last.base === base) return last.result;
+  const result = applyTableChange(base, step.change, key);
+  lastMerges.set(step, { base, result });
+  return result;
+}
+
+/** The intent after a change of the definition. */
+export function withDefinitionChange(former: Intent | undefined, change: TableChange, key: string): Intent {
+  if (former?.kind !== "put" && former?.kind !== "delete")
+    return { kind: "merge", steps: [...stepsOf(former), { change }] };
+  return {
+    kind: "put",
+    value: applyTableChange(applyIntent(former, undefined, key), change, key).verify(key),
+  };
+}
 
 function merged(step: MergeRows, base: StoredValue, key: string): StoredValue {
   const last = lastMerges.get(step);
   if (last?.base === base) return last.result;
-  const result = appendRows(base, toBatch(step.rows), step.keyColumn, key);
+  const result = mergeRows(base, toBatch(step.rows), step.keyColumn, key);
   lastMerges.set(step, { base, result });
   return result;
 }
@@ -152,13 +193,13 @@ export function replacesRows(intent: Intent): boolean {
  * The intent as the shard receives it. Undefined if it deletes single rows in a way that only the client can
  * carry out, on the whole value.
  */
-export function toOperation(intent: Intent): Operation | undefined {
+export function toOperation(intent: Intent, knowsTables = false): Operation | undefined {
   switch (intent.kind) {
     case "put":
       return { kind: "put", value: encode(intent.value) };
     case "rows":
     case "merge": {
-      const steps = stepsOf(intent).map(toMerge);
+      const steps = stepsOf(intent).map((step) => toMerge(step, knowsTables));
       return steps.includes(undefined) ? undefined : { kind: "merge", steps: steps as MergeRowsSent[] };
     }
     default:
@@ -177,7 +218,7 @@ export function isOfRows({ expected, intent, policy }: WriteIntent): boolean {
   if (expected !== undefined || typeof policy.onConflict === "function") return false;
   if (intent.kind === "rows") return true;
   const [step, ...more] = intent.kind === "merge" ? intent.steps : [];
-  if (step === undefined || step instanceof RowsOperation || more.length > 0) return false;
+  if (step === undefined || !("rows" in step) || more.length > 0) return false;
   return step.keyColumn !== undefined && rowCount(step.rows) <= ROWS_BY_KEY_MAX;
 }
 
@@ -200,10 +241,25 @@ export function upsertedRows(intent: Intent, how: Omit<RowsStep, "put" | "delete
 
 type MergeRowsSent = Extract<Operation, { kind: "merge" }>["steps"][number];
 
-function toMerge(step: MergeStep): MergeRowsSent | undefined {
+function toMerge(step: MergeStep, knowsTables: boolean): MergeRowsSent | undefined {
+  if ("change" in step) return { ...encodeTableChange(step.change), keyColumn: undefined };
   if (!(step instanceof RowsOperation)) return { rows: encode(step.rows), keyColumn: step.keyColumn };
-  const isDeleting = step.effective().some(({ row }) => row === DELETED);
-  return isDeleting ? undefined : { rows: encode(step.merge(undefined)!), keyColumn: step.keyColumn };
+  const changes = step.effective();
+  if (changes.some(({ row, isNew }) => row === DELETED || (isNew && knowsTables))) return undefined;
+  const rows = encode(batchOfWrites(step.schema, changes));
+  return { rows, keyColumn: step.keyColumn, isPartial: (knowsTables && isOfRowType(changes)) || undefined };
+}
+
+/** Only the rows of a row type have plain keys. The others came by `tx.upsert`. */
+export function isOfRowType(changes: readonly RowChange[]): boolean {
+  return changes.some(({ plainKey }) => plainKey !== undefined);
+}
+
+/** Whether the write has an `insert`, whose conflicts are never resolved (TB-6). */
+export function hasInserts(intent: Intent): boolean {
+  return stepsOf(intent).some(
+    (step) => step instanceof RowsOperation && step.effective().some(({ isInsert }) => isInsert),
+  );
 }
 
 /** The client calls a resolver function itself, so that the shard has to report the conflict. */

@@ -7,23 +7,21 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds } from "@khonsu/2pc";
+import type { KhonsuError } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
-import {
-  changesOf,
-  conflictingRows,
-  type DroppedRows,
-  isOutdated,
-  type RowsOperation,
-} from "./row-conflicts.ts";
+import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
+import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
 import { type ShardTransaction, WIDENING_VERSION, type Write } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
+
+const SHOWN_LENGTH_MAX = 200;
 
 /** What the commit does to a key. */
 export interface Install {
@@ -95,13 +93,13 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   }
   const rules = { version: context.rules, isVote: true };
   const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
-  if (verdict.kind !== "certified") return verdict;
+  // TB-6: a prepared transaction may be about to remove the duplicate, and may be acknowledged already.
+  if (verdict.kind !== "certified" && verdict.code !== "KHONSU_CONSTRAINT_VIOLATED") return verdict;
   const obstacle = context.locks.isEmpty
     ? undefined
     : context.locks.obstacleTo(footprintOf(transaction, context.versions));
-  return obstacle === undefined
-    ? (refuseCrowded(verdict, context) ?? verdict)
-    : { kind: "busy", ...obstacle };
+  if (obstacle !== undefined) return { kind: "busy", ...obstacle };
+  return verdict.kind === "certified" ? (refuseCrowded(verdict, context) ?? verdict) : verdict;
 }
 
 /** TX-40: the refusal if a table may not hold these rows together with those of prepared transactions. */
@@ -204,11 +202,12 @@ function certifyRows(
  * versions no longer tell which keys conflicted.
  */
 export function resolveWrites(
-  { writes }: ShardTransaction,
+  { knowsTables = false, writes }: ShardTransaction,
   { conflicts, dropped }: Resolved,
   versions: Versions,
-  rules: RowRules,
+  { version, isVote = false }: RowRules,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
+  const rules = { version, isVote, knowsTables };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const write of writes) {
@@ -222,7 +221,7 @@ export function resolveWrites(
     try {
       const base = versions.newest(key)?.value;
       if (operation.kind === "rows") {
-        const changes = changesOf(key, operation, dropped);
+        const changes = fittingChanges(base, write, operation, dropped, rules);
         if (changes.length === 0) continue;
         const isByKey = base?.keyColumn === operation.keyColumn;
         const value = ShardValue.change(base, changes, key, rules);
@@ -232,24 +231,33 @@ export function resolveWrites(
       const value = resultOf(write, isConflict, base, rules);
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
-      return unmergeable(key, error);
+      return unmergeable(key, error, knowsTables);
     }
   }
   return { kind: "certified", installs, conflicts, ignored, dropped };
 }
 
 /** The refusal for an error in rows, which every replica meets alike. Any other error stops the replica. */
-function unmergeable(key: string, error: unknown): Extract<Refusal, { kind: "unmergeable" }> {
+function unmergeable(
+  key: string,
+  error: unknown,
+  knowsTables = false,
+): Extract<Refusal, { kind: "unmergeable" }> {
   if (!(error instanceof RowError)) throw error;
-  return { kind: "unmergeable", key, code: error.cause.code };
+  const { code, index, value } = error.cause as KhonsuError & { index?: string; value?: string };
+  const refusal = { kind: "unmergeable", key, code } as const;
+  if (!knowsTables || index === undefined) return refusal;
+  // Outcomes are kept for a while, and the value of a key can be long.
+  return { ...refusal, index, value: value!.slice(0, SHOWN_LENGTH_MAX).toWellFormed() };
 }
 
 function resultOf(
-  { key, operation, onConflict, mergeBy }: Write,
+  write: Write,
   isConflict: boolean,
   base: ShardValue | undefined,
-  rules: RowRules,
+  rules: WriteRules,
 ): ShardValue | undefined {
+  const { key, operation, onConflict, mergeBy } = write;
   switch (operation.kind) {
     case "delete":
       return undefined;
@@ -258,14 +266,12 @@ function resultOf(
     case "rows":
       return base;
     case "merge":
-      return operation.steps.reduce<ShardValue | undefined>((value, { rows, keyColumn }) => {
-        const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
-        return ShardValue.merge(value, rows, by, key, rules);
-      }, base);
-    case "put":
-      return isConflict && onConflict === "append"
-        ? ShardValue.merge(base, operation.value, mergeBy, key, rules)
-        : ShardValue.of(operation.value);
+      return merged(base, write, operation.steps, rules);
+    case "put": {
+      if (!isConflict || onConflict !== "append") return replaced(base, write, operation.value);
+      const by = base?.definition === undefined ? mergeBy : { keyColumn: base.keyColumn!, isRequired: true };
+      return withRows(base, operation.value, by, key, rules);
+    }
   }
 }
 

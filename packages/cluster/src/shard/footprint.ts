@@ -2,8 +2,10 @@
  * What a transaction uses in a shard, as the locks of prepared transactions have it. The rows of a table have
  * names by the column by which they were changed last (RW-9). By another column, a row stands for its table.
  */
-import { type KeyRange, nameOfRow } from "@khonsu/core/isolation";
+
+import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
 import { keysOfChange } from "./rows-change.ts";
+import { uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
@@ -41,6 +43,8 @@ export function footprintOf(
         rowWrites.push({ key, name: nameOfRow(key, row) });
       }
     }
+    for (const name of uniqueLocks(versions.newest(key)!.value!, key, operation))
+      rowWrites.push({ key, name });
   }
   return { ...readFootprint(read, versions), writes, rowWrites };
 }
@@ -49,8 +53,11 @@ export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Ver
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {
-    if (hasNames(versions, read.key, read.keyColumn)) for (const name of namesIn(read)) rowReads.push(name);
-    else whole.push(read.key);
+    // A range of an index is locked as the whole table. The definition is locked as a row that no write
+    // names.
+    if ((read.query ?? "") !== "" || !hasNames(versions, read.key, read.keyColumn)) whole.push(read.key);
+    else if (read.rows.length === 0) rowReads.push({ key: read.key, name: anyRowOf(read.key) });
+    else for (const name of namesIn(read)) rowReads.push(name);
   }
   return { ranges, reads: whole, rowReads, writes: [], rowWrites: [] };
 }

@@ -3,6 +3,7 @@
  * commit at or below it any more: the clock has reached the timestamp, and no transaction prepared at or
  * below it writes what is read.
  */
+
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
@@ -12,6 +13,7 @@ import { unchangedSince } from "./row-conflicts.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
 import type { Shifting } from "./shifting.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
+import { answerQuery } from "./tables/table-queries.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
 /** Keys to read, ranges to scan from either end up to a limit, and single rows of tables. */
@@ -33,6 +35,11 @@ export interface FoundRows {
    * Those that are there, in the order asked for: a result of `encodeBatches`. Undefined: there is no table.
    */
   readonly found: Uint8Array | undefined;
+  /** Only for a query: the definition of a declared table, and the column by which rows were last changed. */
+  readonly definition?: string | undefined;
+  readonly keyColumn?: string | undefined;
+  /** Only for a query: the number of rows in its range, or in the table if it has none. */
+  readonly count?: number | undefined;
 }
 
 /** Why a state cannot answer a question about keys (SH-1). */
@@ -237,16 +244,18 @@ function findOrNone(
   }
 }
 
-function findIn(
-  shard: ShardStateMachine,
-  { key, keyColumn, rows }: RowsRead,
-  at: CommitTimestamp,
-): FoundRows {
+function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): FoundRows {
+  const { key, keyColumn, query, rows } = read;
   const visible = shard.versions.at(key, at);
   const version = shard.versions.identityOf(visible);
   if (visible?.value === undefined) return { key, version, since: at, found: undefined };
+  if (query !== undefined && rows.length === 0) {
+    return { key, version, since: visible.timestamp, ...answerQuery(visible.value, read) };
+  }
   const found = findOrNone(visible.value, rows, keyColumn, key);
-  return { key, version, since: unchangedSince(visible, keyColumn, rows), found };
+  const answer = { key, version, since: unchangedSince(visible, keyColumn, rows), found };
+  const { definition, keyColumn: own } = visible.value;
+  return query === undefined ? answer : { ...answer, definition, keyColumn: own };
 }
 
 function toEntry(shard: ShardStateMachine, key: string, version: Version<ShardValue> | undefined): ReadEntry {

@@ -32,4 +32,11 @@ export type Refusal =
    * The rows to merge do not fit the committed ones, or cannot be read. Only the code is recorded, because
    * messages may change.
    */
-  | { readonly kind: "unmergeable"; readonly key: string; readonly code: ErrorCode };
+  | {
+      readonly kind: "unmergeable";
+      readonly key: string;
+      readonly code: ErrorCode;
+      /** Of a violated constraint, for a client that knows tables. */
+      readonly index?: string | undefined;
+      readonly value?: string | undefined;
+    };

@@ -2,10 +2,12 @@
  * Finds the rows of a table that were changed after a timestamp (TX-37). The versions of the table tell: each
  * has the keys of the rows that its commit has changed, unless that commit wrote the table whole.
  */
+
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { encodeBatches, fromChunks, type KeyValue, keysIn, toBatch } from "@khonsu/core/values";
 import { changedRows, type RowsChange } from "./rows-change.ts";
 import { aboutRows, type ShardValue } from "./shard-value.ts";
+import { isRangeOutdated } from "./tables/table-queries.ts";
 import type { Operation, RowsRead, RowsStep, ShardTransaction, VersionIdentity } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
@@ -33,13 +35,14 @@ export function changedSince(
   key: string,
   keyColumn: string,
   since: CommitTimestamp,
+  changedBy = keysChangedBy,
 ): (row: KeyValue | null) => boolean {
   const newest = versions.newest(key);
   if (newest === undefined || newest.timestamp <= since) return never;
   if (newest.value?.keyColumn !== keyColumn) return () => true;
   const changed: ReadonlySet<KeyValue>[] = [];
   for (let at: Version<ShardValue> | undefined = newest; at !== undefined && at.timestamp > since; ) {
-    const keys = keysChangedBy(at);
+    const keys = changedBy(at);
     if (keys === undefined) return () => true;
     changed.push(keys);
     at = at.older;
@@ -50,10 +53,14 @@ export function changedSince(
 /** Whether some of the rows were changed after `since`, which is not below the floor. */
 export function isOutdated(
   versions: Versions,
-  { key, keyColumn, rows }: RowsRead,
+  { key, keyColumn, rows, query }: RowsRead,
   since: CommitTimestamp,
 ): boolean {
-  return rows.some(changedSince(versions, key, keyColumn, since));
+  if (rows.length > 0) return rows.some(changedSince(versions, key, keyColumn, since));
+  // Only a write of the whole table can change its definition.
+  return query === ""
+    ? changedSince(versions, key, keyColumn, since)(null)
+    : isRangeOutdated(versions, key, query!, since);
 }
 
 /** So many versions are looked at for the time since which rows are as they are. */
@@ -80,10 +87,20 @@ function keysChangedBy({ older, value }: Version<ShardValue>): ReadonlySet<KeyVa
   return value === older?.value ? undefined : value?.changedKeys();
 }
 
+/**
+ * As `keysChangedBy`, also for the first change of a value by key. That counts as a write of the whole table,
+ * but `ignore` still decides for each row.
+ */
+function keysFirstChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
+  const { older, value } = version;
+  if (value === undefined || older?.value?.keyColumn !== undefined) return keysChangedBy(version);
+  return value.keysChangedFrom(older?.value);
+}
+
 /** The positions of the rows in a step that another transaction has changed. @throws RowError */
 export function conflictingRows(
   versions: Versions,
-  { snapshot }: ShardTransaction,
+  { knowsTables, snapshot }: ShardTransaction,
   key: string,
   { keyColumn }: RowsOperation,
   step: RowsStep,
@@ -91,7 +108,9 @@ export function conflictingRows(
   const { baseline } = step;
   if (baseline === undefined) return [];
   const since = baseline === "snapshot" ? snapshot : sinceVersion(versions, key, baseline);
-  const isChanged = since === undefined ? () => true : changedSince(versions, key, keyColumn, since);
+  const changedBy = knowsTables === true && step.onConflict === "ignore" ? keysFirstChangedBy : keysChangedBy;
+  const isChanged =
+    since === undefined ? () => true : changedSince(versions, key, keyColumn, since, changedBy);
   if (isChanged === never) return [];
   const keys = keysOf(step.put, keyColumn).concat(keysOf(step.deleted, keyColumn));
   return keys.map((_, position) => position).filter((position) => isChanged(keys[position]!));
@@ -116,15 +135,17 @@ export function changesOf(
   key: string,
   { keyColumn, steps }: RowsOperation,
   dropped: readonly DroppedRows[],
+  fit: (put: Uint8Array, step: RowsStep) => Uint8Array = (put) => put,
 ): RowsChange[] {
-  if (dropped.length === 0) return steps.map(({ deleted, put }) => ({ keyColumn, put, deleted }));
-  return steps.flatMap(({ deleted, put }, number) => {
+  return steps.flatMap((step, number) => {
+    const { deleted, put } = step;
     const gone = dropped.find((rows) => rows.key === key && rows.step === number)?.rows;
-    if (gone === undefined) return [{ keyColumn, put, deleted }];
+    if (gone === undefined) return [{ keyColumn, put: put && fit(put, step), deleted }];
     const putCount = put === undefined ? 0 : changedRows(put).numRows;
+    const left = put && without(put, gone);
     const kept = {
       keyColumn,
-      put: put && without(put, gone),
+      put: left && fit(left, step),
       deleted:
         deleted &&
         without(

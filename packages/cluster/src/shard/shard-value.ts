@@ -7,7 +7,15 @@
  * Before the rows of other values are encoded again, they are decoded from the chunks. The rows that a
  * replica has kept may be split differently, depending on its reads.
  */
+
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
+import {
+  applyTableChange,
+  decodeDefinition,
+  decodeTableChange,
+  type EncodedChange,
+  withDefinition,
+} from "@khonsu/core/tables";
 import {
   appendRows,
   assertSchemaFits,
@@ -19,6 +27,7 @@ import {
   hasDictionaries,
   type KeyValue,
   mergeToBatch,
+  type Rows,
   rowCount,
   type StoredValue,
   toBatch,
@@ -27,7 +36,7 @@ import {
 import type { RecordBatch } from "apache-arrow";
 import { violated } from "../errors.ts";
 import { changedRows, decodeRows, keysOfChange, type RowsChange } from "./rows-change.ts";
-import { changeChunk, mergeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
+import { changeChunk, definitionChunk, mergeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
 import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
 import { partsByRows, partsBySize } from "./tables/table-parts.ts";
 import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
@@ -78,6 +87,8 @@ export class ShardValue {
   readonly byteLength: number;
   /** The column by which rows were changed last. Undefined: the value was written whole. */
   readonly keyColumn: string | undefined;
+  /** A result of `encodeDefinition`. Undefined unless the table is declared. */
+  readonly definition: string | undefined;
   /** How many bytes of changes there are behind the columns of the table. */
   readonly #changesBytes: number;
   /** The size of the other chunks, equal on every replica. */
@@ -118,12 +129,14 @@ export class ShardValue {
     this.byteLength = (before?.byteLength ?? 0) + last.length;
     this.hash = chunk?.kind === "table" ? chunk.hash : xxHash32(last, before?.hash);
     this.keyColumn = (chunk?.kind === "merge" ? undefined : chunk?.keyColumn) ?? before?.keyColumn;
+    this.definition =
+      chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : before?.definition;
     this.#changesBytes = chunk === undefined || chunk.kind === "table" ? 0 : last.length;
     this.#columnsBytes = chunk === undefined ? last.length : chunk.kind === "table" ? chunk.size : 0;
     if (before === undefined) return;
     this.#changesBytes += before.#changesBytes;
     this.#columnsBytes += before.#columnsBytes;
-    this.#hasDictionaries = before.#hasDictionaries;
+    if (chunk?.kind !== "definition") this.#hasDictionaries = before.#hasDictionaries;
     // Otherwise each version that was read would keep its own copy of the table until it is purged.
     before.#rows = undefined;
   }
@@ -205,6 +218,23 @@ export class ShardValue {
     if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), rules, released);
     const merged = aboutRows(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
     return new ShardValue(undefined, encodeBatches([merged]));
+  }
+
+  /**
+   * `base` followed by a definition.
+   *
+   * @param table the rows of `base` under the new definition, verified
+   * @param change how the definition and the columns came from those of `base`, if the columns changed
+   */
+  static declared(base: ShardValue, table: Rows, change?: EncodedChange): ShardValue {
+    const { keyColumn, definition } = table;
+    const chunk = {
+      keyColumn,
+      definition: definition!,
+      change: change?.change,
+      columns: change?.rows ?? new Uint8Array(0),
+    };
+    return new ShardValue(base, definitionChunk(chunk), table);
   }
 
   /**
@@ -319,6 +349,16 @@ export class ShardValue {
     return this.#changedKeys;
   }
 
+  /** The keys of the rows in which this value differs from `older`, if only changes by key lie between. */
+  keysChangedFrom(older: ShardValue | undefined): ReadonlySet<KeyValue> | undefined {
+    const chunks = older === undefined ? this.chunks() : this.chunksBehind(older);
+    const isByKey =
+      chunks !== undefined &&
+      chunks.length > 0 &&
+      chunks.every((each) => readTableChunk(each)?.kind === "change");
+    return isByKey ? keysIn(chunks.map(readChange)) : undefined;
+  }
+
   /** The rows. They are decoded once and kept. */
   decode(): StoredValue {
     this.#decoded ??= this.#decodeFromBefore();
@@ -389,12 +429,13 @@ export class ShardValue {
     { version }: RowRules,
     released: ReleasedDictionaries | undefined,
   ): ShardValue {
-    const { keyColumn } = this;
+    const { definition, keyColumn } = this;
     const table = toBatch(rows);
     const compacted = released?.compacted();
     const parts = version >= WIDENING_VERSION ? partsBySize(table) : partsByRows(table, compacted?.carrier);
     let value: ShardValue | undefined;
-    for (const part of parts) value = new ShardValue(value, tableChunk({ keyColumn, hash, ...part }), rows);
+    for (const part of parts)
+      value = new ShardValue(value, tableChunk({ keyColumn, hash, definition, ...part }), rows);
     return value!.#following(compacted);
   }
 
@@ -416,12 +457,15 @@ interface Decoded {
 /** The leading Arrow streams of a value are combined at once, which is faster with dictionaries. */
 function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): StoredValue {
   const leading: RecordBatch[] = [];
+  let definition: string | undefined;
   for (const chunk of base === undefined ? chunks : []) {
     const read = readTableChunk(chunk);
     if (read !== undefined && read.kind !== "table") break;
     leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
+    definition ??= read?.definition;
   }
-  const rows = leading.length === 0 ? base : fromChunks(leading);
+  let rows = leading.length === 0 ? base : fromChunks(leading);
+  if (definition !== undefined) rows = withDefinition(rows!, decodeDefinition(definition), "");
   return chunks.slice(leading.length).reduce<Decoded>(withChunk, { rows, released: undefined }).rows!;
 }
 
@@ -436,6 +480,14 @@ function releasedAfter(chunks: readonly Uint8Array[]): ReleasedDictionaries {
 
 function withChunk(before: Decoded, chunk: Uint8Array): Decoded {
   const read = readTableChunk(chunk);
+  if (read?.kind === "definition") {
+    const { change, columns, definition } = read;
+    const rows =
+      change === undefined
+        ? withDefinition(before.rows!, decodeDefinition(definition), "")
+        : applyTableChange(before.rows, decodeTableChange({ change, rows: columns }), "");
+    return { rows, released: undefined };
+  }
   if (read !== undefined && read.kind !== "table") return withChange(before, read, "");
   const added = toBatch(decodeRows(read?.rows ?? chunk));
   const rows = appendRows(before.rows, added, undefined, "");
@@ -476,6 +528,7 @@ function assertReleasedAccepts(
 /** False for bytes that are not rows: the client reports these. */
 function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
   const read = readTableChunk(first!);
+  if (read?.kind === "definition") return false;
   const rows = read?.kind === "table" ? read.rows : (read?.put ?? first!);
   try {
     return hasDictionaries(decodeBatches(rows)[0]!.schema);

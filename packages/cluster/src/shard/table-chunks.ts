@@ -1,9 +1,10 @@
 /**
  * The chunks of a table whose rows are changed by key. A value is a list of chunks. Most are Arrow IPC bytes,
- * whose rows follow each other. Three other kinds begin with a mark that no Arrow stream begins with:
+ * whose rows follow each other. Four other kinds begin with a mark that no Arrow stream begins with:
  *
  * - A change has the rows that one commit put and the keys that it deleted.
  * - A merge has rows that replace those with their keys, and counts as a write of the whole value.
+ * - A definition declares the table, or changes its definition. It counts as a write of the whole value.
  * - A table has rows of the chunks whose place it took, and their hash. Replicas may write its rows in
  *   different bytes, so the hash cannot be computed from them. A large table has several such chunks.
  */
@@ -19,9 +20,21 @@ export interface WholeTable {
   readonly rows: Uint8Array;
   /** The logical size of the rows in bytes, equal on every replica. 0 before `WIDENING_VERSION`. */
   readonly size: number;
+  /** Of a declared table. */
+  readonly definition?: string | undefined;
+}
+
+/** The definition that the table has from here on. */
+export interface DefinitionChunk {
+  readonly keyColumn: string;
+  readonly definition: string;
+  /** With `columns`, the result of `encodeTableChange` that led to it. Undefined: the columns stay. */
+  readonly change: string | undefined;
+  readonly columns: Uint8Array;
 }
 
 const CHANGE_MARK = Uint8Array.of(0x4b, 0x52, 0x4f, 0x57);
+const DEFINITION_MARK = Uint8Array.of(0x4b, 0x44, 0x45, 0x46);
 const MERGE_MARK = Uint8Array.of(0x4b, 0x4d, 0x52, 0x47);
 const TABLE_MARK = Uint8Array.of(0x4b, 0x54, 0x41, 0x42);
 
@@ -36,10 +49,19 @@ const table: Codec<WholeTable> = record<WholeTable>("a table", {
   hash: fixed32(2),
   rows: bytes(3),
   size: uint(4),
+  definition: optional(text(5)),
+});
+
+const definition: Codec<DefinitionChunk> = record<DefinitionChunk>("a definition", {
+  keyColumn: text(1),
+  definition: text(2),
+  change: optional(text(3)),
+  columns: bytes(4),
 });
 
 export type TableChunk =
   | ({ readonly kind: "change" | "merge" } & RowsChange)
+  | ({ readonly kind: "definition" } & DefinitionChunk)
   | ({ readonly kind: "table" } & WholeTable);
 
 export function changeChunk(value: RowsChange): Uint8Array {
@@ -48,6 +70,10 @@ export function changeChunk(value: RowsChange): Uint8Array {
 
 export function mergeChunk(value: RowsChange): Uint8Array {
   return encode(rowsChange, value, MERGE_MARK);
+}
+
+export function definitionChunk(value: DefinitionChunk): Uint8Array {
+  return encode(definition, value, DEFINITION_MARK);
 }
 
 export function tableChunk(value: WholeTable): Uint8Array {
@@ -64,6 +90,7 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   try {
     if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(rowsChange, body) };
     if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(rowsChange, body) };
+    if (hasMark(chunk, DEFINITION_MARK)) return { kind: "definition", ...decode(definition, body) };
     if (hasMark(chunk, TABLE_MARK)) return { kind: "table", ...decode(table, body) };
   } catch {
     return undefined;

@@ -21,8 +21,15 @@ export interface RowsRead {
   /** The key of the table. */
   readonly key: string;
   readonly keyColumn: string;
-  /** At least one, each once. */
+  /** Each once. At least one, unless there is a query. */
   readonly rows: readonly KeyValue[];
+  /**
+   * From `TABLES_VERSION` on. A result of `encodeQuery` reads a range of an index. The empty text reads the
+   * definition of the table, and `rows` if there are some.
+   */
+  readonly query?: string | undefined;
+  /** Whether only the number of rows in the range is wanted. */
+  readonly isCountOnly?: boolean | undefined;
 }
 
 /** Rows to add to the value of the key. */
@@ -31,6 +38,10 @@ export interface MergeStep {
   readonly rows: Uint8Array;
   /** Rows with an equal value in this column are replaced. Undefined: all rows are added. */
   readonly keyColumn: string | undefined;
+  /** With `rows`, a result of `encodeTableChange`: the step changes the definition and adds no rows. */
+  readonly change?: string | undefined;
+  /** Whether the rows may lack columns of the table, as those of a row type may (TB-3). */
+  readonly isPartial?: boolean | undefined;
 }
 
 /** Rows of a table that are changed in one way. Their conflicts are resolved row by row. */
@@ -39,6 +50,10 @@ export interface RowsStep extends Omit<RowsChange, "keyColumn"> {
   readonly baseline: Baseline;
   /** Whether the transaction has read the rows after it wrote them. */
   readonly isReadBack: boolean;
+  /** As in `MergeStep`. */
+  readonly isPartial?: boolean | undefined;
+  /** Whether the transaction has deleted the rows before, so that columns which they lack become null. */
+  readonly isNew?: boolean | undefined;
 }
 
 export type Operation =
@@ -76,6 +91,8 @@ export interface Write {
   readonly mergeBy: MergeBy | undefined;
   /** Compare-and-set: the committed version must be `baseline`, whatever the resolution is. */
   readonly isConditional: boolean;
+  /** For a put: the definition that the table gets, or "" for none. Undefined: it keeps its own (TB-2). */
+  readonly definition?: string | undefined;
 }
 
 /** The version of the rules for merging rows. A shard that does not know the version of an entry stops. */
@@ -89,10 +106,12 @@ export const ROWS_VERSION = 2;
 
 /**
  * The feature version from which dictionaries widen instead of refusing rows, tables are stored in chunks
- * that are bounded in bytes, and a key migration sends large chunks in fragments. Transactions are encoded as
- * before.
+ * that are bounded in bytes, and a key migration sends large chunks in fragments.
  */
 export const WIDENING_VERSION = 3;
+
+/** The feature version from which tables can be declared, and columns match by name. */
+export const TABLES_VERSION = WIDENING_VERSION;
 
 /** The highest feature version that this code knows. */
 export const LATEST_VERSION = WIDENING_VERSION;
@@ -104,7 +123,17 @@ export function mergesRows({ writes }: ShardTransaction): boolean {
   );
 }
 
-export function versionOf({ rows, writes }: ShardTransaction): number {
+/** Whether the transaction has a part that only shards from `TABLES_VERSION` on know. */
+export function usesTables({ rows = [], writes }: ShardTransaction): boolean {
+  const isNewStep = (step: Partial<MergeStep & RowsStep>) =>
+    step.change !== undefined || step.isPartial || step.isNew;
+  const isNewWrite = ({ definition, operation }: Write) =>
+    definition !== undefined || ("steps" in operation && operation.steps.some(isNewStep));
+  return rows.some(({ query, isCountOnly }) => query !== undefined || isCountOnly) || writes.some(isNewWrite);
+}
+
+export function versionOf({ knowsTables, rows, writes }: ShardTransaction): number {
+  if (knowsTables === true) return TABLES_VERSION;
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")
     ? ROWS_VERSION
     : MERGE_VERSION;
@@ -130,6 +159,8 @@ export interface ShardTransaction {
   readonly readBack: readonly string[];
   /** The edition of the shard in the client's map (SH-1). Default: 0. */
   readonly edition?: number | undefined;
+  /** Whether the client knows that the shard has `TABLES_VERSION` and expects its rules. */
+  readonly knowsTables?: boolean | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

@@ -100,6 +100,16 @@ export function text(number: number): Field<string> {
   };
 }
 
+/** A boolean that is undefined unless it is true. */
+export function flag(number: number): Field<boolean | undefined> {
+  return {
+    numbers: [number],
+    absent: undefined,
+    write: (writer, value) => writer.bool(number, value === true),
+    read: (reader) => reader.bool() || undefined,
+  };
+}
+
 /** A key. It is never empty, so that an absent field is an error. */
 export function key(number: number): Field<string> {
   return required({

@@ -2,6 +2,7 @@
  * Encodes and decodes the outcomes of transactions, and the reasons for refusals and aborts
  * (proto/khonsu/shard/v1/transaction.proto).
  */
+
 import type { AbortReason, Outcome } from "@khonsu/2pc";
 import type { ErrorCode } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
@@ -15,6 +16,7 @@ import {
   type Field,
   nested,
   oneOf,
+  optional,
   presentUint,
   record,
   single,
@@ -22,7 +24,7 @@ import {
   uint,
   uint32,
 } from "./codec.ts";
-import { key, malformed, presentTimestamp } from "./fields.ts";
+import { key, malformed, presentTimestamp, text } from "./fields.ts";
 import { commitment, range, transactionId } from "./transaction-codec.ts";
 
 type Refused<K extends Refusal["kind"]> = Extract<Refusal, { kind: K }>;
@@ -78,6 +80,8 @@ const unmergeable: Codec<Refused<"unmergeable">> = record("rows that do not fit"
   kind: constant("unmergeable"),
   key: key(1),
   code: errorCode,
+  index: optional(text(3)),
+  value: optional(text(4)),
 });
 
 export const refusal: Codec<Refusal> = oneOf<Refusal>("a refusal", {

@@ -4,8 +4,18 @@
 import type { KeyValue } from "@khonsu/core/values";
 import type { FoundRows } from "../shard/read.ts";
 import type { RowsRead } from "../shard/transaction.ts";
-import { type Codec, checked, type Field, list, optional, presentBytes, record, uint } from "./codec.ts";
-import { assertWellFormed, key, malformed, text } from "./fields.ts";
+import {
+  type Codec,
+  checked,
+  type Field,
+  list,
+  optional,
+  presentBytes,
+  presentUint,
+  record,
+  uint,
+} from "./codec.ts";
+import { assertWellFormed, flag, key, malformed, text } from "./fields.ts";
 import type { WireReader } from "./wire-reader.ts";
 import type { WireWriter } from "./wire-writer.ts";
 
@@ -69,9 +79,15 @@ function fromFloatBytes(bytes: Uint8Array): number {
 }
 
 export const rowsRead: Codec<RowsRead> = checked(
-  record<RowsRead>("rows that were read", { key: key(1), keyColumn: text(2), rows: list(3, rowKey) }),
+  record<RowsRead>("rows that were read", {
+    key: key(1),
+    keyColumn: text(2),
+    rows: list(3, rowKey),
+    query: optional(text(4)),
+    isCountOnly: flag(5),
+  }),
   (value) => {
-    if (value.rows.length === 0) throw malformed("no rows were read");
+    if (value.rows.length === 0 && value.query === undefined) throw malformed("no rows were read");
     return value;
   },
 );
@@ -81,6 +97,9 @@ export const foundRows: Codec<FoundRows> = record<FoundRows>("rows that were fou
   version: uint(2),
   since: uint(3),
   found: optional(presentBytes(4)),
+  definition: optional(text(5)),
+  keyColumn: optional(text(6)),
+  count: optional(presentUint(7)),
 });
 
 /** A list that is undefined if it has no items. */

@@ -12,9 +12,10 @@ import {
   type Commitment,
   MERGE_VERSION,
   type PointRead,
-  ROWS_VERSION,
   type RowsRead,
   type ShardTransaction,
+  TABLES_VERSION,
+  usesTables,
   versionOf,
   type Write,
 } from "../shard/transaction.ts";
@@ -156,7 +157,7 @@ export const transaction: Codec<ShardTransaction> = {
         else throw reader.unsupported(`a transaction has field ${field}`);
       }
     }
-    if (mergeVersion !== MERGE_VERSION && mergeVersion !== ROWS_VERSION) {
+    if (mergeVersion < MERGE_VERSION || mergeVersion > TABLES_VERSION) {
       throw otherMergeVersion(mergeVersion);
     }
     const request: { -readonly [K in keyof ShardTransaction]: ShardTransaction[K] } = {
@@ -171,6 +172,8 @@ export const transaction: Codec<ShardTransaction> = {
     };
     if (edition !== 0) request.edition = edition;
     if (rows.length > 0) request.rows = rows;
+    if (mergeVersion === TABLES_VERSION) request.knowsTables = true;
+    else if (usesTables(request)) throw malformed(`a transaction has version ${mergeVersion}`);
     checkTransaction(request);
     if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);
     return request;
@@ -178,7 +181,7 @@ export const transaction: Codec<ShardTransaction> = {
 };
 
 function otherMergeVersion(version: number): ClusterError {
-  const text = `Cannot apply: rows are to be merged by version ${version} of the rules, this version knows ${ROWS_VERSION}`;
+  const text = `Cannot apply: rows are to be merged by version ${version} of the rules, this version knows ${TABLES_VERSION}`;
   return new ClusterError("KHONSU_ENTRY_UNSUPPORTED", text);
 }
 

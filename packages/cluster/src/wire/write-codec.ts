@@ -30,7 +30,16 @@ import {
   union,
   writeNested,
 } from "./codec.ts";
-import { assertWellFormed, checkKey, malformed, once, presentTimestamp, text } from "./fields.ts";
+import {
+  assertWellFormed,
+  checkKey,
+  flag,
+  malformed,
+  once,
+  presentTimestamp,
+  text,
+  writeTexts,
+} from "./fields.ts";
 
 type Merge = Extract<Operation, { kind: "merge" }>;
 type Rows = Extract<Operation, { kind: "rows" }>;
@@ -44,7 +53,12 @@ const RESOLUTIONS: readonly (NamedResolution | undefined)[] = [
   "append",
 ];
 
-const step: Codec<MergeStep> = record("a step of a merge", { rows: bytes(1), keyColumn: optional(text(2)) });
+const step: Codec<MergeStep> = record("a step of a merge", {
+  rows: bytes(1),
+  keyColumn: optional(text(2)),
+  change: optional(text(3)),
+  isPartial: flag(4),
+});
 
 const merge: Codec<Merge> = checked(
   record<Merge>("a merge", { kind: constant("merge"), steps: list(1, step) }),
@@ -68,8 +82,12 @@ const rowsStep: Codec<RowsStep> = mapped(
     version: optional(presentTimestamp(4)),
     isSinceSnapshot: bool(5),
     isReadBack: bool(6),
+    isPartial: flag(7),
+    isNew: flag(8),
   }),
-  ({ put, deleted, onConflict, baseline, isReadBack }) => ({
+  ({ put, deleted, onConflict, baseline, isReadBack, isPartial, isNew }) => ({
+    isPartial,
+    isNew,
     put,
     deleted,
     onConflict,
@@ -77,10 +95,11 @@ const rowsStep: Codec<RowsStep> = mapped(
     version: typeof baseline === "number" ? baseline : undefined,
     isSinceSnapshot: baseline === "snapshot",
   }),
-  ({ put, deleted, onConflict, version, isSinceSnapshot, isReadBack }) => {
+  ({ put, deleted, onConflict, version, isSinceSnapshot, isReadBack, isPartial, isNew }) => {
     if (isSinceSnapshot && version !== undefined) throw malformed("rows have two baselines");
     if (put === undefined && deleted === undefined) throw malformed("a step has no rows");
-    return { put, deleted, onConflict, isReadBack, baseline: isSinceSnapshot ? "snapshot" : version };
+    const baseline = isSinceSnapshot ? "snapshot" : version;
+    return { put, deleted, onConflict, isReadBack, baseline, isPartial, isNew };
   },
 );
 
@@ -111,7 +130,7 @@ const operations: Field<Operation> = union<Operation>({
 const keyColumn: Codec<MergeBy> = record("a key column", { keyColumn: string(1), isRequired: bool(2) });
 
 export const write: Codec<Write> = {
-  write: (writer, { key, operation, onConflict, baseline, mergeBy, isConditional }) => {
+  write: (writer, { key, operation, onConflict, baseline, mergeBy, isConditional, definition }) => {
     assertWellFormed(key);
     writer.string(1, key);
     // Fields are written in the order of their numbers.
@@ -126,6 +145,7 @@ export const write: Codec<Write> = {
     writer.bool(9, isConditional);
     writer.bool(10, baseline === "snapshot");
     if (isLast) operations.write(writer, operation);
+    if (definition !== undefined) writeTexts(writer, 12, [definition]);
   },
   read: (reader) => {
     let seen = 0;
@@ -135,6 +155,7 @@ export const write: Codec<Write> = {
     let baseline: CommitTimestamp | undefined;
     let mergeBy: MergeBy | undefined;
     let isConditional = false;
+    let definition: string | undefined;
     let isSinceSnapshot = false;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       seen = once(reader, seen, field, "a write");
@@ -147,6 +168,7 @@ export const write: Codec<Write> = {
       else if (field === 8) mergeBy = reader.nested(keyColumn.read);
       else if (field === 9) isConditional = reader.bool();
       else if (field === 10) isSinceSnapshot = reader.bool();
+      else if (field === 12) definition = reader.string();
       else throw reader.unsupported(`a write has field ${field}`);
     }
     checkKey(key);
@@ -157,7 +179,8 @@ export const write: Codec<Write> = {
     if (isConditional && baseline === undefined)
       throw malformed(`a conditional write of ${key} has no version`);
     const base = isSinceSnapshot ? "snapshot" : baseline;
-    return { key, operation, onConflict, baseline: base, mergeBy, isConditional };
+    const read: Write = { key, operation, onConflict, baseline: base, mergeBy, isConditional };
+    return definition === undefined ? read : { ...read, definition };
   },
 };
 

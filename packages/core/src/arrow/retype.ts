@@ -45,6 +45,11 @@ function withSchema(batch: RecordBatch, schema: Schema, mapping: DictionaryMappi
   return batchOf(batch, schema, columns);
 }
 
+/** The column under a type that its values fit, over the same buffers. */
+export function retypeData(data: Data, type: DataType): Data {
+  return retype(data, type, (dictionary) => dictionary);
+}
+
 function adoptData(data: Data, type: DataType): Data {
   return retype(
     data,

@@ -44,6 +44,29 @@ export function assertRowsFit(committed: Schema, incoming: Schema, key: string):
   assertFits(committed, incoming, key, true);
 }
 
+/** Whether a column of the type `incoming` can be added to one of `committed`, as in `assertRowsFit`. */
+export function doesTypeFit(committed: DataType, incoming: DataType): boolean {
+  return typeFits(committed, incoming, true);
+}
+
+/** Whether `assertRowsFit` holds. */
+export function doRowsFit(committed: Schema, incoming: Schema): boolean {
+  return committed === incoming || fieldsFit(committed.fields, incoming.fields, true, true);
+}
+
+/** The error for a column that does not fit. One of the fields may be absent. */
+export function columnMismatch(
+  key: string,
+  committed: Field | undefined,
+  incoming: Field | undefined,
+): KhonsuError {
+  const why =
+    committed === undefined
+      ? `it has no column ${describe(incoming)}`
+      : `its column is ${describe(committed)} and the rows have ${incoming === undefined ? "none" : describe(incoming)}`;
+  return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot add rows to ${JSON.stringify(key)}: ${why}`);
+}
+
 function assertFits(committed: Schema, incoming: Schema, key: string, anyIndices: boolean): void {
   if (committed === incoming || fieldsFit(committed.fields, incoming.fields, true, anyIndices)) return;
   const count = Math.max(committed.fields.length, incoming.fields.length);

@@ -9,7 +9,15 @@
 export { LargeMap } from "./large-map.ts";
 export type { KeyCursor } from "./ordered-keys.ts";
 export { contains, type KeyRange, prefixRange } from "./predicate.ts";
-export { anyRowOf, describeName, isName, nameOfRow, namesOf, type RowKey } from "./row-names.ts";
+export {
+  anyRowOf,
+  describeName,
+  indexNamesOf,
+  isName,
+  nameOfRow,
+  namesOf,
+  type RowKey,
+} from "./row-names.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
 export { Version, VersionChain } from "./version-chain.ts";
 export { MemoryVersionStore, type VersionStore } from "./version-store.ts";

@@ -10,6 +10,8 @@ import type { KeyRange } from "./predicate.ts";
 
 const SEPARATOR = "\udc00";
 const BEHIND_NAMES = "\udc01";
+/** The key of a row has one byte in each character, so it does not start with this one. */
+const INDEX_MARK = "\u0100";
 
 /** The key of a row in the key column. Equal keys give one name. */
 export type RowKey = string | number | bigint | boolean;
@@ -51,6 +53,11 @@ function placeOf(row: RowKey): number {
   return (row.length + 31 * row.charCodeAt(row.length - 1)) & (RECENT - 1);
 }
 
+/** What the names of a table's index entries start with. */
+export function indexNamesOf(table: string): string {
+  return table + SEPARATOR + INDEX_MARK;
+}
+
 /** All names of a table. */
 export function namesOf(table: string): KeyRange {
   return { low: table + SEPARATOR, high: table + BEHIND_NAMES, isHighIncluded: false };
@@ -74,5 +81,8 @@ function isFirstHalf(unit: number): boolean {
 /** The table of a name, and its row; `row` is undefined for the name of any row. */
 export function describeName(name: string): { readonly key: string; readonly row: string | undefined } {
   const end = separatorIn(name);
-  return { key: name.slice(0, end), row: name.slice(end + 1) || undefined };
+  return {
+    key: name.slice(0, end),
+    row: name[end + 1] === INDEX_MARK ? undefined : name.slice(end + 1) || undefined,
+  };
 }

@@ -10,6 +10,7 @@
  * - IS-6: no dangerous structure commits.
  * `WriteValidation` keeps IS-4 and IS-5, which are about conflicts between writes.
  */
+import { isKhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "./active-transaction.ts";
 import { CommitConflict } from "./commit-conflict.ts";
 import { dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
@@ -119,6 +120,7 @@ export class TransactionManager<V, P> {
    * Certifies a transaction and installs its writes. `result` and `isDropped` of each entry tell what became
    * of the write.
    *
+   * @param finish may replace the results of validated writes. It returns further names that they touch.
    * @returns the commit timestamp, or undefined if no write was left to install.
    * @throws CommitConflict `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`; KhonsuError
    *   `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY` in a resolver; what a merge or a resolver throws.
@@ -126,9 +128,11 @@ export class TransactionManager<V, P> {
    */
   commit(
     transaction: ActiveTransaction<V>,
-    writes: readonly WriteEntry<V, P>[],
+    certified: readonly WriteEntry<V, P>[],
     resolve: Resolver<V, P>,
+    finish?: (validated: readonly WriteEntry<V, P>[]) => readonly WriteEntry<V, P>[],
   ): CommitTimestamp | undefined {
+    let writes = certified;
     let mark: CommitMark | undefined;
     try {
       const hasInstalls = this.#validation.validate(transaction, writes, resolve);
@@ -138,10 +142,14 @@ export class TransactionManager<V, P> {
         for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
         return undefined;
       }
+      if (finish !== undefined) writes = this.#withNames(writes, finish(writes));
       mark = this.#certifyReads(transaction, writes);
     } catch (error) {
+      // TB-6: a duplicate may come from outdated reads, and then a retry can help.
+      const isViolation = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED");
+      const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
       this.#finish(transaction);
-      throw error;
+      throw outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
     }
     this.transactions.lastCommit = mark.timestamp;
     if (mark.earliestOut !== 0) this.snapshots.markUnsafe(mark.earliestOut);
@@ -157,6 +165,14 @@ export class TransactionManager<V, P> {
   /** The newest commit of `key` that `transaction` may replace without a conflict. */
   baseline(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
     return this.#validation.baseline(transaction, key);
+  }
+
+  #withNames(
+    writes: readonly WriteEntry<V, P>[],
+    names: readonly WriteEntry<V, P>[],
+  ): readonly WriteEntry<V, P>[] {
+    for (const name of names) name.replaced = this.store.find(name.key);
+    return names.length === 0 ? writes : [...writes, ...names];
   }
 
   #certifyReads(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): CommitMark {

@@ -48,6 +48,8 @@ export class WriteEntry<V, P> {
   baseline: CommitTimestamp | undefined = undefined;
   /** Whether the transaction has read the key after it wrote it. */
   isReadBack = false;
+  /** Whether the transaction has dropped or changed the table's definition, so that a put replaces it. */
+  ownsDefinition = false;
   /** Set by validation: the old value, the new value, and the newest version of the key if it has a chain. */
   base: V | undefined = undefined;
   result: V | undefined = undefined;

@@ -1,15 +1,27 @@
 /**
  * `tx.table` for stores whose reads are asynchronous. The store supplies the reads and writes of rows, and
- * this class applies them in the order of the calls.
+ * this class applies them in the order of the calls. `KeyedTable` documents the methods.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { RowType } from "../row-codec/row-type.ts";
-import type { ChangedRow } from "../table/changed-row.ts";
+import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { chunksOf, type StoredValue } from "../table/stored-value.ts";
+import type { IndexQuery, IndexRange } from "../table-index/index-range.ts";
+import { type Define, defineOf } from "../table-rules/table-change.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
-import type { RowChanges, RowTableContext } from "../transaction/transaction-context.ts";
-import { assignmentsOf, deletionOf, plainRowOf, updateOf, upsertOf } from "./row-changes.ts";
+import { RangeReads, type Selection } from "./range-reads.ts";
+import { assignmentsOf, deletionOf, type FoundRow, updateOf, upsertOf } from "./row-changes.ts";
+import type {
+  IndexContext,
+  NewRow,
+  Page,
+  PageOptions,
+  RangeOptions,
+  RowChanges,
+  RowTableContext,
+} from "./table-api.ts";
+import { rowTypeOf, type TableHead } from "./table-head.ts";
 
 /**
  * One table in one transaction. Reads include the writes that were made before they were called.
@@ -17,100 +29,250 @@ import { assignmentsOf, deletionOf, plainRowOf, updateOf, upsertOf } from "./row
  * @internal
  */
 export interface TableAccess {
-  /** The row with this key, with its exact bits. Undefined if it is absent. */
-  find(key: KeyValue): Promise<ChangedRow | undefined>;
+  /** The key column of a table that was never changed by key. */
+  readonly defaultKey: string | undefined;
+  head(): Promise<TableHead | undefined>;
+  /** The head if it is known without a request, as it is after `find`. Default: `head` is called. */
+  knownHead?(): TableHead | undefined;
+  find(type: SomeRowType, key: KeyValue): Promise<FoundRow | undefined>;
   /** Starts fetching a row that `find` will need. Never rejects. */
-  prefetch?(key: KeyValue): Promise<void>;
+  prefetch?(type: SomeRowType, key: KeyValue): Promise<void>;
   readAll(): Promise<StoredValue | undefined>;
-  write(write: RowWrite): void;
-  /** For a store that has to read the table to delete a row. Resolves with the write to make. */
-  prepareDeletion?(write: RowWrite): Promise<() => void>;
+  /** @param keyColumn the order of a table that is not declared */
+  select(keyColumn: string, query: IndexQuery): Promise<Selection | undefined>;
+  count(keyColumn: string, range: IndexRange): Promise<number>;
+  /** Declares the table, unless it is declared. */
+  declare(change: Define): Promise<void>;
+  write(type: SomeRowType, writes: readonly RowWrite[]): void;
+  /** For a store that has to read the table to delete rows. Resolves with the write to make. */
+  prepareDeletions?(type: SomeRowType, writes: readonly RowWrite[]): Promise<() => void>;
 }
 
-export class AsyncTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
+/** An index of a table in a store whose reads are asynchronous. */
+export interface AsyncIndex<R extends object> extends IndexContext<R> {
+  get(value: unknown): Promise<R | undefined>;
+  page(options?: PageOptions): Promise<Page<R>>;
+  count(range?: RangeOptions): Promise<number>;
+  delete(range: RangeOptions): Promise<number>;
+}
+
+/** Makes the writes of an operation once its reads are done, and returns its result. */
+type Apply<T> = () => T;
+
+export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>
+  implements RowTableContext<R, K, Key, I>
+{
   readonly #state: ScopedState;
   readonly #scope: number;
-  readonly #type: RowType<R, K>;
+  readonly #name: string;
+  /** Undefined if the table's own columns are used. Then each operation has to read them first. */
+  readonly #type: SomeRowType | undefined;
   readonly #access: TableAccess;
 
   /** @internal */
-  constructor(state: ScopedState, scope: number, type: RowType<R, K>, access: TableAccess) {
+  constructor(
+    state: ScopedState,
+    scope: number,
+    name: string,
+    type: RowType<R, K, Key, I> | undefined,
+    access: TableAccess,
+  ) {
     this.#state = state;
     this.#scope = scope;
-    this.#type = type;
+    this.#name = name;
+    this.#type = type as SomeRowType | undefined;
     this.#access = access;
   }
 
-  /**
-   * The row with this key, with the transaction's own changes. The caller may change the object.
-   *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold the key;
-   *   `KHONSU_SCHEMA_MISMATCH` if the table has other columns; the errors of the store's `read`
-   */
-  async get(key: R[K]): Promise<R | undefined> {
+  /** The row with this key, with the transaction's own changes. The caller may change the object. */
+  async get(key: Key): Promise<R | undefined> {
     this.#state.checkUsable(this.#scope);
-    const wanted = this.#type.keyFrom(key);
-    const found = await this.#state.operations.read(() => this.#access.find(wanted));
-    return found && plainRowOf(this.#type, found);
+    const type = this.#type;
+    const wanted = type?.keyFrom(key);
+    const found = await (type === undefined
+      ? this.#read((own) => this.#access.find(own, own.keyFrom(key)))
+      : this.#state.operations.read(() => this.#access.find(type, wanted!)));
+    return found?.binding.present(found.stored) as R | undefined;
   }
 
   /** All rows as of the call, with the transaction's own changes. */
-  async rows(): Promise<Iterable<R>> {
-    this.#state.checkUsable(this.#scope);
-    const value = await this.#state.operations.read(() => this.#access.readAll());
-    return value === undefined ? [] : this.#type.each(chunksOf(value));
+  rows(): Promise<Iterable<R>> {
+    return this.#read(async (type) => {
+      const value = await this.#access.readAll();
+      return value === undefined ? [] : (type.each(chunksOf(value)) as Iterable<R>);
+    });
+  }
+
+  /** Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken. */
+  insert(row: R | NewRow<R>): Promise<void> {
+    const access = this.#access;
+    const copy = { ...row };
+    return this.#modify((type) => {
+      const write = upsertOf(type, copy);
+      const fetching = this.#prefetch(type, write.key!);
+      return async () => {
+        await fetching;
+        await this.#declare(type);
+        const ranges = this.#ranges(type);
+        if ((await access.find(type, write.key!)) !== undefined) throw ranges.takenKey(write);
+        await ranges.checkUnique(await this.#headAfterFind(), write);
+        return () => access.write(type, [{ ...write, isInsert: true }]);
+      };
+    });
   }
 
   /**
-   * Adds the row, or replaces the one with its key. An absent table is created. The commit rejects with
-   * `KHONSU_SCHEMA_MISMATCH` if the table has other columns.
+   * Adds the row, or replaces the one with its key. An absent table is created. The commit rejects if the row
+   * does not fit the table or violates a unique index.
    *
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
    *   column. Nothing has changed then.
    */
-  upsert(row: R): void {
+  upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
-    const write = upsertOf(this.#type, row);
-    this.#state.operations.write(() => this.#access.write(write));
+    const known = this.#type;
+    const write = known && upsertOf(known, row);
+    if (known !== undefined && !known.isDeclaring) {
+      this.#state.operations.write(() => this.#access.write(known, [write!]));
+      return;
+    }
+    const copy = { ...row };
+    void this.#modify((type) => async () => {
+      const made = write ?? upsertOf(type, copy);
+      await this.#declare(type);
+      return () => this.#access.write(type, [made]);
+    });
   }
 
-  /**
-   * Changes some columns of a row, and returns whether the row was there. A column whose value is undefined
-   * stays as it is. The key does not change: delete the row, and upsert another one.
-   *
-   * @throws KhonsuError as `get` and `upsert`
-   */
-  update(key: R[K], changes: RowChanges<R, K>): Promise<boolean> {
-    const state = this.#state;
+  /** Changes some columns of a row, and returns whether the row was there. */
+  update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
     const access = this.#access;
-    return state.startWrite(this.#scope, () => {
-      const assigned = assignmentsOf(this.#type, changes);
-      const wanted = this.#type.keyFrom(key);
-      // Updates that wait in the queue still fetch their rows in parallel.
-      const fetching = state.operations.isIdle ? undefined : access.prefetch?.(wanted);
-      const find = () => access.find(wanted);
-      return state.operations.modify(fetching === undefined ? find : () => fetching.then(find), (found) => {
-        state.checkUsable(state.scope);
-        if (found !== undefined) access.write(updateOf(this.#type, found, assigned));
-        return found !== undefined;
-      });
+    const copy = { ...changes };
+    return this.#modify((type) => {
+      const assigned = assignmentsOf(type, copy);
+      const wanted = type.keyFrom(key);
+      const fetching = this.#prefetch(type, wanted);
+      return async () => {
+        if (fetching !== undefined) await fetching;
+        const found = await access.find(type, wanted);
+        if (found === undefined) return () => false;
+        const write = updateOf(type, wanted, found, assigned, this.#name);
+        if (type.isDeclaring) await this.#declare(type);
+        await this.#ranges(type).checkUnique(await this.#headAfterFind(), write, assigned);
+        return () => {
+          access.write(type, [write]);
+          return true;
+        };
+      };
     });
   }
 
   /** Deletes the row with this key, which need not be there. */
-  delete(key: R[K]): Promise<void> {
-    const { operations } = this.#state;
-    const access = this.#access;
+  delete(key: Key): Promise<void> {
+    const known = this.#type;
+    if (known === undefined || known.isDeclaring || this.#access.prepareDeletions !== undefined) {
+      return this.#modify((type) => {
+        const write = deletionOf(type, key);
+        return () => this.#deleting(type, [write]);
+      });
+    }
     return this.#state.startWrite(this.#scope, () => {
-      const write = deletionOf(this.#type, key);
-      if (access.prepareDeletion !== undefined) {
-        return operations.modify(
-          () => access.prepareDeletion!(write),
-          (apply) => apply(),
-        );
-      }
-      operations.write(() => access.write(write));
+      const write = deletionOf(known, key);
+      this.#state.operations.write(() => this.#access.write(known, [write]));
       return Promise.resolve();
+    });
+  }
+
+  /** Rows in the order of their keys. */
+  page(options: PageOptions = {}): Promise<Page<R>> {
+    return this.#index("").page(options);
+  }
+
+  /** The number of rows in a range of keys. Default: all. */
+  count(range: RangeOptions = {}): Promise<number> {
+    return this.#index("").count(range);
+  }
+
+  /** Deletes the rows in a range of keys, and returns their number. */
+  deleteRange(range: RangeOptions): Promise<number> {
+    return this.#index("").delete(range);
+  }
+
+  /** A secondary index of the table. */
+  by(index: I): AsyncIndex<R> {
+    return this.#index(index);
+  }
+
+  #index(index: string): AsyncIndex<R> {
+    return {
+      get: (value) => this.#read((type) => this.#ranges(type).get(index, value)),
+      page: (options = {}) => this.#read((type) => this.#ranges(type).page(index, options)),
+      count: (range = {}) => this.#read((type) => this.#ranges(type).count(index, range)),
+      delete: (range) =>
+        this.#modify((type) => async () => {
+          const deletions = await this.#ranges(type).deletions(index, range);
+          const apply = await this.#deleting(type, deletions);
+          return () => {
+            apply();
+            return deletions.length;
+          };
+        }),
+    };
+  }
+
+  #ranges(type: SomeRowType): RangeReads<R> {
+    const access = this.#access;
+    const ranges = {
+      head: () => access.head(),
+      select: (query: IndexQuery) => access.select(type.keyColumn, query),
+      count: (range: IndexRange) => access.count(type.keyColumn, range),
+    };
+    return new RangeReads(ranges, this.#name, type as unknown as SomeRowType<R>);
+  }
+
+  async #deleting(type: SomeRowType, writes: readonly RowWrite[]): Promise<Apply<void>> {
+    const access = this.#access;
+    if (writes.length === 0 || (type.isDeclaring && (await access.head()) === undefined)) return () => {};
+    await this.#declare(type);
+    return (await access.prepareDeletions?.(type, writes)) ?? (() => access.write(type, writes));
+  }
+
+  /** The first write through a row type with indexes or a composite key declares the table. */
+  async #declare(type: SomeRowType): Promise<void> {
+    if (type.isDeclaring && (await this.#access.head())?.definition === undefined)
+      await this.#access.declare(defineOf(type));
+  }
+
+  #headAfterFind(): MaybePromise<TableHead | undefined> {
+    const access = this.#access;
+    return access.knownHead === undefined ? access.head() : access.knownHead();
+  }
+
+  /** Operations that wait in the queue still fetch their rows in parallel. */
+  #prefetch(type: SomeRowType, key: KeyValue): Promise<void> | undefined {
+    return this.#state.operations.isIdle ? undefined : this.#access.prefetch?.(type, key);
+  }
+
+  async #ownType(): Promise<SomeRowType> {
+    return rowTypeOf(this.#name, await this.#access.head(), this.#access.defaultKey) as SomeRowType;
+  }
+
+  /** A read of several steps. Later operations wait for it, so that no step sees their writes. */
+  async #read<T>(read: (type: SomeRowType) => MaybePromise<T>): Promise<T> {
+    this.#state.checkUsable(this.#scope);
+    const steps = async () => read(this.#type ?? (await this.#ownType()));
+    return await this.#state.operations.modify(steps, (result) => result);
+  }
+
+  /** @param start checks the arguments, at once if the row type is known, and returns the reads to queue */
+  #modify<T>(start: (type: SomeRowType) => () => Promise<Apply<T>>): Promise<T> {
+    const state = this.#state;
+    return state.startWrite(this.#scope, () => {
+      const read = this.#type === undefined ? async () => start(await this.#ownType())() : start(this.#type);
+      return state.operations.modify(read, (apply) => {
+        state.checkUsable(state.scope);
+        return apply();
+      });
     });
   }
 }

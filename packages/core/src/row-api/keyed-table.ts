@@ -1,19 +1,43 @@
-/** The rows of one table by their keys, as `tx.table` of an embedded store gives them. */
+/** The rows of one table, as `tx.table` of an embedded store gives them. All methods are synchronous. */
 
-import type { RowType } from "../row-codec/row-type.ts";
+import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
+import { defineOf } from "../table-rules/table-change.ts";
+import { definitionOf } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
-import type { RowChanges, RowTableContext } from "../transaction/transaction-context.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
+import { changeDefinition, definingValue } from "./definition-writes.ts";
+import { EmbeddedRanges } from "./range-access.ts";
+import { RangeReads } from "./range-reads.ts";
 import { readExactRow, readRow, readRows } from "./row-access.ts";
 import { assignmentsOf, deletionOf, updateOf, upsertOf } from "./row-changes.ts";
 import { changeRow, visibleValue } from "./row-writes.ts";
+import type {
+  IndexContext,
+  NewRow,
+  Page,
+  PageOptions,
+  RangeOptions,
+  RowChanges,
+  RowTableContext,
+} from "./table-api.ts";
+import { headOf } from "./table-head.ts";
 
-export class KeyedTable<R extends object, K extends keyof R & string> implements RowTableContext<R, K> {
+/** An index of a table in an embedded store. */
+export interface TableIndex<R extends object> extends IndexContext<R> {
+  get(value: unknown): R | undefined;
+  page(options?: PageOptions): Page<R>;
+  count(range?: RangeOptions): number;
+  delete(range: RangeOptions): number;
+}
+
+export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>
+  implements RowTableContext<R, K, Key, I>
+{
   readonly #state: TransactionState;
   readonly #scope: number;
   readonly #name: string;
-  readonly #type: RowType<R, K>;
+  readonly #type: SomeRowType<R>;
   readonly #policy: ConflictPolicy;
 
   /** @internal */
@@ -21,7 +45,7 @@ export class KeyedTable<R extends object, K extends keyof R & string> implements
     state: TransactionState,
     scope: number,
     name: string,
-    type: RowType<R, K>,
+    type: RowType<R, K, Key, I>,
     policy: ConflictPolicy,
   ) {
     this.#state = state;
@@ -34,57 +58,191 @@ export class KeyedTable<R extends object, K extends keyof R & string> implements
   /**
    * The row with this key, with the transaction's own changes. The caller may change the object.
    *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold the key;
-   *   `KHONSU_SCHEMA_MISMATCH` if the table has other columns.
+   * @example
+   * ```ts
+   * const order = tx.table("orders", Order).get(7);
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold the key;
+   *   `KHONSU_SCHEMA_MISMATCH` if the table lacks a required column or has it with other values.
    */
-  get(key: R[K]): R | undefined {
+  get(key: Key): R | undefined {
     this.#state.checkUsable(this.#scope);
     return readRow(this.#state, this.#name, this.#type, this.#type.keyFrom(key));
   }
 
-  /** All rows as of now, with the transaction's own changes. */
+  /**
+   * All rows as of now, with the transaction's own changes.
+   *
+   * @example
+   * ```ts
+   * for (const { id, total } of tx.table("orders", Order).rows()) console.log(id, total);
+   * ```
+   */
   rows(): Iterable<R> {
     return readRows(this.#state, this.#scope, this.#name, this.#type);
   }
 
   /**
-   * Adds the row, or replaces the one with its key. An absent table is created.
+   * Adds the row. `onConflict` never resolves a conflict of it.
    *
+   * @example
+   * ```ts
+   * tx.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 });
+   * ```
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken; as `upsert`.
+   */
+  insert(row: R | NewRow<R>): void {
+    const state = this.#state;
+    state.checkWritable(this.#scope);
+    const write = upsertOf(this.#type, row);
+    this.#declare();
+    const ranges = this.#ranges();
+    if (readExactRow(state, this.#name, this.#type, write.key!) !== undefined) throw ranges.takenKey(write);
+    if (state.host.hasDefinitions) ranges.checkUnique(headOf(definingValue(state, this.#name)), write);
+    this.#write(this.#policy.onConflict === "fail" ? write : { ...write, isInsert: true });
+  }
+
+  /**
+   * Adds the row, or replaces the one with its key. An absent table is created. Columns that the row type
+   * lacks keep their values. The commit checks unique indexes.
+   *
+   * @example
+   * ```ts
+   * tx.table("orders", Order).upsert({ id: 7, customer: 42, total: 1050 });
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
    *   column; `KHONSU_SCHEMA_MISMATCH`. Nothing has changed then.
    */
-  upsert(row: R): void {
+  upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
-    this.#write(upsertOf(this.#type, row));
+    const write = upsertOf(this.#type, row);
+    this.#declare();
+    this.#write(write);
   }
 
   /**
    * Changes some columns of a row, and returns whether the row was there. A column whose value is undefined
-   * stays as it is. The key does not change: delete the row, and upsert another one.
+   * stays as it is. The key does not change: delete the row, and insert another one.
    *
-   * @throws KhonsuError as `get` and `upsert`.
+   * @example
+   * ```ts
+   * const wasThere = tx.table("orders", Order).update(7, { total: 990 });
+   * ```
+   * @throws KhonsuError as `get` and `insert`.
    */
-  update(key: R[K], changes: RowChanges<R, K>): boolean {
-    this.#state.checkWritable(this.#scope);
+  update(key: Key, changes: RowChanges<R, K>): boolean {
+    const state = this.#state;
+    state.checkWritable(this.#scope);
     const assigned = assignmentsOf(this.#type, changes);
-    const found = readExactRow(this.#state, this.#name, this.#type, this.#type.keyFrom(key));
+    const wanted = this.#type.keyFrom(key);
+    const found = readExactRow(state, this.#name, this.#type, wanted);
     if (found === undefined) return false;
-    this.#write(updateOf(this.#type, found, assigned));
+    const write = updateOf(this.#type, wanted, found, assigned, this.#name);
+    this.#declare();
+    if (state.host.hasDefinitions)
+      this.#ranges().checkUnique(headOf(definingValue(state, this.#name)), write, assigned);
+    this.#write(write);
     return true;
   }
 
-  /** Deletes the row with this key, which need not be there. */
-  delete(key: R[K]): void {
+  /**
+   * Deletes the row with this key, which need not be there.
+   *
+   * @example
+   * ```ts
+   * tx.table("orders", Order).delete(7);
+   * ```
+   */
+  delete(key: Key): void {
     this.#state.checkWritable(this.#scope);
-    const write = deletionOf(this.#type, key);
-    const isAbsent = this.#state.entry(this.#name) === undefined && this.#isTableAbsent();
-    // Record the table's absence in the read set.
-    if (isAbsent) readRow(this.#state, this.#name, this.#type, write.key!);
-    else this.#write(write);
+    this.#delete(deletionOf(this.#type, key));
   }
 
-  #isTableAbsent(): boolean {
-    return visibleValue(this.#state, this.#name) === undefined;
+  /**
+   * Rows in the order of their keys. In a declared table the read conflicts only with changes in its range.
+   *
+   * @example
+   * ```ts
+   * const { rows, cursor } = tx.table("orders", Order).page({ from: [100], limit: 20 });
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`; as `get`.
+   */
+  page(options: PageOptions = {}): Page<R> {
+    return this.#ranges().page("", options) as Page<R>;
+  }
+
+  /**
+   * The number of rows in a range of keys. Default: all.
+   *
+   * @example
+   * ```ts
+   * const count = tx.table("orders", Order).count({ from: [100], to: [200] });
+   * ```
+   */
+  count(range: RangeOptions = {}): number {
+    return this.#ranges().count("", range) as number;
+  }
+
+  /**
+   * Deletes the rows in a range of keys, and returns their number.
+   *
+   * @example
+   * ```ts
+   * const deleted = tx.table("orders", Order).deleteRange({ to: [100] });
+   * ```
+   */
+  deleteRange(range: RangeOptions): number {
+    return this.#deleteRange("", range);
+  }
+
+  /**
+   * A secondary index of the table.
+   *
+   * @example
+   * ```ts
+   * const latest = tx.table("orders", Order).by("byCustomer").page({ prefix: [42], reverse: true, limit: 20
+   * }); ```
+   */
+  by(index: I): TableIndex<R> {
+    return {
+      get: (value) => this.#ranges().get(index, value) as R | undefined,
+      page: (options = {}) => this.#ranges().page(index, options) as Page<R>,
+      count: (range = {}) => this.#ranges().count(index, range) as number,
+      delete: (range) => this.#deleteRange(index, range),
+    };
+  }
+
+  #ranges(): RangeReads<R> {
+    this.#state.checkUsable(this.#scope);
+    return new RangeReads(
+      new EmbeddedRanges(this.#state, this.#name, this.#type.keyColumn),
+      this.#name,
+      this.#type,
+    );
+  }
+
+  #deleteRange(index: string, range: RangeOptions): number {
+    this.#state.checkWritable(this.#scope);
+    const deletions = this.#ranges().deletions(index, range) as RowWrite[];
+    for (const deletion of deletions) this.#delete(deletion);
+    return deletions.length;
+  }
+
+  #delete(write: RowWrite): void {
+    const state = this.#state;
+    if (state.entry(this.#name) === undefined && visibleValue(state, this.#name) === undefined) {
+      // Record the table's absence in the read set.
+      readRow(state, this.#name, this.#type, write.key!);
+      return;
+    }
+    if (this.#type.isDeclaring && definingValue(state, this.#name) !== undefined) this.#declare();
+    this.#write(write);
+  }
+
+  /** The first write through a row type with indexes or a composite key declares the table. */
+  #declare(): void {
+    if (!this.#type.isDeclaring || definitionOf(definingValue(this.#state, this.#name)) !== undefined) return;
+    changeDefinition(this.#state, this.#name, defineOf(this.#type));
   }
 
   #write(write: RowWrite): void {

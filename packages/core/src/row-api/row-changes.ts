@@ -1,42 +1,101 @@
 /** Turns the arguments of `upsert`, `update` and `delete` into writes of rows, for every kind of store. */
-import { type RecordBatch, Struct } from "apache-arrow";
-import { makeBatch } from "../arrow/make-batch.ts";
+import type { RecordBatch } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import { gatherColumns } from "../arrow/gather.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
-import type { KeptRow } from "../row-codec/kept-rows.ts";
-import type { RowType } from "../row-codec/row-type.ts";
+import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
+import { columnsOf } from "../row-codec/plain-columns.ts";
+import type { RowBinding } from "../row-codec/row-binding.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import { IncomingRows } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { assertUnique } from "../table/rows.ts";
+import { conformColumn } from "../table-rules/conform.ts";
 
-/** @throws KhonsuError `KHONSU_INVALID_BATCH` for an unknown column, or a value that does not fit */
-export function upsertOf<R extends object>(type: RowType<R>, row: R): RowWrite {
-  type.checkNames(row);
-  const kept = type.format.keep(row as KeptRow);
-  const plainKey = kept[type.keyColumn];
-  const key = type.keyFrom(plainKey);
-  return { key, row: new ChangedRow(key, kept, -1), plainKey };
-}
-
-/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold the key */
-export function deletionOf<R extends object>(type: RowType<R>, key: unknown): RowWrite {
-  return { key: type.keyFrom(key), row: DELETED, plainKey: ArrayBuffer.isView(key) ? copyOf(key) : key };
+/**
+ * A row that was read, in the columns of its table or of the write that made it.
+ *
+ * @internal
+ */
+export interface FoundRow {
+  readonly binding: RowBinding;
+  /** A new object with the stored values of all columns. */
+  readonly stored: Record<string, unknown>;
+  /** The row alone in a batch, if `stored` does not have its exact bits. */
+  readonly exact: RecordBatch | undefined;
 }
 
 /**
- * A copy of the changes of an `update`, without those that are undefined.
- *
- * @throws KhonsuError `KHONSU_INVALID_BATCH` for the key column, or a property that has no column
+ * @internal
+ * @param row is not `DELETED`
  */
-export function assignmentsOf<R extends object>(type: RowType<R>, changes: object): KeptRow {
-  checkKeyUnchanged(type.keyColumn, changes);
+export function foundRowOf(
+  binding: RowBinding,
+  { source, row }: Pick<ChangedRow, "source" | "row">,
+): FoundRow {
+  const { format } = binding;
+  const kept = row < 0 ? (source as KeptRow) : keptRowsOf(source as RecordBatch)?.[row];
+  if (kept !== undefined) return { binding, stored: format.copy(kept), exact: undefined };
+  const stored = format.read((source as RecordBatch).data.children, row);
+  return {
+    binding,
+    stored,
+    exact: format.isExact(stored) ? undefined : (source as RecordBatch).slice(row, row + 1),
+  };
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` for an unknown column, or a value that does not fit */
+export function upsertOf<R extends object>(type: SomeRowType<R>, row: object): RowWrite {
+  type.checkNames(row);
+  return writeOfStored(type, type.toStored(row));
+}
+
+function writeOfStored<R extends object>(type: SomeRowType<R>, stored: KeptRow): RowWrite {
+  if (!type.isFlat)
+    return writeOfColumns(type, batchOfColumns(type.schema, columnsOf(type.schema, [stored])));
+  const kept = type.format.keep(stored);
+  const plainKey = type.storedKeyOf(kept);
+  const key = type.keyOfStored(plainKey);
+  return { key, row: new ChangedRow(key, kept, -1), plainKey };
+}
+
+function writeOfColumns<R extends object>(
+  type: SomeRowType<R>,
+  batch: RecordBatch,
+  known?: KeyValue,
+): RowWrite {
+  const { names, columns } = type.format;
+  const partOf = (name: string) =>
+    columns[names.indexOf(name)]!.read(batch.data.children[names.indexOf(name)]!, 0);
+  const plainKey = type.storedKeyOf(Object.fromEntries(type.keyColumns.map((name) => [name, partOf(name)])));
+  const key = known ?? type.keyOfStored(plainKey);
+  return { key, row: new ChangedRow(key, batch, 0), plainKey };
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold the key */
+export function deletionOf<R extends object>(type: SomeRowType<R>, key: unknown): RowWrite {
+  const plainKey = type.storedKey(key);
+  return { key: type.keyOfStored(plainKey), row: DELETED, plainKey };
+}
+
+/**
+ * The stored values that an `update` assigns, without those that are undefined.
+ *
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` for a key column, an unknown column, or a value that does not
+ * fit
+ */
+export function assignmentsOf<R extends object>(type: SomeRowType<R>, changes: object): KeptRow {
+  for (const column of type.keyColumns) checkKeyUnchanged(column, changes);
   type.checkNames(changes);
+  const { names, columns } = type.format;
   const assigned: Record<string, unknown> = { ...changes };
   for (const name in assigned) {
-    const value = assigned[name];
-    if (value === undefined) delete assigned[name];
-    else if (ArrayBuffer.isView(value)) assigned[name] = copyOf(value);
+    const position = names.indexOf(name);
+    if (assigned[name] === undefined) delete assigned[name];
+    else assigned[name] = columns[position]!.keep(type.storedValue(position, assigned[name]));
   }
   return assigned;
 }
@@ -45,28 +104,26 @@ export function assignmentsOf<R extends object>(type: RowType<R>, changes: objec
  * The write of `found` with some columns replaced. The other columns keep their exact bits (RW-14).
  *
  * @param assigned a result of `assignmentsOf`
- * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value
+ * @param table the key of the table, for messages
  */
-export function updateOf<R extends object>(type: RowType<R>, found: ChangedRow, assigned: KeptRow): RowWrite {
-  const { key, source, row } = found;
-  if (row < 0) return upsertOf(type, Object.assign(type.format.copy(source as KeptRow), assigned) as R);
-  const { schema, format, keyColumn } = type;
-  const old = (source as RecordBatch).data.children;
-  const columns = schema.fields.map(({ name }, i) => {
-    const codec = format.columns[i]!;
-    if (Object.hasOwn(assigned, name)) return codec.write([assigned[name]]);
-    const kept = old[i]!.slice(row, 1);
-    // Writing the null checks that the row type allows it.
-    return kept.nullCount > 0 ? codec.write([null]) : kept;
+export function updateOf<R extends object>(
+  type: SomeRowType<R>,
+  key: KeyValue,
+  { binding, stored, exact }: FoundRow,
+  assigned: KeptRow,
+  table: string,
+): RowWrite {
+  const row = Object.assign(binding.format === type.format ? stored : binding.project(stored), assigned);
+  if (exact === undefined) return writeOfStored(type, row);
+  const { schema, format } = type;
+  const sources = schema.fields.map((field, i) => {
+    const at = binding.format.names.indexOf(field.name);
+    const isWritten = at < 0 || Object.hasOwn(assigned, field.name) || row[field.name] === null;
+    if (isWritten) return [format.columns[i]!.write([row[field.name]])];
+    return [conformColumn(field, binding.schema.fields[at]!, exact.data.children[at]!, table)];
   });
-  const batch = makeBatch(schema, new Struct(schema.fields), 1, columns);
-  return { key, row: new ChangedRow(key, batch, 0), plainKey: format.read(columns, 0)[keyColumn] };
-}
-
-/** The row as a plain object that the caller may change. */
-export function plainRowOf<R extends object>(type: RowType<R>, { source, row }: ChangedRow): R {
-  const plain = row < 0 ? type.format.copy(source as KeptRow) : type.row(source as RecordBatch, row);
-  return type.format.detach(plain as Record<string, unknown>) as R;
+  const { columns } = gatherColumns(schema.fields, sources, [{ source: 0, start: 0, length: 1 }], "used");
+  return writeOfColumns(type, batchOfColumns(schema, columns), key);
 }
 
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have a value for the key column. */
@@ -76,10 +133,6 @@ export function checkKeyUnchanged(keyColumn: string, changes: object): void {
     "KHONSU_INVALID_BATCH",
     `Cannot change ${JSON.stringify(keyColumn)}: it is the key of the row`,
   );
-}
-
-function copyOf(array: ArrayBufferView): unknown {
-  return array instanceof DataView ? array : Uint8Array.prototype.slice.call(array);
 }
 
 /**

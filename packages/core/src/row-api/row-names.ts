@@ -20,8 +20,8 @@ const ENSURE = { kind: "ensure" } as const;
 const PUT = { kind: "touch", isDeletion: false } as const;
 const DELETE = { kind: "touch", isDeletion: true } as const;
 
-/** Notes that the row with this key was read, there or not (RW-1, RW-2). */
-export function noteRowRead(state: TransactionState, table: string, row: RowKey): void {
+/** Notes that the row with this key was read, there or not (RW-1, RW-2). Without a key: the definition. */
+export function noteRowRead(state: TransactionState, table: string, row: RowKey | undefined): void {
   const { active } = state;
   if (active.reads === undefined) return;
   if (active.level === "read-committed") {
@@ -35,7 +35,7 @@ export function noteRowRead(state: TransactionState, table: string, row: RowKey)
 }
 
 function readRowNames(state: TransactionState, { table, row }: RowRead): void {
-  readName(state, nameOfRow(table, row));
+  if (row !== undefined) readName(state, nameOfRow(table, row));
   readName(state, anyRowOf(table));
 }
 
@@ -71,7 +71,7 @@ export function lookUpReads(state: TransactionState): void {
 export function certifiedEntries(state: TransactionState): readonly Entry[] {
   const { entries } = state.writes;
   if (!state.host.hasTables || state.host.manager.isAlone(state.active)) return entries;
-  if (state.active.level === "serializable") lookUpReads(state);
+  if (state.active.level === "serializable" || state.host.hasDefinitions) lookUpReads(state);
   const rowNames: Entry[] = [];
   const tableNames: Entry[] = [];
   for (const entry of entries) {

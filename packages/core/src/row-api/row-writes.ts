@@ -2,6 +2,7 @@
  * Puts changes of single rows into the write set of a transaction. The table itself is written only if rows
  * have no names: if the value is not yet a table by this key column (RW-9 in docs/spec/isolation.md).
  */
+
 import type { Schema } from "apache-arrow";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
@@ -11,9 +12,11 @@ import { ANY_COMMIT } from "../isolation/write-validation.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
+import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-resolution.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
+import { definingValue } from "./definition-writes.ts";
 import { type Baselines, RowChange, RowsOperation } from "./rows-operation.ts";
 
 /** More rows at once are written as a whole, which costs less than so many names. */
@@ -43,11 +46,21 @@ export function changeRow(
   const former = state.entry(key);
   const old = former?.policy === policy ? former.operation : undefined;
   const isPlain = state.writes.savepoints === 0 && state.active.level !== "read-committed";
-  if (isPlain && old instanceof RowsOperation && old.schema === schema && old.keyColumn === keyColumn) {
+  if (
+    isPlain &&
+    old instanceof RowsOperation &&
+    old.schema === schema &&
+    old.keyColumn === keyColumn &&
+    fitsAsItIs(state, key, schema)
+  ) {
     old.add(new RowChange(write, policy, undefined));
   } else {
     changeRows(state, key, keyColumn, schema, [write], policy);
   }
+}
+
+function fitsAsItIs(state: TransactionState, key: string, schema: Schema): boolean {
+  return (visibleValue(state, key) as Rows).fits(schema);
 }
 
 /**
@@ -66,7 +79,13 @@ export function changeRows(
   const old = former?.operation instanceof RowsOperation ? former.operation : undefined;
   const isNamed = former === undefined || former.operation.kind === "ensure" || old?.keyColumn === keyColumn;
   let table = isNamed ? namedTable(state, key, keyColumn) : undefined;
-  table?.checkSchema(schema, key);
+  if (table !== undefined && !(table.fits(schema) && (old === undefined || table.fits(old.schema)))) {
+    // This refuses rows that do not fit. The commit converts them again, with the rows that they replace.
+    if (old === undefined || old.hasSchema(schema)) conformWrites(table, writes, schema, keyColumn, key);
+    else table = undefined;
+  } else if (state.host.hasDefinitions && table === undefined) {
+    checkKeyColumn(definingValue(state, key), keyColumn, key);
+  }
   const isReadCommitted = state.active.level === "read-committed";
   let changes: readonly RowChange[] = NONE;
   for (let i = 0; i < writes.length; i++) {
@@ -79,7 +98,15 @@ export function changeRows(
     table === undefined
       ? wholeWrite(state, former, key, keyColumn, schema, changes as RowChange[])
       : (old?.with(changes, schema) ?? new RowsOperation(key, keyColumn, schema, changes as RowChange[]));
-  const entry = new WriteEntry(key, operation, former?.expected, policy);
+  // In a write of the whole key, one resolution applies to all rows, and none may apply to an `insert`.
+  const isStrict = table === undefined && operation instanceof MergeOperation && operation.hasInserts;
+  const entry = new WriteEntry<StoredValue, ConflictPolicy>(
+    key,
+    operation,
+    former?.expected,
+    isStrict ? { ...policy, onConflict: "fail" } : policy,
+  );
+  entry.ownsDefinition = former?.ownsDefinition === true;
   entry.baseline = table === undefined ? wholeBaseline(state, key, former) : former?.baseline;
   entry.isReadBack = former?.isReadBack === true;
   state.writes.set(entry);

@@ -8,13 +8,13 @@ import { rebuildBatch } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { RowFormat } from "../row-codec/row-format.ts";
 import { type ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { isSameKey } from "../table/key-places.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
+import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
 
 /** The newest commits that a write may replace under read committed. */
@@ -28,7 +28,9 @@ export class RowChange implements RowWrite {
   readonly key: KeyValue | null;
   readonly row: RowWrite["row"];
   readonly plainKey: unknown;
-  readonly policy: ConflictPolicy;
+  isNew = false;
+  isInsert = false;
+  policy: ConflictPolicy;
   readonly baselines: Baselines | undefined;
   /** Whether the transaction has read the row after it wrote it. */
   isReadBack = false;
@@ -42,12 +44,28 @@ export class RowChange implements RowWrite {
     this.plainKey = write.plainKey;
     this.policy = policy;
     this.baselines = baselines;
+    if (write.isInsert === true) this.markInsert();
+  }
+
+  /** @internal */
+  markInsert(): void {
+    this.isInsert = true;
+    if (this.policy.onConflict !== "fail") this.policy = { ...this.policy, onConflict: "fail" };
   }
 
   /** Whether the resolution of a conflict has dropped the change. */
   get isIgnored(): boolean {
     return this.name?.isIgnored === true || this.guard?.isIgnored === true;
   }
+}
+
+/** The result of `viewOver` after some changes. */
+interface View {
+  readonly base: StoredValue | undefined;
+  readonly value: StoredValue | undefined;
+  readonly length: number;
+  /** Tells whether a return to a savepoint has replaced these changes. */
+  readonly last: RowChange;
 }
 
 /** From this many changes on, they are found by a map and no longer by a search. */
@@ -69,6 +87,7 @@ export class RowsOperation {
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
   #lastBase: StoredValue | undefined | null = null;
   #lastResult: StoredValue | undefined = undefined;
+  #view: View | undefined = undefined;
 
   constructor(table: string, keyColumn: string, schema: Schema, changes: RowChange[]) {
     this.#table = table;
@@ -90,8 +109,9 @@ export class RowsOperation {
   with(changes: readonly RowChange[], schema: Schema): RowsOperation {
     const isLast = this.#changes.length === this.#length;
     const all = isLast ? this.#changes : this.#changes.slice(0, this.#length);
-    for (const change of changes) all.push(change);
+    for (const change of changes) all.push(this.#following(change));
     const next = new RowsOperation(this.#table, this.#keyColumn, schema, all);
+    next.#view = this.#view;
     // The map goes to the next operation. This one needs it again only after a return to a savepoint.
     next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
     this.#lastByKey = undefined;
@@ -105,7 +125,7 @@ export class RowsOperation {
    */
   add(change: RowChange): void {
     if (this.#changes.length > this.#length) this.#changes.length = this.#length;
-    this.#length = this.#changes.push(change);
+    this.#length = this.#changes.push(this.#following(change));
     if (change.key !== null) this.#lastByKey?.set(change.key, change);
     this.#lastBase = null;
   }
@@ -125,12 +145,15 @@ export class RowsOperation {
    *
    * @internal
    */
-  readBack(key: KeyValue, format: RowFormat): ChangedRow | undefined {
+  readBack(key: KeyValue): ChangedRow | undefined {
     const own = this.find(key);
-    if (own === undefined) return undefined;
-    format.checkSchema(this.#schema);
-    own.isReadBack = true;
-    return own.row;
+    if (own !== undefined) own.isReadBack = true;
+    return own?.row;
+  }
+
+  /** @internal */
+  hasSchema(schema: Schema): boolean {
+    return schema === this.#schema || sameSchema(schema, this.#schema);
   }
 
   /**
@@ -139,7 +162,25 @@ export class RowsOperation {
    * @internal
    */
   continuesWith(keyColumn: string, schema: Schema): boolean {
-    return keyColumn === this.#keyColumn && (schema === this.#schema || sameSchema(schema, this.#schema));
+    return keyColumn === this.#keyColumn && this.hasSchema(schema);
+  }
+
+  /**
+   * The rows of `merge`, for reading by key or by index. A later call applies only the changes since, so
+   * reads between writes cost no more than the writes. The order of rows may differ from that of `merge`.
+   *
+   * @internal
+   */
+  viewOver(base: StoredValue | undefined): StoredValue | undefined {
+    const view = this.#view;
+    const isCurrent =
+      view !== undefined && view.base === base && this.#changes[view.length - 1] === view.last;
+    const from = isCurrent && view.length <= this.#length ? view.length : 0;
+    if (from === this.#length) return view!.value;
+    const changes = lastOfEach(this.#changes.slice(from, this.#length));
+    const value = this.#apply(from === 0 ? base : view!.value, changes);
+    this.#view = { base, value, length: this.#length, last: this.#changes[this.#length - 1]! };
+    return value;
   }
 
   /** One change for each row, in the order in which the rows were first written. */
@@ -184,11 +225,23 @@ export class RowsOperation {
       if (changes.every(({ row }) => row === DELETED)) return undefined;
       value = rebuildBatch({ schema: this.#schema, metadata: new Map() }, []);
     }
+    checkKeyColumn(value, this.#keyColumn, this.#table);
     const table = this.#tableOf(value);
-    table.checkSchema(this.#schema, this.#table);
-    const result = table.apply(changes, this.#table);
+    const fitting = table.fits(this.#schema)
+      ? changes
+      : conformWrites(table, changes, this.#schema, this.#keyColumn, this.#table).writes;
+    const result = table.apply(fitting, this.#table);
     // Nothing has changed, whatever form the value has.
     return result === table && base !== undefined ? base : result;
+  }
+
+  /** A change inherits from an earlier one of its row that the row is new, or was inserted. */
+  #following(change: RowChange): RowChange {
+    const earlier = change.key === null ? undefined : this.find(change.key);
+    if (earlier === undefined) return change;
+    change.isNew = earlier.isNew || earlier.row === DELETED;
+    if (earlier.isInsert) change.markInsert();
+    return change;
   }
 
   #tableOf(value: StoredValue): Rows {
@@ -205,6 +258,11 @@ export class RowsOperation {
     this.#lastByKey ??= withChanges(new Map(), this.#own());
     return this.#lastByKey;
   }
+}
+
+function lastOfEach(changes: readonly RowChange[]): readonly RowChange[] {
+  if (changes.length === 1) return changes;
+  return [...withChanges(new Map(), changes).values(), ...changes.filter(({ key }) => key === null)];
 }
 
 function isIgnored(change: RowChange): boolean {

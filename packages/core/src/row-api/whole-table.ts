@@ -1,34 +1,46 @@
 /**
  * Rows of a table in a transaction that can only read and write tables as a whole. It gives the same results
- * as a store that certifies rows, and more conflicts.
+ * as a store that certifies rows, and more conflicts. Such a store keeps no definitions.
  */
-import type { RecordBatch } from "apache-arrow";
-import type { RowType } from "../row-codec/row-type.ts";
-import { keyColumnIndex } from "../table/key-column.ts";
-import { tableOver } from "../table/stored-value.ts";
+import { KhonsuError } from "../errors.ts";
+import { DEFAULT_POLICY } from "../store/options.ts";
+import { batchOfWrites } from "../table-rules/table-writes.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { TableAccess } from "./async-table.ts";
-import { exactRowOf } from "./row-access.ts";
+import { exactRowOf, tableBy } from "./row-access.ts";
+import { headOf } from "./table-head.ts";
 
-export function wholeTableAccess<R extends object>(
+export function wholeTableAccess(
   tx: Pick<TransactionContext, "read" | "write" | "upsert">,
   name: string,
-  type: RowType<R>,
   options: Pick<MergeOptions, "onConflict"> = {},
 ): TableAccess {
-  const { keyColumn } = type;
+  const readBy = async (keyColumn: string) => {
+    const batch = await tx.read(name);
+    return batch && tableBy(batch, keyColumn, name);
+  };
   return {
-    find: async (key) => exactRowOf(await tx.read(name), name, type, key),
+    defaultKey: DEFAULT_POLICY.keyColumn,
+    head: async () => headOf(await tx.read(name)),
+    find: async (type, key) => exactRowOf(await tx.read(name), name, type, key),
     readAll: async () => tx.read(name),
-    write: ({ row: { source, row } }) => {
-      const rows = row < 0 ? type.toBatch([source as R]) : (source as RecordBatch).slice(row, row + 1);
-      tx.upsert(name, rows, { ...options, keyColumn });
+    select: async (keyColumn, query) => {
+      const table = await readBy(keyColumn);
+      return table && { table, places: table.indexes.select(query, name) };
     },
-    prepareDeletion: async (write) => {
-      const batch = await tx.read(name);
-      if (batch === undefined || exactRowOf(batch, name, type, write.key!) === undefined) return () => {};
-      const table = tableOver(batch, keyColumnIndex(batch.schema, keyColumn, name));
-      return () => tx.write(name, table.apply([write], name).toBatch(), options);
+    count: async (keyColumn, range) => (await readBy(keyColumn))?.indexes.count(range, name) ?? 0,
+    declare: () => Promise.reject(keepsNoDefinitions(name)),
+    write: ({ schema, keyColumn }, writes) =>
+      tx.upsert(name, batchOfWrites(schema, writes), { ...options, keyColumn }),
+    prepareDeletions: async ({ keyColumn }, writes) => {
+      const table = await readBy(keyColumn);
+      const left = table?.apply(writes, name);
+      return left === table ? () => {} : () => tx.write(name, left!.toBatch(), options);
     },
   };
+}
+
+export function keepsNoDefinitions(table: string): KhonsuError {
+  const message = `Cannot define the table ${JSON.stringify(table)}: this kind of store keeps no definitions`;
+  return new KhonsuError("KHONSU_STORAGE_FORMAT", message);
 }

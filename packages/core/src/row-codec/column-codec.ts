@@ -1,15 +1,16 @@
 /**
- * Writes the values of one flat column to new buffers, and reads them back. Nulls are handled here, values by
+ * Writes the values of one column to new buffers, and reads them back. Nulls are handled here, values by
  * their type's codec.
  */
-import { type Data, DataType, type Field, Precision } from "apache-arrow";
+import { type Data, DataType, type Field, Precision, TimeUnit } from "apache-arrow";
 import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
 import { checkType } from "../arrow/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";
 import { bytesCodec } from "./bytes-codec.ts";
-import { bits, floats, integers, type ValueCodec } from "./value-codec.ts";
+import { nestedCodec } from "./nested-codec.ts";
+import { bits, floats, integers, milliseconds, type ValueCodec } from "./value-codec.ts";
 import { byVector } from "./vector-codec.ts";
 
 export interface ColumnCodec {
@@ -31,15 +32,12 @@ export interface ColumnCodec {
 
 const EMPTY = new Uint8Array(0);
 
-/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` unless the column is flat, of a type that Arrow has */
-export function columnCodec({ name, type, nullable }: Field): ColumnCodec {
+/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that Arrow does not have */
+export function columnCodec(field: Field): ColumnCodec {
+  const { name, type, nullable } = field;
   checkType(type);
   const layout = flatLayoutOf(type);
-  if (layout === undefined)
-    throw new KhonsuError(
-      "KHONSU_UNSUPPORTED_TYPE",
-      `Cannot make rows with the column ${JSON.stringify(name)}: ${type} is not flat`,
-    );
+  if (layout === undefined) return nestedCodec(field, columnCodec);
   const codec = valueCodec(type, layout);
   const invalid = (value: unknown) => {
     const isNull = value === null || value === undefined;
@@ -94,5 +92,6 @@ function valueCodec(type: DataType, layout: FlatLayout): ValueCodec {
   if (DataType.isTime(type)) return integers(type, type.bitWidth, true);
   if (DataType.isDuration(type)) return integers(type, 64, true);
   if (DataType.isFloat(type) && type.precision !== Precision.HALF) return floats(type);
+  if (DataType.isTimestamp(type) && type.unit === TimeUnit.MILLISECOND) return milliseconds(byVector(type));
   return byVector(type);
 }

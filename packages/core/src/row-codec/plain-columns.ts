@@ -2,18 +2,23 @@
  * The columns of plain rows, and the keys of plain rows. Every schema has its codecs once, whoever asks for
  * them.
  */
-import { type Data, DataType, type Schema } from "apache-arrow";
+import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { type ColumnCodec, columnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
 
 const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
 
-/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a column is not flat */
+/** Whether a table can keep rows of the schema as plain objects. */
+export function isFlat({ fields }: Schema): boolean {
+  return fields.every(({ type }) => flatLayoutOf(type) !== undefined);
+}
+
 export function codecsOf(schema: Schema): readonly ColumnCodec[] {
   let codecs = codecsOfSchema.get(schema);
   if (codecs === undefined) {
-    codecs = schema.fields.map(columnCodec);
+    codecs = schema.fields.map((field) => columnCodec(field));
     codecsOfSchema.set(schema, codecs);
   }
   return codecs;
@@ -55,6 +60,9 @@ function quickKeyReader(type: DataType): ((value: unknown) => KeyValue) | undefi
   if (DataType.isInt(type) && type.bitWidth === 64) return (value) => integerKey(value as bigint);
   if (DataType.isInt(type) || DataType.isFloat(type) || DataType.isBool(type)) {
     return (value) => value as KeyValue;
+  }
+  if (DataType.isTimestamp(type) && type.unit === TimeUnit.MILLISECOND) {
+    return (value) => (Number.isSafeInteger(value) ? (value as number) : BigInt(value as number));
   }
   if (DataType.isUtf8(type) || DataType.isLargeUtf8(type)) return (value) => textKey(value as string);
   return undefined;

@@ -4,8 +4,11 @@
  * a value makes a vector. A batch of a few rows holds plain copies of them until its columns are needed.
  */
 import { type Data, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { assertChecked } from "../arrow/check-batch.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
+import { KhonsuError } from "../errors.ts";
+import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { type KeptRow, keptBatch, keptRowsOf } from "./kept-rows.ts";
 import { columnsOf } from "./plain-columns.ts";
 import { RowFormat } from "./row-format.ts";
@@ -35,6 +38,7 @@ export class RowCodec<R extends object = Row> {
   readonly schema: Schema;
   protected readonly format: RowFormat;
   readonly #struct: Struct;
+  readonly #isFlat: boolean;
   /** The names of the columns whose values differ in size. */
   readonly #variable: readonly string[];
   readonly #makeColumns = (rows: readonly KeptRow[]): Data[] => columnsOf(this.schema, rows);
@@ -45,7 +49,16 @@ export class RowCodec<R extends object = Row> {
    *   for another type
    */
   constructor(schema: Schema) {
+    const nested = schema.fields.find(({ type }) => flatLayoutOf(type) === undefined);
+    if (nested !== undefined && new.target === RowCodec) {
+      const why = `${nested.type} is not flat; rowType takes every type`;
+      throw new KhonsuError(
+        "KHONSU_UNSUPPORTED_TYPE",
+        `Cannot make rows with the column ${JSON.stringify(nested.name)}: ${why}`,
+      );
+    }
     this.schema = schema;
+    this.#isFlat = nested === undefined;
     this.format = new RowFormat(schema);
     this.#struct = new Struct(schema.fields);
     const { names, columns } = this.format;
@@ -60,6 +73,7 @@ export class RowCodec<R extends object = Row> {
    *   column not nullable
    */
   toBatch(rows: readonly R[]): RecordBatch {
+    if (!this.#isFlat) return batchOfColumns(this.schema, this.#makeColumns(rows as readonly Row[]));
     if (rows.length <= KEPT_ROWS_MAX) {
       const kept = rows.map((row) => this.format.keep(row as Row));
       if (kept.every((row) => this.#isShort(row))) {

@@ -26,7 +26,7 @@ export class RowFormat {
 
   /**
    * @throws KhonsuError `KHONSU_INVALID_BATCH` for columns of one name, or none; `KHONSU_UNSUPPORTED_TYPE`
-   *   for a column that is not flat
+   *   for a type that Arrow does not have
    */
   constructor(schema: Schema) {
     this.schema = schema;
@@ -110,4 +110,16 @@ export class RowFormat {
 function hasArrayValues(type: DataType): boolean {
   const isBytes = DataType.isBinary(type) || DataType.isLargeBinary(type) || DataType.isFixedSizeBinary(type);
   return isBytes || DataType.isDecimal(type) || DataType.isInterval(type);
+}
+
+const formats = new WeakMap<Schema, RowFormat>();
+
+/** The format of a schema. It is made once. */
+export function formatOf(schema: Schema): RowFormat {
+  let format = formats.get(schema);
+  if (format === undefined) {
+    format = new RowFormat(schema);
+    formats.set(schema, format);
+  }
+  return format;
 }

@@ -1,78 +1,159 @@
-/** The columns of a table and its key column, with the type of its rows inferred. */
-import { DataType, Field, type RecordBatch, Schema } from "apache-arrow";
+/** The columns of a table, its key and its indexes, with the type of its rows inferred. */
+import { DataType, type RecordBatch, Schema } from "apache-arrow";
 import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
-import { warnOfUnknownOptions } from "../unknown-options.ts";
-import { plainKeyReader } from "./plain-columns.ts";
+import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.ts";
+import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
+import { joinKey, keyNameOf } from "./composite-key.ts";
+import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
+import { isFlat, type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
+import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
 
-/** A column that may hold null. */
-export interface OptionalColumn<T extends DataType = DataType> {
-  readonly optional: T;
-}
-
-export type Columns = Readonly<Record<string, DataType | OptionalColumn>>;
+/** The row of a row type, or of a table with these columns. */
+export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns
+  ? RowOfColumns<T>
+  : T extends { row(batch: RecordBatch): infer R }
+    ? R
+    : never;
 
 /** The row of a table with these columns. */
-export type RowOf<C extends Columns> = {
-  -readonly [N in keyof C]: C[N] extends OptionalColumn<infer T>
-    ? T["TValue"] | null
-    : C[N] extends DataType
-      ? C[N]["TValue"]
-      : never;
-};
+export type RowOfColumns<C> = { -readonly [N in keyof C]: ValueOf<C[N]> };
 
-/** Marks a column of `rowType` that may hold null. */
-export function optional<T extends DataType>(type: T): OptionalColumn<T> {
-  return { optional: type };
+/** A secondary index. Rows with equal values are ordered by their key. */
+export interface IndexOptions<N extends string = string> {
+  /** The indexed columns, in order. */
+  readonly on: readonly N[];
+  /** Refuses two rows with the same values. Rows with a null among them are distinct. Default: false. */
+  readonly unique?: boolean | undefined;
+}
+
+export interface RowTypeOptions<N extends string, K, I extends string> {
+  /** The column, or the columns, whose values identify a row. They hold no null. */
+  readonly key: K;
+  readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
 }
 
 /**
- * Describes the rows of a table for `tx.table`.
+ * Describes the rows of a table for `tx.table` and `tx.defineTable`.
  *
  * @example
- * const Flight = rowType({ id: new Int32(), gate: optional(new Utf8()) }, { key: "id" });
- *
- * @param columns at least one, each flat: of fixed width, booleans, text or bytes
- * @param options `key` names the column whose values tell rows apart. It holds no null.
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_BATCH`, `KHONSU_UNSUPPORTED_TYPE`
+ * ```ts
+ * const Order = rowType(
+ *   { id: new Int32(), customer: new Int32(), at: date(), note: optional(new Utf8()) },
+ *   { key: "id", indexes: { byCustomer: { on: ["customer", "at"] } } },
+ * );
+ * ```
+ * @param columns at least one
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_BATCH`, `KHONSU_UNSUPPORTED_TYPE`,
+ *   `KHONSU_INVALID_OPTION`
  */
-export function rowType<const C extends Columns, K extends keyof C & string>(
+export function rowType<const C extends Columns, K extends keyof C & string, I extends string = string>(
   columns: C,
-  options: { readonly key: K },
-): RowType<RowOf<C>, K> {
-  warnOfUnknownOptions("rowType", options, ["key"]);
-  const fields = Object.entries(columns).map(([name, column]) =>
-    "optional" in column ? new Field(name, column.optional, true) : new Field(name, column, false),
+  options: RowTypeOptions<keyof C & string, K, I>,
+): RowType<RowOfColumns<C>, K, ValueOf<C[K]>, I>;
+export function rowType<
+  const C extends Columns,
+  const K extends readonly (keyof C & string)[],
+  I extends string = string,
+>(
+  columns: C,
+  options: RowTypeOptions<keyof C & string, K, I>,
+): RowType<RowOfColumns<C>, K[number], { readonly [P in keyof K]: ValueOf<C[K[P] & keyof C]> }, I>;
+export function rowType(
+  columns: Columns,
+  options: RowTypeOptions<string, string | readonly string[], string>,
+): unknown {
+  warnOfUnknownOptions("rowType", options, ["key", "indexes"]);
+  const described = Object.entries(columns).map(([name, column]) => describeColumn(name, column));
+  const schema = new Schema(described.map(({ field }) => field));
+  return new RowType<object, never, unknown>(
+    schema,
+    options.key,
+    options.indexes,
+    described.map(({ type }) => type),
   );
-  return new RowType<RowOf<C>, K>(new Schema(fields), options.key);
 }
 
-export class RowType<R extends object, K extends keyof R & string = keyof R & string> extends RowCodec<R> {
+/**
+ * @typeParam R a row
+ * @typeParam K the names of the key columns
+ * @typeParam Key a key: a value, or an array of values for a key of several columns
+ * @typeParam I the names of the indexes
+ */
+export class RowType<
+  R extends object,
+  K extends keyof R & string = keyof R & string,
+  Key = R[K],
+  I extends string = string,
+> extends RowCodec<R> {
+  /** The key column. For a key of several columns it is an internal name of them all. */
   readonly keyColumn: K;
+  readonly keyColumns: readonly K[];
+  readonly indexes: Readonly<Record<string, Required<IndexOptions>>>;
+  /** Carries the types of keys and of index names. It has no value. */
+  declare readonly types?: { readonly key: Key; readonly index: I };
   /** @internal */
   declare readonly format: RowFormat;
-  readonly #position: number;
-  readonly #keyOf: (value: unknown) => KeyValue | null;
+  /**
+   * Whether the first write through this row type declares the table.
+   *
+   * @internal
+   */
+  readonly isDeclaring: boolean;
+  /** @internal */
+  readonly isFlat: boolean;
+  readonly #types: readonly (ColumnType | undefined)[];
+  readonly #hasConversions: boolean;
+  readonly #isKeyArray: boolean;
+  readonly #positions: readonly number[];
+  readonly #keyReaders: readonly PlainKeyReader[];
+  readonly #bindings = new WeakMap<Schema, RowBinding>();
+  #lastBinding: RowBinding;
 
-  constructor(schema: Schema, keyColumn: K) {
+  /** @internal */
+  constructor(
+    schema: Schema,
+    key: string | readonly string[],
+    indexes: Readonly<Record<string, IndexOptions>> = {},
+    types: readonly (ColumnType | undefined)[] = [],
+  ) {
     super(schema);
-    const column = schema.fields.findIndex(({ name }) => name === keyColumn);
-    const field = schema.fields[column];
-    const name = JSON.stringify(keyColumn);
-    if (field === undefined) {
-      throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", `Cannot find the key column ${name}`);
-    }
-    if (field.nullable) {
-      throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot tell rows apart by ${name}: it may hold null`);
-    }
-    if (!isKeyType(field.type)) {
-      throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot tell rows apart by ${name}: ${field.type}`);
-    }
-    this.keyColumn = keyColumn;
-    this.#position = column;
-    this.#keyOf = plainKeyReader(schema, column);
+    const names = Array.isArray(key) && key.length > 0 ? [...key] : [key as string];
+    this.#positions = names.map((name) => keyPosition(schema, name));
+    if (new Set(names).size < names.length) throw invalidOption("The key has a column twice");
+    this.keyColumns = names as K[];
+    this.keyColumn = keyNameOf(names) as K;
+    this.#isKeyArray = Array.isArray(key);
+    this.#keyReaders = this.#positions.map((position) => plainKeyReader(schema, position));
+    this.indexes = Object.fromEntries(
+      Object.entries(indexes).map(([name, index]) => [name, checkedIndex(schema, name, index)]),
+    );
+    this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0;
+    this.isFlat = isFlat(schema);
+    this.#types = types;
+    this.#hasConversions = types.some((type) => type !== undefined);
+    this.#lastBinding = new RowBinding(this.format, types, schema);
+  }
+
+  override toBatch(rows: readonly R[]): RecordBatch {
+    return super.toBatch(this.#hasConversions ? (rows.map((row) => this.toStored(row)) as R[]) : rows);
+  }
+
+  /**
+   * Row `index` of `batch`, whose columns are matched by name. Default: the first.
+   *
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; RangeError if the batch has no such row
+   */
+  override row(batch: RecordBatch, index = 0): R {
+    if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);
+    const binding = this.bind(batch.schema);
+    const { format } = binding;
+    const kept = keptRowsOf(batch);
+    return binding.present(
+      kept === undefined ? format.read(batch.data.children, index) : format.copy(kept[index]!),
+    ) as R;
   }
 
   /**
@@ -82,41 +163,130 @@ export class RowType<R extends object, K extends keyof R & string = keyof R & st
    *   number cannot hold exactly
    */
   each(batches: readonly RecordBatch[]): Iterable<R> {
-    for (const { schema } of batches) this.format.checkSchema(schema);
+    for (const { schema } of batches) this.bind(schema);
     // The result is an iterator too, for programs that call `next` or iterator helpers on it.
     return Object.assign(this.#each(batches), { [Symbol.iterator]: () => this.#each(batches) });
   }
 
+  /** @internal */
+  get mayRoundKeys(): boolean {
+    return this.#positions.some((position) => DataType.isTimestamp(this.schema.fields[position]!.type));
+  }
+
   *#each(batches: readonly RecordBatch[]): Generator<R, void, undefined> {
-    const mayRoundKeys = DataType.isTimestamp(this.schema.fields[this.#position]!.type);
     for (const batch of batches) {
-      const keyAt = mayRoundKeys ? keyReader(batch.data.children[this.#position]!) : undefined;
-      for (let index = 0; index < batch.numRows; index++) {
-        const row = this.format.detach(this.row(batch, index) as Record<string, unknown>);
-        if (keyAt !== undefined) this.#checkExactKey(row[this.keyColumn], keyAt(index));
-        yield row as R;
-      }
+      if (this.mayRoundKeys) this.#checkExactKeys(batch);
+      for (let index = 0; index < batch.numRows; index++) yield this.row(batch, index);
     }
   }
 
   /** Writing a row with a rounded key would add a second row (RW-15). */
-  #checkExactKey(value: unknown, stored: KeyValue | null): void {
-    if (this.#keyOf(value) === stored) return;
-    throw new KhonsuError(
-      "KHONSU_UNSUPPORTED_TYPE",
-      `Cannot read the row: a number of milliseconds cannot hold its key ${stored} of the column ` +
-        `${JSON.stringify(this.keyColumn)} exactly. Read the table as a batch, or store the key as Int64`,
-    );
+  #checkExactKeys({ schema, data, numRows }: RecordBatch): void {
+    const { format } = this.bind(schema);
+    for (const [part, name] of this.keyColumns.entries()) {
+      const position = format.names.indexOf(name);
+      const column = data.children[position]!;
+      const keyAt = keyReader(column);
+      for (let row = 0; row < numRows; row++) {
+        if (this.#keyReaders[part]!(format.columns[position]!.read(column, row)) === keyAt(row)) continue;
+        throw new KhonsuError(
+          "KHONSU_UNSUPPORTED_TYPE",
+          `Cannot read the row: a number of milliseconds cannot hold its key ${keyAt(row)} of the column ` +
+            `${JSON.stringify(name)} exactly. Read the table as a batch, or store the key as Int64`,
+        );
+      }
+    }
+  }
+
+  /**
+   * @internal
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of the schema cannot be read as this row type
+   */
+  bind(schema: Schema): RowBinding {
+    if (this.#lastBinding.schema === schema) return this.#lastBinding;
+    let binding = this.#bindings.get(schema);
+    if (binding === undefined) {
+      binding = new RowBinding(this.format, this.#types, schema);
+      this.#bindings.set(schema, binding);
+    }
+    this.#lastBinding = binding;
+    return binding;
+  }
+
+  /**
+   * The row, or some of its columns, with the plain values of the Arrow types.
+   *
+   * @internal
+   */
+  toStored(row: object): KeptRow {
+    if (!this.#hasConversions) return row as KeptRow;
+    const stored: Record<string, unknown> = { ...row };
+    for (const [i, name] of this.format.names.entries()) {
+      if (this.#types[i] !== undefined && name in stored) stored[name] = this.storedValue(i, stored[name]);
+    }
+    return stored;
+  }
+
+  /**
+   * @internal
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the column cannot hold the value
+   */
+  storedValue(position: number, value: unknown): unknown {
+    try {
+      return toStored(this.#types[position], value);
+    } catch (cause) {
+      if (!(cause instanceof TypeError)) throw cause;
+      const name = JSON.stringify(this.format.names[position]);
+      throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${name}: ${cause.message}`);
+    }
   }
 
   /**
    * The key as the table compares it.
    *
    * @internal
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key column cannot hold it
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold it
    */
   keyFrom(key: unknown): KeyValue {
-    return this.#keyOf(this.format.columns[this.#position]!.keep(key))!;
+    return this.keyOfStored(this.storedKey(key));
+  }
+
+  /**
+   * A caller's key with checked, stored values: one value, or an array for a key of several columns.
+   *
+   * @internal
+   */
+  storedKey(key: unknown): unknown {
+    const positions = this.#positions;
+    if (!this.#isKeyArray) return this.#storedPart(positions[0]!, key);
+    if (!Array.isArray(key) || key.length !== positions.length) {
+      const message = `Cannot use the key: it is an array with the values of ${this.keyColumns.join(", ")}`;
+      throw new KhonsuError("KHONSU_INVALID_BATCH", message);
+    }
+    const parts = positions.map((position, i) => this.#storedPart(position, key[i]));
+    return parts.length === 1 ? parts[0] : parts;
+  }
+
+  #storedPart(position: number, value: unknown): unknown {
+    return this.format.columns[position]!.keep(
+      this.#hasConversions ? this.storedValue(position, value) : value,
+    );
+  }
+
+  /**
+   * The stored key of a stored row, as `storedKey` gives it.
+   *
+   * @internal
+   */
+  storedKeyOf(row: KeptRow): unknown {
+    return this.keyColumns.length === 1 ? row[this.keyColumn] : this.keyColumns.map((name) => row[name]);
+  }
+
+  /** @internal */
+  keyOfStored(key: unknown): KeyValue {
+    const readers = this.#keyReaders;
+    if (readers.length === 1) return readers[0]!(key)!;
+    return joinKey(readers.map((read, i) => read((key as unknown[])[i])))!;
   }
 
   /**
@@ -134,4 +304,65 @@ export class RowType<R extends object, K extends keyof R & string = keyof R & st
       );
     }
   }
+}
+
+/**
+ * Any row type with rows `R`.
+ *
+ * @internal
+ */
+export type SomeRowType<R extends object = object> = RowType<R, keyof R & string, unknown>;
+
+function keyPosition({ fields }: Schema, column: string): number {
+  const position = fields.findIndex(({ name }) => name === column);
+  const field = fields[position];
+  const name = JSON.stringify(column);
+  if (field === undefined)
+    throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", `Cannot find the key column ${name}`);
+  if (field.nullable) {
+    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot tell rows apart by ${name}: it may hold null`);
+  }
+  if (!isKeyType(field.type)) {
+    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot tell rows apart by ${name}: ${field.type}`);
+  }
+  return position;
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_OPTION`; `KHONSU_UNSUPPORTED_TYPE` for a column without an order */
+export function checkedIndex({ fields }: Schema, name: string, index: IndexOptions): Required<IndexOptions> {
+  const what = `the index ${JSON.stringify(name)}`;
+  refuseUnknownOptions(what, index, ["on", "unique"]);
+  const { on, unique = false } = index;
+  if (
+    name === "" ||
+    !Array.isArray(on) ||
+    on.length === 0 ||
+    new Set(on).size < on.length ||
+    typeof unique !== "boolean"
+  ) {
+    throw invalidOption(
+      `Cannot make ${what}: it needs a name, and { on: [different columns], unique?: boolean }`,
+    );
+  }
+  for (const column of on) {
+    const type = fields.find((field) => field.name === column)?.type;
+    if (type === undefined)
+      throw invalidOption(`Cannot make ${what}: there is no column ${JSON.stringify(column)}`);
+    if (!isOrdered(type)) {
+      const message = `Cannot make ${what}: ${type} of the column ${JSON.stringify(column)} has no order`;
+      throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message);
+    }
+  }
+  return { on: [...on], unique };
+}
+
+/** Whether values of the type can be indexed (TB-10). */
+export function isOrdered(type: DataType): boolean {
+  return DataType.isDictionary(type)
+    ? isOrdered(type.dictionary)
+    : isKeyType(type) && !DataType.isInterval(type);
+}
+
+function invalidOption(message: string): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_OPTION", message);
 }

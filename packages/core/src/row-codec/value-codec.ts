@@ -85,3 +85,16 @@ export function floats(type: Float): ValueCodec {
     isExact: (value) => !Number.isNaN(value),
   };
 }
+
+/** Timestamps in milliseconds, without the vectors that `general` makes for each value. */
+export function milliseconds(general: ValueCodec): ValueCodec {
+  return {
+    ...general,
+    keep: (value) => (Number.isSafeInteger(value) ? (value as number) + 0 : general.keep(value)),
+    fill: (values) => [undefined, BigInt64Array.from(values, (value) => BigInt((value as number) ?? 0))],
+    read: (column, row) => {
+      const value = Number(column.values[row]);
+      return Number.isSafeInteger(value) ? value : general.read(column, row);
+    },
+  };
+}

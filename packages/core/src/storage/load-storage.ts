@@ -1,9 +1,12 @@
 /** Loads the values of a storage into a store, before the first transaction. */
+
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import type { OpenOptions } from "../store/options.ts";
+import { decodeDefinition } from "../table/definition.ts";
 import { Rows } from "../table/rows.ts";
 import { fromChunks, type StoredValue } from "../table/stored-value.ts";
+import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 
 /**
  * @returns the timestamp of the last commit.
@@ -17,8 +20,15 @@ export async function loadStorage(
   try {
     return await storage.load(
       (entry) => {
-        const { key, timestamp, table } = entry;
-        visit(key, timestamp, table instanceof Rows ? table : fromChunks(entry.chunks));
+        const { key, timestamp, table, definition = table?.definition } = entry;
+        const value = table instanceof Rows ? table : fromChunks(entry.chunks);
+        visit(
+          key,
+          timestamp,
+          definition === undefined
+            ? value
+            : declaredTable(value, definitionOf(value) ?? decodeDefinition(definition), key),
+        );
       },
       onLoadProgress === undefined ? {} : { onProgress: onLoadProgress },
     );

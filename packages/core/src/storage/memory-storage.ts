@@ -10,6 +10,7 @@ import type { CommitRecord, LoadOptions, Mutation, Storage, StoredEntry } from "
 interface Value {
   timestamp: CommitTimestamp;
   readonly chunks: RecordBatch[];
+  readonly definition?: string;
 }
 
 /**
@@ -20,6 +21,7 @@ interface Value {
  * const db = await Khonsu.open({ storage });
  */
 export class MemoryStorage implements Storage {
+  readonly takesDefinitions: boolean = true;
   readonly #values = new Map<string, Value>();
   #timestamp = BEFORE_ANY;
   #closed = false;
@@ -37,7 +39,7 @@ export class MemoryStorage implements Storage {
   /** Visits all values, and opens the storage again if it was closed. */
   load(visit: (entry: StoredEntry) => void, options: LoadOptions = {}): CommitTimestamp {
     this.#closed = false;
-    for (const [key, { timestamp, chunks }] of this.#values) visit({ key, timestamp, chunks: [...chunks] });
+    for (const [key, value] of this.#values) visit({ key, ...value, chunks: [...value.chunks] });
     options.onProgress?.({ keys: this.#values.size, bytes: 0, totalBytes: undefined });
     return this.#timestamp;
   }
@@ -54,7 +56,12 @@ export class MemoryStorage implements Storage {
     if (mutation.chunks.length === 0)
       throw new TypeError(`a ${mutation.kind} without a chunk: ${mutation.key}`);
     if (mutation.kind === "put") {
-      this.#values.set(mutation.key, { timestamp, chunks: [...mutation.chunks] });
+      const { key, chunks, definition } = mutation;
+      this.#values.set(key, {
+        timestamp,
+        chunks: [...chunks],
+        ...(definition === undefined ? {} : { definition }),
+      });
       return;
     }
     const value = this.#values.get(mutation.key);

@@ -6,6 +6,7 @@
 import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
 import { Rows } from "../table/rows.ts";
 import { chunksAddedTo, chunksOf, placesSince, type StoredValue, tableOver } from "../table/stored-value.ts";
+import { definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "../transaction/conflict-resolution.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
@@ -31,8 +32,13 @@ function mutationOf(
   if (takesRows && result instanceof Rows) {
     return { kind: "rows", key, changes: stored && placesSince(stored, result), table: result };
   }
-  const added = stored && chunksAddedTo(stored, result);
-  if (added === undefined) return { kind: "put", key, chunks: chunksOf(result) };
+  const added =
+    stored && definitionOf(stored) === definitionOf(result) ? chunksAddedTo(stored, result) : undefined;
+  if (added === undefined) {
+    const chunks = chunksOf(result);
+    const definition = result instanceof Rows ? result.definition : undefined;
+    return definition === undefined ? { kind: "put", key, chunks } : { kind: "put", key, chunks, definition };
+  }
   // Where no row is new, the storage still learns of the commit that wrote the key.
   const chunks = added.length > 0 ? added : [chunksOf(result)[0]!.slice(0, 0)];
   return { kind: "append", key, chunks };

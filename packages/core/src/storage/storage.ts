@@ -12,7 +12,13 @@ import type { ChangedPlaces, RowTable } from "../table/row-table.ts";
 /** One change of one key. All batches of a key have the same schema; a `put` may replace the schema. */
 export type Mutation =
   /** Replaces the value with the rows of `chunks`, in order. At least one chunk; a chunk may have no rows. */
-  | { readonly kind: "put"; readonly key: string; readonly chunks: readonly RecordBatch[] }
+  | {
+      readonly kind: "put";
+      readonly key: string;
+      readonly chunks: readonly RecordBatch[];
+      /** Of a declared table, as in `RowTable`. It replaces the stored one, also when it is undefined. */
+      readonly definition?: string | undefined;
+    }
   /** Adds the rows of `chunks` at the end. The key exists and has the same schema. */
   | { readonly kind: "append"; readonly key: string; readonly chunks: readonly RecordBatch[] }
   /** Deletes the key, which need not exist. */
@@ -63,6 +69,8 @@ export interface StoredEntry {
    * mutation was of kind `rows`.
    */
   readonly table?: RowTable | undefined;
+  /** That of the last `put`, if it had one. With `table` it is not needed. */
+  readonly definition?: string | undefined;
 }
 
 /** The progress of a load. */
@@ -84,6 +92,12 @@ export interface Storage {
    * changed by key. Otherwise it gets the whole table after each change. Default: false.
    */
   readonly takesRows?: boolean | undefined;
+
+  /**
+   * Whether the storage keeps the `definition` of a `put` and of a `RowTable`, and returns it from `load`.
+   * Otherwise `defineTable` is refused. Default: false.
+   */
+  readonly takesDefinitions?: boolean | undefined;
 
   /**
    * Makes a group of commits durable.

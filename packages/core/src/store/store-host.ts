@@ -9,18 +9,21 @@ import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore } from "../isolation/version-store.ts";
+import { keepDefinitions, keepDefinitionsAndTouch } from "../row-api/index-names.ts";
 import { certifiedEntries } from "../row-api/row-names.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
 import { loadStorage } from "../storage/load-storage.ts";
 import type { Storage } from "../storage/storage.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
+import { definitionOf } from "../table-rules/table-writes.ts";
 import { type ConflictPolicy, type Entry, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
 import type { WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 import { CommitCounters } from "./commit-counters.ts";
+import { type IndexBuild, IndexBuilds } from "./index-builds.ts";
 import {
   checkCount,
   checkIsolation,
@@ -45,6 +48,9 @@ export class StoreHost implements TransactionHost {
   readonly #storage: Storage | undefined;
   readonly #publication: Publication;
   hasTables: boolean;
+  hasDefinitions = false;
+  readonly takesDefinitions: boolean;
+  readonly #builds: IndexBuilds;
   #closing: Promise<void> | undefined = undefined;
 
   private constructor(options: OpenOptions, manager: Manager, hasTables: boolean) {
@@ -56,6 +62,8 @@ export class StoreHost implements TransactionHost {
     this.#isolation = isolation;
     this.#policy = mergePolicy(DEFAULT_POLICY, options);
     this.#storage = options.storage;
+    this.takesDefinitions = options.storage === undefined || options.storage.takesDefinitions === true;
+    this.#builds = new IndexBuilds(manager, this.runtime);
     this.#publication = new Publication({
       storage: options.storage,
       historyCommits: watchHistoryCommits,
@@ -72,13 +80,16 @@ export class StoreHost implements TransactionHost {
     const store = options.versionStore ?? new MemoryVersionStore<StoredValue>();
     const clock = (options.runtime ?? systemRuntime).now;
     const manager: Manager = new TransactionManager(store, clock);
-    let hasTables = false;
+    let [hasTables, hasDefinitions] = [false, false];
     const place = (key: string, timestamp: CommitTimestamp, value: StoredValue) => {
       hasTables ||= value instanceof Rows;
+      hasDefinitions ||= definitionOf(value) !== undefined;
       manager.load(key, timestamp, value);
     };
     manager.startAfter(await loadStorage(options, place));
-    return new StoreHost(options, manager, hasTables);
+    const host = new StoreHost(options, manager, hasTables);
+    host.hasDefinitions = hasDefinitions;
+    return host;
   }
 
   /** Set once the store is closed or its storage has failed: no transaction can go on then. */
@@ -125,6 +136,29 @@ export class StoreHost implements TransactionHost {
 
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
     state.checkUsable(0);
+    const building = this.hasDefinitions ? this.#builds.start(state) : undefined;
+    return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state);
+  }
+
+  /** Other transactions continue while the new indexes of this one are built (TB-13). */
+  async #commitAfter(building: IndexBuild, state: TransactionState): Promise<CommitTimestamp> {
+    state.status = "committing";
+    try {
+      await building.run(() => this.stopped === undefined);
+      state.status = "open";
+      state.checkUsable(0);
+      building.handOver();
+      return this.#commitNow(state);
+    } catch (error) {
+      if (state.status === "committing" && state.commitTimestamp === undefined) state.status = "open";
+      state.rollback(undefined);
+      throw error;
+    } finally {
+      building.end();
+    }
+  }
+
+  #commitNow(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
     const timestamp = this.#certify(state);
     // A commit without writes waits too: a crash must not undo a commit that an acknowledged transaction has
     // read.
@@ -186,7 +220,7 @@ export class StoreHost implements TransactionHost {
       if (entries.length === 0) manager.commitReadOnly(active);
       else {
         this.#requireRoom(state);
-        written = manager.commit(active, certified, resolveConflict);
+        written = manager.commit(active, certified, resolveConflict, this.#finisher(state));
       }
     } catch (error) {
       this.counters.refused(error);
@@ -200,9 +234,16 @@ export class StoreHost implements TransactionHost {
     } else {
       this.counters.commits++;
       if (!this.hasTables && entries.some(isNewTable)) this.hasTables = true;
+      if (this.hasDefinitions) this.#builds.committed(entries);
       this.#publication.committed(written, entries);
     }
     return state.commitTimestamp;
+  }
+
+  /** Names of index entries matter only to other transactions (RW-10). */
+  #finisher({ active }: TransactionState): typeof keepDefinitions | undefined {
+    if (!this.hasDefinitions) return undefined;
+    return this.manager.isAlone(active) ? keepDefinitions : keepDefinitionsAndTouch;
   }
 
   /** Refuses a commit that adds data while the storage takes none. */

@@ -3,13 +3,14 @@
  * caller owns, and whose chunks hold the wanted version as their newest state. The old generations stay as
  * they are for the versions that still use them.
  */
+
 import type { Data, RecordBatch } from "apache-arrow";
 import { batchOf, narrowed, rebuildBatch } from "../arrow/concat.ts";
 import { declaredSchema, haveSameIndexTypes } from "../arrow/index-types.ts";
-import { keyReader } from "../arrow/key-value.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { ranksOf } from "./chunk-places.ts";
 import { Gathering, gatherColumn } from "./gathering.ts";
+import { keysReader } from "./key-column.ts";
 import { overwrite } from "./overwrite.ts";
 import { Chunk, Source } from "./row-chunk.ts";
 import type { TableShape } from "./table-shape.ts";
@@ -26,7 +27,7 @@ export function compactAll(shape: TableShape, directory: Directory): RecordBatch
   const counts = chunks.map((chunk) => (joined === undefined ? gathering.addChunk(chunk) : chunk.rows));
   const batch = joined === undefined ? gathering.write() : batchOfColumns(shape, joined);
   const source = new Source(chunks.length);
-  const keyAt = keyReader(batch.data.children[shape.column]!);
+  const keyAt = keysReader(batch.data.children, shape.column);
   let start = 0;
   for (const [i, chunk] of chunks.entries()) {
     const base = { source, start, rows: counts[i]!, ranks: ranksOf(chunk, 1 << shape.chunkBits) };
@@ -94,7 +95,7 @@ function rewrite(shape: TableShape, directory: Directory, number: number): void 
   const base = { source: new Source(0), start: 0, rows: batch.numRows, ranks };
   chunk.base.source.users--;
   directory[number] =
-    base.rows === 0 ? undefined : Chunk.over(batch, keyReader(batch.data.children[shape.column]!), base);
+    base.rows === 0 ? undefined : Chunk.over(batch, keysReader(batch.data.children, shape.column), base);
 }
 
 function gathered(shape: TableShape, chunk: Chunk): RecordBatch {

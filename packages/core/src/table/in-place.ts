@@ -2,12 +2,13 @@
  * Decides whether a plain row can be written over the row in the columns. That needs every column to be a
  * number of fixed width or unchanged, and no value to become null or stop being null.
  */
+
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
-import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import type { ColumnCodec } from "../row-codec/column-codec.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
-import { codecsOf } from "../row-codec/plain-columns.ts";
+import { codecsOf, isFlat } from "../row-codec/plain-columns.ts";
+import { type KeyColumns, positionsOf } from "./key-column.ts";
 
 export interface InPlaceColumn {
   readonly position: number;
@@ -21,12 +22,12 @@ export interface InPlaceColumn {
  *
  * @param keyColumn the position of the key column
  */
-export function inPlaceColumns(schema: Schema, keyColumn: number): readonly InPlaceColumn[] | undefined {
-  if (schema.fields.some(({ type }) => flatLayoutOf(type) === undefined)) return undefined;
+export function inPlaceColumns(schema: Schema, keyColumn: KeyColumns): readonly InPlaceColumn[] | undefined {
+  if (!isFlat(schema)) return undefined;
   const codecs = codecsOf(schema);
   return schema.fields.flatMap(({ name, type }, position): InPlaceColumn[] => {
     // Equal keys have equal bits, except for 0 and -0.
-    if (position === keyColumn && !DataType.isFloat(type)) return [];
+    if (positionsOf(keyColumn).includes(position) && !DataType.isFloat(type)) return [];
     const kind = isNumber(type) ? "number" : DataType.isUtf8(type) ? "text" : "other";
     return [{ position, name, kind, codec: codecs[position]! }];
   });

@@ -1,9 +1,12 @@
 /** The rows of a batch on their way into a table. A batch of plain rows keeps them plain. */
+
 import type { RecordBatch } from "apache-arrow";
-import { type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
+import { joinKey } from "../row-codec/composite-key.ts";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
 import { ChangedRow } from "./changed-row.ts";
+import { type KeyColumns, keysReader } from "./key-column.ts";
 
 export class IncomingRows {
   readonly batch: RecordBatch;
@@ -14,11 +17,16 @@ export class IncomingRows {
    * @param column the position of the key column
    * @param plain the rows of the batch as plain ones. Default: those that it holds
    */
-  constructor(batch: RecordBatch, column: number, plain = keptRowsOf(batch)) {
+  constructor(batch: RecordBatch, column: KeyColumns, plain = keptRowsOf(batch)) {
     this.batch = batch;
     this.plain = plain;
     if (plain === undefined) {
-      this.keyAt = keyReader(batch.data.children[column]!);
+      this.keyAt = keysReader(batch.data.children, column);
+    } else if (typeof column !== "number") {
+      const { schema } = batch;
+      const partOf = (row: number, at: number) =>
+        plainKeyReader(schema, at)(plain[row]![schema.fields[at]!.name]);
+      this.keyAt = (row) => joinKey(column.map((at) => partOf(row, at)));
     } else {
       const { name } = batch.schema.fields[column]!;
       const read = plainKeyReader(batch.schema, column);

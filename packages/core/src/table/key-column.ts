@@ -1,35 +1,88 @@
 /** Finds the key column of a schema, and makes the errors about missing, unsuitable or duplicate keys. */
-import { type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
-import { isKeyType, type KeyValue } from "../arrow/key-value.ts";
+import { type Data, type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
+import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { layoutOf } from "../arrow/layout.ts";
 import { KhonsuError } from "../errors.ts";
+import { columnsOfKey, joinKey, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
+
+/** The position of the key column, or those of several. Equal positions are the same array. */
+export type KeyColumns = number | readonly number[];
+
+const knownPositions = new Map<string, readonly number[]>();
 
 /**
- * The position of the key column.
+ * The position of the key column, or the positions of a key of several columns.
  *
  * @param key the key of the value, for messages
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING` if the schema lacks the column
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if its type has no equality
  */
-export function keyColumnIndex(schema: Schema, keyColumn: string, key: string): number {
+export function keyColumnIndex(schema: Schema, keyColumn: string, key: string): KeyColumns {
   const column = schema.fields.findIndex((field) => field.name === keyColumn);
   if (column >= 0 && isKeyType(schema.fields[column]!.type)) return column;
+  const names = column < 0 ? columnsOfKey(keyColumn) : [];
+  if (names.length > 1) return interned(names.map((name) => keyColumnIndex(schema, name, key) as number));
   const where = `key column ${JSON.stringify(keyColumn)} of ${JSON.stringify(key)}`;
   if (column < 0) throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", `Cannot find the ${where}`);
   const { type } = schema.fields[column]!;
   throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot compare the ${where}: ${type} has no equality`);
 }
 
+function interned(positions: readonly number[]): readonly number[] {
+  const name = positions.join();
+  if (!knownPositions.has(name)) knownPositions.set(name, positions);
+  return knownPositions.get(name)!;
+}
+
+export function positionsOf(column: KeyColumns): readonly number[] {
+  return typeof column === "number" ? [column] : column;
+}
+
+/** The inverse of `keyColumnIndex`. */
+export function keyNameAt({ fields }: Schema, column: KeyColumns): string {
+  return keyNameOf(positionsOf(column).map((position) => fields[position]!.name));
+}
+
+/** Reads the keys of the rows in `columns`. */
+export function keysReader(columns: readonly Data[], column: KeyColumns): KeyReader {
+  if (typeof column === "number") return keyReader(columns[column]!);
+  const readers = column.map((position) => keyReader(columns[position]!));
+  return (row) => joinKey(readers.map((read) => read(row)));
+}
+
 /** @param value the key that two rows have */
-export function duplicateKey(schema: Schema, column: number, value: KeyValue, key: string): KhonsuError {
-  const { name, type } = schema.fields[column]!;
+export function duplicateKey(schema: Schema, column: KeyColumns, value: KeyValue, key: string): KhonsuError {
+  const names = positionsOf(column).map((position) => JSON.stringify(schema.fields[position]!.name));
   return new KhonsuError(
     "KHONSU_KEY_COLUMN_DUPLICATE",
-    `Cannot merge rows of ${JSON.stringify(key)}: ${showKey(type, value)} stands twice in its key column ${JSON.stringify(name)}`,
+    `Cannot merge rows of ${JSON.stringify(key)}: ${describeKey(schema, column, value)} stands twice in its key column ${names.join(", ")}`,
+  );
+}
+
+/** A key for messages. */
+export function describeKey({ fields }: Schema, column: KeyColumns, value: KeyValue): string {
+  if (typeof column === "number") return showKey(fields[column]!.type, value);
+  const parts = splitKey(value as string).map((part, i) => {
+    const { type } = fields[column[i]!]!;
+    return hasBytesKey(type) ? showKey(type, part) : part;
+  });
+  return `[${parts.join(", ")}]`;
+}
+
+/** Whether `keyReader` gives the bytes of a value. */
+function hasBytesKey(type: DataType): boolean {
+  if (type.typeId === Type.Dictionary) return hasBytesKey((type as Dictionary).dictionary);
+  const layout = layoutOf(type);
+  return (
+    layout === "bytes" ||
+    layout === "view" ||
+    type.typeId === Type.Decimal ||
+    type.typeId === Type.FixedSizeBinary
   );
 }
 
 /** A key for messages: text is quoted, decimals have digits and an exponent, other bytes are hexadecimal. */
-function showKey(type: DataType, value: KeyValue): string {
+export function showKey(type: DataType, value: KeyValue): string {
   if (type.typeId === Type.Dictionary) return showKey((type as Dictionary).dictionary, value);
   if (typeof value !== "string") return String(value);
   const bytes = Uint8Array.from(value, (character) => character.charCodeAt(0));

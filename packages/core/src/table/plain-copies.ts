@@ -4,12 +4,10 @@
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
-import { RowFormat } from "../row-codec/row-format.ts";
+import { formatOf } from "../row-codec/row-format.ts";
 import { isSimple } from "./overwrite.ts";
 
 const ROWS_MAX = 8;
-
-const formats = new WeakMap<Schema, RowFormat>();
 
 /**
  * The rows as plain ones; undefined if there are many, or if they would not give the same columns again.
@@ -18,11 +16,7 @@ const formats = new WeakMap<Schema, RowFormat>();
  */
 export function plainCopies(batch: RecordBatch, schema: Schema): readonly KeptRow[] | undefined {
   if (batch.numRows > ROWS_MAX || !isSimple(schema)) return undefined;
-  let format = formats.get(schema);
-  if (format === undefined) {
-    format = new RowFormat(schema);
-    formats.set(schema, format);
-  }
+  const format = formatOf(schema);
   const rows = new Array<KeptRow>(batch.numRows);
   for (let i = 0; i < rows.length; i++) {
     const row = format.read(batch.data.children, i);

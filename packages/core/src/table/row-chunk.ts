@@ -12,12 +12,14 @@
  *
  * Nothing points to a later generation, so a version that is kept holds one generation of each chunk.
  */
+
 import { Data, type RecordBatch } from "apache-arrow";
-import { type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { fitsInPlace, type InPlaceColumn } from "./in-place.ts";
+import { type KeyColumns, keysReader } from "./key-column.ts";
 import { BESIDE, UndoLog } from "./undo-log.ts";
 
 /** A batch in which several chunks have their rows. It does not refer to the batch, which may be freed. */
@@ -129,11 +131,11 @@ export class Chunk {
    * @param stamp of the version that will write it
    * @param keyColumn the position of the key column
    */
-  successor(asOf: number, stamp: number, keyColumn: number): Chunk {
+  successor(asOf: number, stamp: number, keyColumn: KeyColumns): Chunk {
     const { first, rows } = this;
     const isWhole = this.batch === undefined || this.batch.numRows === rows;
     const columns = isWhole ? this.freeze() : this.#columns.map((column) => column.slice(first, rows));
-    const keyAt = this.batch === undefined ? this.#keyAt : keyReader(columns[keyColumn]!);
+    const keyAt = this.batch === undefined ? this.#keyAt : keysReader(columns, keyColumn);
     const next = new Chunk(this.base, undefined, columns, keyAt);
     next.lastWrite = next.#createdAt = stamp;
     next.#origins = this.#origins;
@@ -149,7 +151,7 @@ export class Chunk {
   }
 
   /** This generation if the version `stamp` reads its newest state; otherwise a copy with the older one. */
-  asOf(stamp: number, keyColumn: number): Chunk {
+  asOf(stamp: number, keyColumn: KeyColumns): Chunk {
     return this.lastWrite <= stamp ? this : this.successor(stamp, stamp, keyColumn);
   }
 
@@ -183,6 +185,11 @@ export class Chunk {
   besideAt(place: number, stamp: number): ChangedRow | undefined {
     if (this.#beside === undefined) return undefined;
     return this.#isNewer(place, stamp) ? this.#olderBeside(place, stamp) : this.#beside.get(place);
+  }
+
+  has(place: number, stamp: number): boolean {
+    const beside = this.besideAt(place, stamp);
+    return beside === undefined ? this.indexOf(place) >= 0 : beside !== DELETED;
   }
 
   /** Null if the row has no key, undefined if no row is there. */
@@ -221,6 +228,11 @@ export class Chunk {
       columns[column] = withValues(columns[column]!, values);
     });
     return columns;
+  }
+
+  /** The number that a version reads in a column, if a later write has replaced it in place. */
+  olderNumber(place: number, position: number, stamp: number): unknown {
+    return this.lastWrite > stamp ? this.#undo?.oldValue(stamp, place, position) : undefined;
   }
 
   /** Visits the newest rows beside the columns, in the order of their places. */

@@ -17,8 +17,10 @@ export interface TableChunk {
 export interface RowTable {
   readonly schema: Schema;
   readonly numRows: number;
-  /** The name of the key column. */
+  /** The name of the key column. For a key of several columns it is one name of them all. */
   readonly keyColumn: string;
+  /** The definition of a declared table, as text that a storage keeps unchanged. Otherwise undefined. */
+  readonly definition?: string | undefined;
   /** How many places a chunk has: a power of two, at most 4,096. */
   readonly chunkPlaces: number;
   /** All places are below it. Places of deleted rows are not used again. */

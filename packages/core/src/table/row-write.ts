@@ -7,6 +7,10 @@ export interface RowWrite {
   readonly key: KeyValue | null;
   /** `DELETED` to delete the row. */
   readonly row: ChangedRow;
-  /** The key as it stands in a plain row. */
+  /** The key as a plain row has it. An array for a key of several columns. */
   readonly plainKey: unknown;
+  /** Whether the transaction deleted the row before, so that columns which the write lacks become null. */
+  readonly isNew?: boolean | undefined;
+  /** Whether no resolution of a conflict applies to it (TB-6). */
+  readonly isInsert?: boolean | undefined;
 }

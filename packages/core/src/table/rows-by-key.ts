@@ -5,11 +5,11 @@
 import type { RecordBatch } from "apache-arrow";
 import { narrowed } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { flatLayoutOf } from "../ipc/flat-schema.ts";
-import { columnCodec } from "../row-codec/column-codec.ts";
+import { codecsOf } from "../row-codec/plain-columns.ts";
 import { DELETED } from "./changed-row.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
+import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
 import { type StoredValue, tableOver } from "./stored-value.ts";
 
@@ -64,15 +64,17 @@ export function deleteRows(
   key: string,
 ): StoredValue {
   const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
-  const column = keyColumnIndex(keys.schema, keyColumn, key);
-  const field = keys.schema.fields[column]!;
-  const codec = flatLayoutOf(field.type) === undefined ? undefined : columnCodec(field);
-  const writes = new Map(
-    keysIn(keys, keyColumn, key).flatMap((each, row) => {
-      if (each === null) return [];
-      const plainKey = codec === undefined ? each : codec.read(keys.data.children[column]!, row);
-      return [[each, { key: each, row: DELETED, plainKey }] as const];
-    }),
-  );
+  const writes = new Map(deletionsOf(keys, keyColumn, key).map((write) => [write.key, write]));
   return table.apply([...writes.values()], key);
+}
+
+/** The deletions of the rows with the keys in a batch. */
+export function deletionsOf(keys: RecordBatch, keyColumn: string, key: string): RowWrite[] {
+  const column = keyColumnIndex(keys.schema, keyColumn, key);
+  const plainAt = (at: number, row: number) => codecsOf(keys.schema)[at]!.read(keys.data.children[at]!, row);
+  return keysIn(keys, keyColumn, key).flatMap((each, row) => {
+    if (each === null) return [];
+    const plainKey = typeof column === "number" ? plainAt(column, row) : column.map((at) => plainAt(at, row));
+    return [{ key: each, row: DELETED, plainKey }];
+  });
 }

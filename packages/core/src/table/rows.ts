@@ -15,19 +15,22 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { assertRowsFit } from "../arrow/schema.ts";
+import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { keptRowsOf } from "../row-codec/kept-rows.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
+import { TableIndexes } from "../table-index/table-indexes.ts";
 import { type Load, loadOf } from "./capacity.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { batchesOf, compactAll, readAll } from "./compaction.ts";
+import { constraintViolated, encodeDefinition, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
 import { Gathering } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
-import { duplicateKey } from "./key-column.ts";
+import { describeKey, duplicateKey, type KeyColumns } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import { OrderedValues } from "./ordered-values.ts";
 import { plainCopies } from "./plain-copies.ts";
+import { reshape } from "./reshape.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
 import {
@@ -47,6 +50,7 @@ import { type Layout, layoutFor, shapeOf, type TableShape, widenedShape } from "
 
 /** The keys of more rows are compared in an index, which takes less memory than a set. */
 const SET_ROWS_MAX = 1024;
+const VERIFIED_PLACES = 8192;
 
 /** The tables over single batches: a batch that is written to a key becomes the same table each time. */
 const rowsOfBatch = new WeakMap<RecordBatch, Rows>();
@@ -62,6 +66,10 @@ export class Rows implements KeyedPlaces, RowTable {
   /** As `#origin`, for a version that several steps of one transaction have made. */
   #span: (ChangedPlaces & Pick<Origin, "base">) | undefined = undefined;
   #number = nextNumber();
+  /** Undefined until the table is declared or a range of it is read. */
+  #indexes: TableIndexes | undefined = undefined;
+  /** Of a declared table: whether its keys are known to be distinct and not null. */
+  #areKeysChecked = false;
 
   private constructor(shape: TableShape, contents: Contents, index: KeyPlaces, indexed: number) {
     this.#shape = shape;
@@ -75,7 +83,7 @@ export class Rows implements KeyedPlaces, RowTable {
    *
    * @param column the position of the key column, which has a key type
    */
-  static over(batch: RecordBatch, column: number, layout?: Layout): Rows {
+  static over(batch: RecordBatch, column: KeyColumns, layout?: Layout): Rows {
     const known = rowsOfBatch.get(batch);
     if (known !== undefined && known.column === column) return known;
     const shape = shapeOf(batch, column, layout ?? layoutFor(batch), OrderedValues.of([batch]));
@@ -102,12 +110,134 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /** The position of the key column. */
-  get column(): number {
+  get column(): KeyColumns {
     return this.#shape.column;
   }
 
   get keyColumn(): string {
     return this.#shape.keyColumn;
+  }
+
+  /**
+   * Undefined unless the table is declared.
+   *
+   * @internal
+   */
+  get declaration(): TableDefinition | undefined {
+    return this.#shape.definition;
+  }
+
+  get definition(): string | undefined {
+    const { definition } = this.#shape;
+    return definition && encodeDefinition(definition);
+  }
+
+  /** @internal */
+  get indexes(): TableIndexes {
+    this.#indexes ??= new TableIndexes(this.#shape, this.#contents);
+    return this.#indexes;
+  }
+
+  /**
+   * The same rows under a definition with the same key. New indexes are built by `verify`.
+   *
+   * @internal
+   */
+  declared(definition: TableDefinition): Rows {
+    const next = new Rows({ ...this.#shape, definition }, this.#contents, this.#index, this.#indexed);
+    next.#batches = this.#batches;
+    next.#origin = new Origin(this.#number, NONE, this.places, NONE);
+    next.#areKeysChecked = this.#areKeysChecked;
+    next.indexes.adopt(this.indexes);
+    return next;
+  }
+
+  /**
+   * The same rows at the same places with other columns. The columns that stay are shared (TB-12).
+   *
+   * @internal
+   * @param sources for each field of `schema`, its position in this table; -1 for a new column of nulls
+   */
+  reshaped(schema: Schema, sources: readonly number[], definition: TableDefinition): Rows {
+    const { shape, contents } = reshape(this.#shape, this.#contents, schema, sources, definition);
+    const next = new Rows(shape, contents, this.#index, this.#indexed);
+    const nameOf = (name: string) => schema.fields[sources.indexOf(this.#positionOf(name))]?.name ?? "";
+    next.#areKeysChecked = this.#areKeysChecked;
+    next.indexes.adopt(this.indexes, nameOf);
+    return next;
+  }
+
+  #positionOf(column: string): number {
+    return this.schema.fields.findIndex(({ name }) => name === column);
+  }
+
+  /**
+   * Checks the key and builds all indexes of a declared table. Later versions then inherit them.
+   *
+   * @internal
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+   */
+  verify(name: string): this {
+    if (this.#areKeysChecked && this.indexes.isComplete) return this;
+    for (const _ of this.verifying(name));
+    return this;
+  }
+
+  /**
+   * As `verify`, in slices.
+   *
+   * @internal
+   */
+  *verifying(name: string): Generator<void, void, void> {
+    if (this.#shape.definition === undefined) return;
+    for (let place = 0; !this.#areKeysChecked && place < this.places; place += VERIFIED_PLACES) {
+      const end = Math.min(this.places, place + VERIFIED_PLACES);
+      this.#indexUpTo(end, name);
+      this.#refuseNullKeys(place, end, name);
+      yield;
+    }
+    this.#areKeysChecked = true;
+    yield* this.indexes.completing(name);
+  }
+
+  /**
+   * Takes the indexes of an earlier version under the same definition, which `verify` has built.
+   *
+   * @internal
+   * @param changes all places in which the two versions differ
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+   */
+  inheritIndexes(earlier: Rows, changes: ChangedPlaces, name: string): void {
+    const known = Math.min(earlier.#indexed, changes.addedFrom);
+    if (known > this.#indexed) {
+      this.#index = earlier.#index;
+      this.#indexed = known;
+    }
+    this.#indexUpToDate(name);
+    this.#refuseNullKeys(changes.addedFrom, this.places, name);
+    this.#areKeysChecked = true;
+    this.#indexes = earlier.indexes.after(this.#shape, this.#contents, changes, name);
+  }
+
+  #refuseNullKeys(from: number, to: number, name: string): void {
+    for (let place = from; place < to; place++) {
+      if (this.keyAt(place) === null) throw constraintViolated(name, PRIMARY_KEY, undefined);
+    }
+  }
+
+  /** Makes the indexes of this version, which was made from `base`, and enforces the definition (TB-2). */
+  #follow(base: Rows, name: string): Rows {
+    if (base.#indexes === undefined || this === base) return this;
+    const changes = this.changesSince(base);
+    if (this.#shape.definition === undefined) {
+      if (changes !== undefined)
+        this.#indexes = base.#indexes.after(this.#shape, this.#contents, changes, name);
+    } else if (changes === undefined) {
+      this.verify(name);
+    } else {
+      this.inheritIndexes(base.verify(name), changes, name);
+    }
+    return this;
   }
 
   get places(): number {
@@ -157,12 +287,12 @@ export class Rows implements KeyedPlaces, RowTable {
    */
   upsert(batch: RecordBatch, name: string): Rows {
     this.checkSchema(batch.schema, name);
-    return batch.numRows === 0 ? this : this.#knowing([batch]).#upsert(batch, name);
+    return batch.numRows === 0 ? this : this.#knowing([batch]).#upsert(batch, name).#follow(this, name);
   }
 
   #upsert(batch: RecordBatch, name: string): Rows {
     const rows = this.#incoming(batch);
-    assertUnique(rows, this.column, name);
+    this.assertUniqueAmong(rows, name);
     const load = withBatch(this.#contents.load, this.schema, batch, rows.plain);
     const index = this.#indexUpToDate(name);
     const places: number[] = [];
@@ -188,7 +318,9 @@ export class Rows implements KeyedPlaces, RowTable {
    * @internal
    */
   apply(writes: readonly RowWrite[], name: string): Rows {
-    return (this.#shape.hasDictionaries ? this.#knowing(batchesIn(writes)) : this).#apply(writes, name);
+    const base = this.#shape.hasDictionaries ? this.#knowing(batchesIn(writes)) : this;
+    const next = base.#apply(writes, name);
+    return next === base ? this : next.#follow(this, name);
   }
 
   #apply(writes: readonly RowWrite[], name: string): Rows {
@@ -228,7 +360,7 @@ export class Rows implements KeyedPlaces, RowTable {
     const isFew = 2 * batch.numRows < this.chunkPlaces;
     const base = this.#knowing([batch]);
     const next = isFew ? base.#add(this.#rowsOf(batch), load, false) : base.#addColumns(batch, load);
-    return next.#cameFrom(this, NONE, NONE);
+    return next.#cameFrom(this, NONE, NONE).#follow(this, name);
   }
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of this schema do not fit */
@@ -237,6 +369,41 @@ export class Rows implements KeyedPlaces, RowTable {
     if (schema === shape.schema || schema === shape.lastSchema) return;
     assertRowsFit(shape.schema, schema, name);
     shape.lastSchema = schema;
+  }
+
+  /**
+   * Whether rows of this schema can be added as they are.
+   *
+   * @internal
+   */
+  fits(schema: Schema): boolean {
+    const shape = this.#shape;
+    if (schema === shape.schema || schema === shape.lastSchema) return true;
+    if (!doRowsFit(shape.schema, schema)) return false;
+    shape.lastSchema = schema;
+    return true;
+  }
+
+  /**
+   * @internal
+   * @throws KhonsuError if two of the rows have one key, with the code that fits this table
+   */
+  assertUniqueAmong(rows: IncomingRows, name: string): void {
+    if (this.#shape.definition === undefined) {
+      assertUnique(rows, this.column, name);
+      return;
+    }
+    const keys = new Set<KeyValue | null>();
+    for (let row = 0; row < rows.length; row++) {
+      const key = rows.keyAt(row);
+      if (key !== null && keys.has(key)) throw this.#duplicate(key, name);
+      keys.add(key);
+    }
+  }
+
+  #duplicate(key: KeyValue, name: string): Error {
+    if (this.#shape.definition === undefined) return duplicateKey(this.schema, this.column, key, name);
+    return constraintViolated(name, PRIMARY_KEY, describeKey(this.schema, this.column, key));
   }
 
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have one key */
@@ -325,7 +492,9 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   has(place: number): boolean {
-    return this.keyAt(place) !== undefined;
+    const { chunkBits } = this.#shape;
+    const { chunks, stamp } = this.#contents;
+    return chunks[place >>> chunkBits]?.has(place & ((1 << chunkBits) - 1), stamp) === true;
   }
 
   rowsAt(places: readonly number[]): RecordBatch {
@@ -362,14 +531,18 @@ export class Rows implements KeyedPlaces, RowTable {
 
   #indexUpToDate(name: string): KeyPlaces {
     const { places } = this.#contents;
+    if (this.#indexed < places) this.#indexUpTo(places, name);
+    return this.#index;
+  }
+
+  #indexUpTo(places: number, name: string): void {
     for (let place = this.#indexed; place < places; place++) {
       const key = this.keyAt(place);
       if (key === null || key === undefined) continue;
-      if (this.#index.hasOther(key, place, this)) throw duplicateKey(this.schema, this.column, key, name);
+      if (this.#index.hasOther(key, place, this)) throw this.#duplicate(key, name);
       this.#index = this.#index.add(key, place, this);
     }
-    this.#indexed = places;
-    return this.#index;
+    this.#indexed = Math.max(this.#indexed, places);
   }
 
   /**
@@ -429,11 +602,11 @@ export class Rows implements KeyedPlaces, RowTable {
 
   /** This table, or where places run out one with the same rows in new places. */
   #withRoomFor(rows: number): Rows {
-    const { placesMax, column } = this.#shape;
+    const { placesMax, column, definition } = this.#shape;
     const isFull = this.places + rows > placesMax && this.places > this.numRows;
-    return isFull
-      ? Rows.over(compacting(this.#shape, this.#contents, compactAll), column, this.#shape)
-      : this;
+    if (!isFull) return this;
+    const packed = Rows.over(compacting(this.#shape, this.#contents, compactAll), column, this.#shape);
+    return definition === undefined ? packed : packed.declared(definition);
   }
 
   #put(places: readonly number[], rows: readonly ChangedRow[], load: TableLoad): Rows {
@@ -467,7 +640,7 @@ function batchesIn(writes: readonly RowWrite[]): RecordBatch[] {
 }
 
 /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have one key */
-export function assertUnique(rows: IncomingRows, column: number, name: string): void {
+export function assertUnique(rows: IncomingRows, column: KeyColumns, name: string): void {
   if (rows.length < 2) return;
   if (rows.plain === undefined && rows.length > SET_ROWS_MAX) {
     Rows.over(rows.batch, column).assertUniqueKeys(name);

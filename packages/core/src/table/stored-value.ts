@@ -12,7 +12,7 @@ import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
 import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { IncomingRows } from "./incoming-rows.ts";
-import { keyColumnIndex } from "./key-column.ts";
+import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
 import type { ChangedPlaces, TableChanges } from "./row-table.ts";
 import { assertUnique, Rows } from "./rows.ts";
 
@@ -119,12 +119,12 @@ export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch
 }
 
 /** The value as a table by a key column: the same one each time. */
-export function tableOver(value: StoredValue, column: number): Rows {
+export function tableOver(value: StoredValue, column: KeyColumns): Rows {
   return value instanceof Rows && value.column === column ? value : Rows.over(toBatch(value), column);
 }
 
 /** The position of the key column, which the value and the rows must have. */
-function keyColumns(value: StoredValue, rows: RecordBatch, keyColumn: string, key: string): number {
+function keyColumns(value: StoredValue, rows: RecordBatch, keyColumn: string, key: string): KeyColumns {
   const column = keyColumnIndex(value.schema, keyColumn, key);
   if (rows.schema !== value.schema) keyColumnIndex(rows.schema, keyColumn, key);
   return column;

@@ -1,12 +1,13 @@
 /** The rows of one version of a table by their places, and the steps from one version to the next. */
+
 import type { RecordBatch } from "apache-arrow";
 import { haveSameIndexTypes } from "../arrow/index-types.ts";
-import { keyReader } from "../arrow/key-value.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { missingPlaces } from "./chunk-places.ts";
 import { compactAll, compactChunk, type Directory } from "./compaction.ts";
 import { Gathering } from "./gathering.ts";
+import { keysReader } from "./key-column.ts";
 import { Chunk, Source } from "./row-chunk.ts";
 import type { TableChanges, TableChunk } from "./row-table.ts";
 import { type TableLoad, withPlainRow } from "./table-load.ts";
@@ -176,7 +177,7 @@ export function withColumns(
   const { places, numRows, lineage, changes } = before;
   const added = batch.numRows;
   const typed = haveSameIndexTypes(shape.schema, batch.schema) ? retypeBatch(batch, shape) : batch;
-  const keyAt = keyReader(typed.data.children[shape.column]!);
+  const keyAt = keysReader(typed.data.children, shape.column);
   const source = new Source(Math.ceil(added / size));
   source.next = places / size;
   const stamp = nextNumber();

@@ -1,15 +1,17 @@
 /** Puts a table together from the records of a storage, with every row at the place that it had. */
+
 import type { RecordBatch } from "apache-arrow";
 import { concatWidening } from "../arrow/concat.ts";
-import { type KeyReader, keyReader } from "../arrow/key-value.ts";
+import type { KeyReader } from "../arrow/key-value.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { KhonsuError } from "../errors.ts";
 import { addLoads, loadOf } from "./capacity.ts";
 import { ChangedRow, DELETED } from "./changed-row.ts";
 import { countRows } from "./chunk-places.ts";
 import { compactAll, type Directory } from "./compaction.ts";
+import { decodeDefinition } from "./definition.ts";
 import { Gathering } from "./gathering.ts";
-import { keyColumnIndex } from "./key-column.ts";
+import { keyColumnIndex, keysReader } from "./key-column.ts";
 import { OrderedValues } from "./ordered-values.ts";
 import { Chunk, Source } from "./row-chunk.ts";
 import type { TableChunk } from "./row-table.ts";
@@ -34,6 +36,8 @@ export interface TableRow {
 
 export interface TableRecords {
   readonly keyColumn: string;
+  /** As `RowTable.definition`. */
+  readonly definition?: string | undefined;
   readonly chunkPlaces: number;
   readonly places: number;
   /** Ascending, and not overlapping. */
@@ -69,7 +73,7 @@ export function tableOf(records: TableRecords, key: string): Rows {
       end: first + rows.numRows,
       batch,
       source,
-      keyAt: keyReader(batch.data.children[shape.column]!),
+      keyAt: keysReader(batch.data.children, shape.column),
     };
   });
   // All changed rows stand in one batch, which takes less memory than a batch for each.
@@ -99,7 +103,8 @@ export function tableOf(records: TableRecords, key: string): Rows {
   const measured = shape.hasDictionaries && batches.length > 1 ? [compactAll(shape, chunks)] : batches;
   const final = widenedShape(shape, measured[0]!.schema);
   const load = tableLoad(final.schema, measured.map((batch) => loadOf(batch)).reduce(addLoads));
-  return Rows.restore(final, new Contents(chunks, stamp, places, numRows, nextNumber(), load));
+  const table = Rows.restore(final, new Contents(chunks, stamp, places, numRows, nextNumber(), load));
+  return records.definition === undefined ? table : table.declared(decodeDefinition(records.definition));
 }
 
 interface Segment {
@@ -151,7 +156,7 @@ function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: num
 
 function chunkOver({ column }: TableShape, batch: RecordBatch, ranks: Uint16Array | undefined): Chunk {
   const base = { source: new Source(0), start: 0, rows: batch.numRows, ranks };
-  return Chunk.over(batch, keyReader(batch.data.children[column]!), base);
+  return Chunk.over(batch, keysReader(batch.data.children, column), base);
 }
 
 /** The changed rows by the numbers of their chunks. */
@@ -160,7 +165,7 @@ function changedRows(
   rows: readonly TableRow[],
   batch: RecordBatch | undefined,
 ): Map<number, { readonly place: number; readonly row: ChangedRow }[]> {
-  const keyAt = batch && keyReader(batch.data.children[shape.column]!);
+  const keyAt = batch && keysReader(batch.data.children, shape.column);
   const changed = new Map<number, { place: number; row: ChangedRow }[]>();
   let at = 0;
   for (const { place, row } of rows) {

@@ -1,8 +1,11 @@
 /** What all versions of a table have in common: its schema, its key column, and how rows form chunks. */
+
 import { type RecordBatch, type Schema, Struct } from "apache-arrow";
 import type { Model } from "../arrow/concat.ts";
 import { hasDictionaries, haveSameIndexTypes } from "../arrow/index-types.ts";
+import type { TableDefinition } from "./definition.ts";
 import { type InPlaceColumn, inPlaceColumns } from "./in-place.ts";
+import { type KeyColumns, keyNameAt } from "./key-column.ts";
 import type { OrderedValues } from "./ordered-values.ts";
 
 /**
@@ -19,8 +22,10 @@ export interface TableShape extends Model {
   /** The type of a row. */
   readonly struct: Struct;
   /** The position of the key column. */
-  readonly column: number;
+  readonly column: KeyColumns;
   readonly keyColumn: string;
+  /** Undefined unless the table is declared. */
+  readonly definition: TableDefinition | undefined;
   /** A chunk has 2 to this power places. */
   readonly chunkBits: number;
   /** Before a table needs more places, its rows get new ones. Places are stored in 32 bits. */
@@ -51,7 +56,7 @@ const UNDO_PER_CHANGE = 2;
 
 export function shapeOf(
   { schema, metadata }: Model,
-  column: number,
+  column: KeyColumns,
   layout: Layout,
   ordered: OrderedValues | undefined,
 ): TableShape {
@@ -63,7 +68,8 @@ export function shapeOf(
     ordered,
     struct: new Struct(schema.fields),
     column,
-    keyColumn: schema.fields[column]!.name,
+    keyColumn: keyNameAt(schema, column),
+    definition: undefined,
     chunkBits,
     placesMax,
     changesMax: changesMaxOf(2 ** chunkBits),

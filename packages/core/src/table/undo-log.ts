@@ -43,6 +43,18 @@ export class UndoLog {
     return false;
   }
 
+  /** The value of a column before the first write after `stamp`. Undefined if no such write changed it. */
+  oldValue(stamp: number, place: number, column: number): unknown {
+    const records = this.#records;
+    const target = ((column + 1) << COLUMN_SHIFT) | place;
+    let old: unknown;
+    for (let at = records.length - RECORD_LENGTH; at >= 0 && records[at]! > stamp; at -= RECORD_LENGTH) {
+      if (records[at + 1] === target) old = records[at + 2];
+      else if (records[at + 1] === (target | IS_OBJECT)) old = this.#objects![records[at + 2]!];
+    }
+    return old;
+  }
+
   /** Visits the records of the writes after `stamp`, newest first. */
   eachAfter(stamp: number, visit: (place: number, column: number, old: unknown) => void): void {
     const records = this.#records;

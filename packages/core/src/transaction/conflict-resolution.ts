@@ -4,12 +4,15 @@
  * keeps the write, and `append` merges its rows into the committed ones. A resolver function decides by
  * itself.
  */
+
 import type { RecordBatch } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { WriteEntry } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
 import { resolveByRow } from "../row-api/first-changes.ts";
-import { appendRows, type StoredValue, toBatch } from "../table/stored-value.ts";
+import { keyColumnOf } from "../table/rows-by-key.ts";
+import { type StoredValue, toBatch } from "../table/stored-value.ts";
+import { definitionOf, mergeRows } from "../table-rules/table-writes.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
 
@@ -37,6 +40,9 @@ export function resolveConflict(
     if (resolution !== undefined) return resolution;
   }
   if (onConflict === "fail") return { kind: "abort" };
+  // Dropping the write or asking a resolver about its rows would lose the change of the definition.
+  const isDefining = entry.ownsDefinition && entry.operation.kind === "merge";
+  if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
   if (onConflict === "ignore") return { kind: "drop" };
   if (entry.operation.kind === "touch" || entry.operation.kind === "guard") {
     return resolveRow(entry.operation, onConflict);
@@ -47,7 +53,7 @@ export function resolveConflict(
   if (onConflict === "replace") return write(operation.kind === "put" ? operation.value : undefined, false);
   // A delete has no rows that could be merged.
   if (operation.kind !== "put") return { kind: "abort" };
-  return write(mergeRows(entry, committed, operation.value), true);
+  return write(appendTo(entry, committed, operation.value), true);
 }
 
 /** The changed row wins over what was committed. A deleted row cannot append, as a deleted key cannot. */
@@ -56,8 +62,12 @@ function resolveRow(operation: Entry["operation"], onConflict: ConflictResolutio
   return isDeletion && onConflict === "append" ? { kind: "abort" } : write(undefined, false);
 }
 
-function mergeRows(entry: Entry, committed: StoredValue | undefined, value: StoredValue): StoredValue {
-  return appendRows(committed, toBatch(value), keyColumnFor(entry.policy, committed, value), entry.key);
+function appendTo(entry: Entry, committed: StoredValue | undefined, value: StoredValue): StoredValue {
+  const keyColumn =
+    definitionOf(committed) === undefined
+      ? keyColumnFor(entry.policy, committed, value)
+      : keyColumnOf(committed!);
+  return mergeRows(committed, toBatch(value), keyColumn, entry.key);
 }
 
 /** The key column; undefined if it is only the default and one side lacks the column. */

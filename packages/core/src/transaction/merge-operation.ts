@@ -3,9 +3,15 @@
  * the value that the key has then, so that the transaction need not read the key. Consecutive calls of one
  * kind are combined as they come, so that many small ones cost no more than their rows.
  */
+
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type RowChange, RowsOperation } from "../row-api/rows-operation.ts";
-import { appendRows, chunksOf, noteSteps, type StoredValue } from "../table/stored-value.ts";
+import type { ChangedPlaces } from "../table/row-table.ts";
+import { Rows } from "../table/rows.ts";
+import { appendRows, chunksOf, noteSteps, type StoredValue, toBatch } from "../table/stored-value.ts";
+import { isOwnStep } from "../table-rules/conform.ts";
+import { applyTableChange, type TableChange } from "../table-rules/table-change.ts";
+import { definitionOf, mergeRows } from "../table-rules/table-writes.ts";
 
 interface AddedRows {
   readonly rows: StoredValue;
@@ -13,7 +19,18 @@ interface AddedRows {
   readonly keyColumn: string | undefined;
 }
 
-type Step = AddedRows | RowsOperation;
+/** A change of the definition. */
+interface DefinitionStep {
+  readonly change: TableChange;
+}
+
+type Step = AddedRows | RowsOperation | DefinitionStep;
+
+/** A table whose indexes were built before the commit, and the places that commits have changed since. */
+export interface Prebuilt {
+  readonly table: Rows;
+  readonly changes: ChangedPlaces;
+}
 
 export class MergeOperation {
   readonly kind = "merge";
@@ -27,7 +44,23 @@ export class MergeOperation {
   /** For changes of single rows alone: the value that the transaction saw when it made the first one. */
   seen: StoredValue | undefined = undefined;
 
-  private constructor(key: string, steps: readonly Step[], beforeChanges?: MergeOperation) {
+  /** The steps up to the last change of the definition; undefined without one. */
+  #throughDefinition: MergeOperation | undefined;
+  /** Whether a step has an `insert` under a policy that would resolve its conflicts. */
+  readonly hasInserts: boolean;
+  /** For `merge` at the commit, if the steps only change the definition (TB-13). */
+  prebuilt: Prebuilt | undefined = undefined;
+
+  /** @param former the operation that this one continues */
+  private constructor(
+    key: string,
+    steps: readonly Step[],
+    former?: MergeOperation,
+    beforeChanges?: MergeOperation,
+    changes: readonly RowChange[] = [],
+  ) {
+    this.#throughDefinition = former === undefined ? undefined : former.#throughDefinition;
+    this.hasInserts = former?.hasInserts === true || changes.some(({ isInsert }) => isInsert);
     this.#beforeChanges = beforeChanges;
     this.#key = key;
     this.#steps = steps;
@@ -43,32 +76,51 @@ export class MergeOperation {
 
   /** The same changes of rows, as a write of the whole table. */
   static ofChanges(key: string, changes: RowsOperation, seen?: StoredValue): MergeOperation {
-    const operation = new MergeOperation(key, [changes]);
+    const operation = new MergeOperation(key, [changes], undefined, undefined, changes.effective());
     operation.seen = seen;
     return operation;
   }
 
-  /** @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, where the rows do not fit the former ones. */
-  followedBy(rows: RecordBatch, keyColumn: string | undefined): MergeOperation {
+  /** The steps of `former`, if there is one, and then a change of the definition. */
+  static withDefinition(
+    key: string,
+    former: MergeOperation | undefined,
+    change: TableChange,
+  ): MergeOperation {
+    const operation = new MergeOperation(
+      key,
+      [...(former === undefined ? [] : former.#steps), { change }],
+      former,
+    );
+    operation.#throughDefinition = operation;
+    return operation;
+  }
+
+  /**
+   * @param isDeclared whether the table is declared, so that rows may lack columns
+   * @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, where the rows do not fit the former ones.
+   */
+  followedBy(rows: RecordBatch, keyColumn: string | undefined, isDeclared = false): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
-    if (last instanceof RowsOperation || last.keyColumn !== keyColumn) {
+    const isSameKind = "rows" in last && last.keyColumn === keyColumn;
+    if (!isSameKind || isOwnStep(last.rows.schema, rows.schema, isDeclared)) {
       const step = { rows: appendRows(undefined, rows, keyColumn, this.#key), keyColumn };
-      return new MergeOperation(this.#key, [...this.#steps, step]);
+      return new MergeOperation(this.#key, [...this.#steps, step], this);
     }
     const step = { rows: appendRows(last.rows, rows, keyColumn, this.#key), keyColumn };
-    return new MergeOperation(this.#key, [...this.#steps.slice(0, -1), step]);
+    return new MergeOperation(this.#key, [...this.#steps.slice(0, -1), step], this);
   }
 
   followedByChanges(keyColumn: string, schema: Schema, changes: RowChange[]): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
     if (last instanceof RowsOperation && last.continuesWith(keyColumn, schema)) {
       const steps = [...this.#steps.slice(0, -1), last.with(changes, schema)];
-      const next = new MergeOperation(this.#key, steps, this.#beforeChanges);
+      const next = new MergeOperation(this.#key, steps, this, this.#beforeChanges, changes);
       next.seen = this.seen;
       return next;
     }
     const step = new RowsOperation(this.#key, keyColumn, schema, changes);
-    return new MergeOperation(this.#key, [...this.#steps, step], this);
+    return new MergeOperation(this.#key, [...this.#steps, step], this, this, changes);
   }
 
   /** The last step, if it changes single rows. */
@@ -82,6 +134,16 @@ export class MergeOperation {
     return this.#steps.length === 1 ? this.lastChanges : undefined;
   }
 
+  /** As `merge`, up to the last change of the definition. New indexes are not built. */
+  mergeThroughDefinition(base: StoredValue | undefined): StoredValue | undefined {
+    return this.#throughDefinition === undefined ? base : this.#throughDefinition.#unverified(base);
+  }
+
+  /** Whether all steps change the definition. */
+  get isDefinitionOnly(): boolean {
+    return this.#steps.every((step) => "change" in step);
+  }
+
   /** As `merge` without `lastChanges`. The result is remembered while more rows are changed. */
   mergeBeforeChanges(base: StoredValue | undefined): StoredValue | undefined {
     return this.#beforeChanges === undefined ? base : this.#beforeChanges.merge(base);
@@ -91,6 +153,15 @@ export class MergeOperation {
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`.
    */
   merge(base: StoredValue | undefined): StoredValue | undefined {
+    const result = this.#unverified(base);
+    if (this.#throughDefinition === undefined || !(result instanceof Rows)) return result;
+    const { prebuilt } = this;
+    if (prebuilt !== undefined && prebuilt.table !== result)
+      result.inheritIndexes(prebuilt.table, prebuilt.changes, this.#key);
+    return result.verify(this.#key);
+  }
+
+  #unverified(base: StoredValue | undefined): StoredValue | undefined {
     if (this.#last !== undefined && this.#last.base === base) return this.#last.result;
     let value = base;
     const passed: StoredValue[] = [];
@@ -106,10 +177,11 @@ export class MergeOperation {
   /** @param passed gets the values on the way to the result */
   #apply(step: Step, base: StoredValue | undefined, passed: StoredValue[]): StoredValue | undefined {
     if (step instanceof RowsOperation) return step.merge(base);
+    if ("change" in step) return applyTableChange(base, step.change, this.#key);
     if (base === undefined) return step.rows;
     let value = base;
-    for (const chunk of chunksOf(step.rows)) {
-      value = appendRows(value, chunk, step.keyColumn, this.#key);
+    for (const chunk of definitionOf(base) === undefined ? chunksOf(step.rows) : [toBatch(step.rows)]) {
+      value = mergeRows(value, chunk, step.keyColumn, this.#key);
       passed.push(value);
     }
     return value;

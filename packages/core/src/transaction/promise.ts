@@ -6,3 +6,10 @@
 export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
   return typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";
 }
+
+export type MaybePromise<T> = T | Promise<T>;
+
+/** Continues with a result that may not be there yet. A synchronous result gives a synchronous one. */
+export function andThen<T, R>(value: MaybePromise<T>, next: (value: T) => MaybePromise<R>): MaybePromise<R> {
+  return value instanceof Promise ? value.then(next) : next(value);
+}

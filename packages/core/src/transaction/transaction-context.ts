@@ -5,11 +5,15 @@
 import type { RecordBatch, Table } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { KeySelection } from "../key.ts";
+import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
+import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType } from "../row-codec/row-type.ts";
+import type { AlterOptions, TableOptions } from "../table-rules/table-change.ts";
 import type { ConflictResolution } from "./conflict-resolution.ts";
+import type { MaybePromise } from "./promise.ts";
 import type { TransactionStatus } from "./scoped-state.ts";
 
-export type MaybePromise<T> = T | Promise<T>;
+export type { MaybePromise };
 
 /**
  * A batch, or a table, whose chunks are combined. Columns have different names, and as many values as there
@@ -36,28 +40,6 @@ export interface WriteOptions extends MergeOptions {
   readonly ifVersion?: CommitTimestamp | undefined;
   /** Write only if the key is absent. Default: false. */
   readonly ifAbsent?: boolean | undefined;
-}
-
-/** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
-export type RowChanges<R extends object, K extends keyof R> = {
-  [N in Exclude<keyof R, K>]?: R[N] | undefined;
-};
-
-/**
- * The rows of a table by their keys. A body that awaits the results it uses runs in every kind of store.
- * Operations take effect in the order of their calls, and the commit waits for those that were not awaited.
- */
-export interface RowTableContext<R extends object, K extends keyof R> {
-  /** The row with this key; undefined if it is not there. */
-  get(key: R[K]): MaybePromise<R | undefined>;
-  /** All rows as of now. */
-  rows(): MaybePromise<Iterable<R>>;
-  /** Adds the row, or replaces the one with its key. */
-  upsert(row: R): void;
-  /** Changes some columns of a row, and returns whether the row was there. */
-  update(key: R[K], changes: RowChanges<R, K>): MaybePromise<boolean>;
-  /** Deletes the row with this key, which need not be there. */
-  delete(key: R[K]): MaybePromise<void>;
 }
 
 export interface TransactionContext {
@@ -93,15 +75,30 @@ export interface TransactionContext {
     fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
     options?: WriteOptions,
   ): MaybePromise<void>;
+  /** The rows of any table that has a key, with the columns that it has. */
+  table(
+    key: string,
+    type?: undefined,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): RowTableContext<Row, never, unknown>;
   /**
    * The rows of `key` by the key column of `type`, which `rowType` makes. `onConflict` is not a resolver
    * function.
    */
-  table<R extends object, K extends keyof R & string>(
+  table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
-    type: RowType<R, K>,
+    type: RowType<R, K, Key, I>,
     options?: Pick<MergeOptions, "onConflict">,
-  ): RowTableContext<R, K>;
+  ): RowTableContext<R, K, Key, I>;
+  /** Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing. */
+  defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
+    key: string,
+    type: RowType<R, K, Key, I> | TableOptions,
+  ): MaybePromise<void>;
+  /** Renames and drops columns of a declared table, and drops indexes. */
+  alterTable(key: string, options: AlterOptions): MaybePromise<void>;
+  /** The columns, key, indexes and number of rows; undefined if the key is absent. */
+  describeTable(key: string): MaybePromise<TableDescription | undefined>;
   /**
    * Protects `key` without writing it: a concurrent transaction that writes the key conflicts with this one.
    */

@@ -2,15 +2,21 @@
  * What the handle of a transaction does in the same way for every store: `retry`, nested transactions,
  * savepoints, hooks, and the rollback. The class of a store extends it with reads, writes and the commit.
  */
+
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
 import { AsyncTable } from "../row-api/async-table.ts";
-import { wholeTableAccess } from "../row-api/whole-table.ts";
-import type { RowType } from "../row-codec/row-type.ts";
+import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
+import { describeTable, headOf } from "../row-api/table-head.ts";
+import { keepsNoDefinitions, wholeTableAccess } from "../row-api/whole-table.ts";
+import type { Row } from "../row-codec/row-codec.ts";
+import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
+import type { AlterOptions, TableOptions } from "../table-rules/table-change.ts";
+import { andThen, type MaybePromise } from "./promise.ts";
 import { isResolverRunning } from "./resolver.ts";
 import type { ScopedState, TransactionStatus } from "./scoped-state.ts";
 import { requestRetry, runNested, runOrElse } from "./scopes.ts";
-import type { MergeOptions, RowTableContext, TransactionContext } from "./transaction-context.ts";
+import type { MergeOptions, TransactionContext } from "./transaction-context.ts";
 
 /**
  * The class has no fields, and asks the extending class for the state. V8 constructs an object several times
@@ -29,15 +35,43 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    * The rows of `key` by the key column of `type`. This reads and writes the whole table, so changes of
    * different rows conflict; a store that can certify rows overrides it.
    */
-  table<R extends object, K extends keyof R & string>(
+  table(
     key: string,
-    type: RowType<R, K>,
+    type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
-  ): RowTableContext<R, K> {
+  ): RowTableContext<Row, never, unknown>;
+  table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+    key: string,
+    type: RowType<R, K, Key, I>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): RowTableContext<R, K, Key, I>;
+  table(
+    key: string,
+    type?: SomeRowType<Row>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): RowTableContext<Row, string, unknown> {
     this.state.checkUsable(this.scope);
     checkKey(key);
-    const access = wholeTableAccess(this as unknown as TransactionContext, key, type, options);
-    return new AsyncTable(this.state, this.scope, type, access);
+    const access = wholeTableAccess(this as unknown as TransactionContext, key, options);
+    return new AsyncTable(this.state, this.scope, key, type, access);
+  }
+
+  /** @throws KhonsuError `KHONSU_STORAGE_FORMAT`, unless the store overrides it to keep definitions. */
+  defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
+    key: string,
+    _type: RowType<R, K, Key, I> | TableOptions,
+  ): MaybePromise<void> {
+    throw keepsNoDefinitions(key);
+  }
+
+  /** @throws KhonsuError as `defineTable`. */
+  alterTable(key: string, _options: AlterOptions): MaybePromise<void> {
+    throw keepsNoDefinitions(key);
+  }
+
+  describeTable(key: string): MaybePromise<TableDescription | undefined> {
+    const read = (this as unknown as TransactionContext).read(key);
+    return andThen(read, (batch) => batch && describeTable(headOf(batch)!, batch.numRows));
   }
 
   get status(): TransactionStatus {

@@ -20,6 +20,10 @@ export interface TransactionHost extends ScopedHost {
   readonly manager: Manager;
   /** Whether there is, or may be, a table whose rows have names. */
   hasTables: boolean;
+  /** Whether there is, or may be, a declared table. */
+  hasDefinitions: boolean;
+  /** Whether the storage, if there is one, keeps the definitions of tables. */
+  readonly takesDefinitions: boolean;
   /** Prefix of transaction ids. */
   readonly name: string;
   /**
@@ -33,7 +37,8 @@ export interface TransactionHost extends ScopedHost {
 /** A read of a single row, there or not. */
 export interface RowRead {
   readonly table: string;
-  readonly row: RowKey;
+  /** Undefined for a read of the definition. */
+  readonly row: RowKey | undefined;
 }
 
 export class TransactionState extends ScopedState<TransactionHost> {

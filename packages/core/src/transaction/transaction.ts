@@ -2,15 +2,21 @@
  * The handle of a transaction in an embedded store. Reads, writes and scans are synchronous; only `commit` is
  * awaited.
  */
+
 import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
+import { changeDefinition, definingValue } from "../row-api/definition-writes.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
-import type { RowType } from "../row-codec/row-type.ts";
+import type { TableDescription } from "../row-api/table-api.ts";
+import { describeTable, headOf, rowTypeOf } from "../row-api/table-head.ts";
+import type { Row } from "../row-codec/row-codec.ts";
+import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import { toBatch, toTable } from "../table/stored-value.ts";
+import { type AlterOptions, alterOf, defineOf, type TableOptions } from "../table-rules/table-change.ts";
 import type { Entry } from "./conflict-resolution.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted, readOwn, readValue } from "./reads.ts";
@@ -153,14 +159,82 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
    *   can only decide about whole tables.
    */
-  override table<R extends object, K extends keyof R & string>(
+  override table(
     key: string,
-    type: RowType<R, K>,
+    type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
-  ): KeyedTable<R, K> {
-    this.#state.checkUsable(this.#scope);
+  ): KeyedTable<Row, never, unknown>;
+  override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+    key: string,
+    type: RowType<R, K, Key, I>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): KeyedTable<R, K, Key, I>;
+  override table(
+    key: string,
+    type?: SomeRowType<Row>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): KeyedTable<Row, string, unknown> {
+    const state = this.#state;
+    state.checkUsable(this.#scope);
     checkKey(key);
-    return new KeyedTable(this.#state, this.#scope, key, type, rowPolicy(this.#state.policy, options));
+    const used =
+      type ??
+      rowTypeOf(
+        key,
+        headOf(definingValue(state, key) ?? readValue(state, this.#scope, key)),
+        state.policy.keyColumn,
+      );
+    return new KeyedTable(state, this.#scope, key, used, rowPolicy(state.policy, options));
+  }
+
+  /**
+   * Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing, so a
+   * program can call it at each start.
+   *
+   * @example
+   * ```ts
+   * tx.defineTable("orders", Order);
+   * tx.defineTable("trips", { key: "id", indexes: { byVendor: { on: ["vendor"] } } });
+   * ```
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; `KHONSU_STORAGE_FORMAT` if the storage keeps no
+   * definitions.
+   *   The commit throws `KHONSU_CONSTRAINT_VIOLATED` if the rows have a duplicate.
+   */
+  override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
+    key: string,
+    type: RowType<R, K, Key, I> | TableOptions,
+  ): void {
+    this.#state.checkWritable(this.#scope);
+    checkKey(key);
+    changeDefinition(this.#state, key, defineOf(type));
+  }
+
+  /**
+   * Renames and drops columns of a declared table, and drops indexes.
+   *
+   * @example
+   * ```ts
+   * tx.alterTable("orders", { rename: { note: "remark" }, dropIndexes: ["byCustomer"] });
+   * ```
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_INVALID_OPTION`.
+   */
+  override alterTable(key: string, options: AlterOptions): void {
+    this.#state.checkWritable(this.#scope);
+    checkKey(key);
+    changeDefinition(this.#state, key, alterOf(options));
+  }
+
+  /**
+   * The columns, key, indexes and number of rows; undefined if the key is absent. It reads the whole table.
+   *
+   * @example
+   * ```ts
+   * const rowCount = tx.describeTable("orders")?.rowCount;
+   * ```
+   */
+  override describeTable(key: string): TableDescription | undefined {
+    const value = readValue(this.#state, this.#scope, key);
+    return value && describeTable(headOf(value)!, value.numRows);
   }
 
   update(

@@ -1,16 +1,28 @@
 /**
  * Puts the writes of a transaction into its write set. The store changes only when the transaction commits.
  */
+
 import type { RecordBatch } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { versionMismatch } from "../isolation/write-validation.ts";
 import { checkKey } from "../key.ts";
+import { definingValue } from "../row-api/definition-writes.ts";
 import { upsertsOf } from "../row-api/row-changes.ts";
 import { changeRows, namedTable, ROWS_BY_NAME_MAX, wholeBaseline } from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
 import { checkExpectation, mergePolicy } from "../store/options.ts";
+import { IncomingRows } from "../table/incoming-rows.ts";
+import { keyColumnIndex } from "../table/key-column.ts";
+import type { Rows } from "../table/rows.ts";
 import { appendRows, type StoredValue } from "../table/stored-value.ts";
+import {
+  checkKeyColumn,
+  conformRows,
+  definitionOf,
+  mergeRows,
+  replaceRows,
+} from "../table-rules/table-writes.ts";
 import type { ConflictPolicy, Entry } from "./conflict-resolution.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted } from "./reads.ts";
@@ -30,10 +42,26 @@ export function put(
   const policy = options === undefined ? state.policy : mergePolicy(state.policy, options);
   const expected =
     options === undefined ? former?.expected : (expect(state, key, options) ?? former?.expected);
-  const entry = new WriteEntry(key, operation, expected, policy);
+  const entry = new WriteEntry<StoredValue, ConflictPolicy>(
+    key,
+    state.host.hasDefinitions ? underDefinition(state, key, operation) : operation,
+    expected,
+    policy,
+  );
   // An expected version has just been read, so it replaces the baseline of an earlier write.
   entry.baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
   setEntry(state, entry, former);
+}
+
+/** A write of a declared table replaces its rows and keeps its definition (TB-2). */
+function underDefinition(
+  state: TransactionState,
+  key: string,
+  operation: Operation<StoredValue>,
+): Operation<StoredValue> {
+  return operation.kind === "put"
+    ? { kind: "put", value: replaceRows(definingValue(state, key), operation.value, key) }
+    : operation;
 }
 
 /**
@@ -46,11 +74,25 @@ export function addRows(
   key: string,
   rows: BatchInput,
   policy: ConflictPolicy,
-  keyColumn: string | undefined,
+  givenKey: string | undefined,
 ): void {
   checkKey(key);
-  const batch = toRecordBatch(rows);
+  let batch = toRecordBatch(rows);
+  const defining = state.host.hasDefinitions ? definingValue(state, key) : undefined;
+  const declared = definitionOf(defining) === undefined ? undefined : (defining as Rows);
+  // The default key column does not apply to a declared table.
+  const keyColumn =
+    givenKey !== undefined && declared !== undefined && !policy.isKeyColumnRequired
+      ? declared.keyColumn
+      : givenKey;
+  if (declared !== undefined && keyColumn !== undefined) {
+    checkKeyColumn(declared, keyColumn, key);
+    declared.assertUniqueAmong(new IncomingRows(batch, keyColumnIndex(batch.schema, keyColumn, key)), key);
+  }
   if (keyColumn !== undefined && changesRows(state, key, batch, policy, keyColumn)) {
+    const table = namedTable(state, key, keyColumn);
+    // Only the rows of a row type may lack columns of a table that is not declared.
+    if (table !== undefined && declared === undefined) batch = conformRows(table, batch, keyColumn, key);
     const writes = upsertsOf(batch, keyColumn, key);
     if (writes.length > 0) changeRows(state, key, keyColumn, batch.schema, writes, policy);
     return;
@@ -58,8 +100,14 @@ export function addRows(
   // The result may be a table.
   if (keyColumn !== undefined) state.host.hasTables = true;
   const former = state.entry(key);
-  const operation = mergeInto(former, key, batch, keyColumn);
-  const entry = new WriteEntry(key, operation, former?.expected, policy);
+  const operation = mergeInto(former, key, batch, keyColumn, declared !== undefined);
+  const isStrict = operation instanceof MergeOperation && operation.hasInserts;
+  const entry = new WriteEntry<StoredValue, ConflictPolicy>(
+    key,
+    operation,
+    former?.expected,
+    isStrict ? { ...policy, onConflict: "fail" } : policy,
+  );
   // Appended rows replace nothing, so they keep the baseline of the write that they become part of.
   const replacesRows = keyColumn !== undefined || former?.operation instanceof RowsOperation;
   entry.baseline = replacesRows ? wholeBaseline(state, key, former) : former?.baseline;
@@ -87,11 +135,12 @@ function changesRows(
 export function ensure(state: TransactionState, key: string): void {
   if (state.entry(key) !== undefined) return;
   readCommitted(state, key);
-  state.writes.set(new WriteEntry(key, ENSURE, undefined, state.policy));
+  state.writes.set(new WriteEntry<StoredValue, ConflictPolicy>(key, ENSURE, undefined, state.policy));
 }
 
 function setEntry(state: TransactionState, entry: Entry, former: Entry | undefined): void {
   if (former?.isReadBack === true) entry.isReadBack = true;
+  if (former?.ownsDefinition === true || entry.operation.kind === "delete") entry.ownsDefinition = true;
   state.writes.set(entry);
 }
 
@@ -113,10 +162,11 @@ function mergeInto(
   key: string,
   rows: RecordBatch,
   keyColumn: string | undefined,
+  isDeclared: boolean,
 ): Operation<StoredValue> {
   const operation = former?.operation;
   if (operation?.kind === "put") {
-    return { kind: "put", value: appendRows(operation.value, rows, keyColumn, key) };
+    return { kind: "put", value: mergeRows(operation.value, rows, keyColumn, key) };
   }
   if (operation?.kind === "delete") {
     return { kind: "put", value: appendRows(undefined, rows, keyColumn, key) };
@@ -125,6 +175,6 @@ function mergeInto(
     return MergeOperation.ofChanges(key, operation).followedBy(rows, keyColumn);
   }
   return operation instanceof MergeOperation
-    ? operation.followedBy(rows, keyColumn)
+    ? operation.followedBy(rows, keyColumn, isDeclared)
     : MergeOperation.of(key, rows, keyColumn);
 }

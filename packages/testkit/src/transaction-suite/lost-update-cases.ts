@@ -80,4 +80,26 @@ export const LOST_UPDATE_CASES: Cases = {
     const later = stores.second.transact(async (tx) => tx.update("a", () => one(3)), { maxRetries: 0 });
     await stores.settle(later);
   },
+
+  "ignore decides for each row in the first change of a table by key": async (stores) => {
+    for (const start of [undefined, [account(1), account(2), account(3)]]) {
+      for (const isBatch of [false, true]) {
+        await run(stores, (tx) =>
+          start ? tx.write("accounts", Account.toBatch(start)) : tx.delete("accounts"),
+        );
+        const rows = [account(1, 10), account(2, 10), account(3, 10)];
+        const attempts = await interleave(stores, {
+          before: async (tx) => void (await tx.has("accounts")),
+          other: (tx) => accountsOf(tx).upsert(account(2, 20)),
+          after: (tx) => {
+            if (isBatch) tx.upsert("accounts", Account.toBatch(rows));
+            else for (const row of rows) accountsOf(tx).upsert(row);
+          },
+          options: { isolation: "repeatable-read", onConflict: "ignore" },
+        });
+        assert.equal(attempts, 1);
+        assert.deepEqual(await allAccounts(stores), [account(1, 10), account(2, 20), account(3, 10)]);
+      }
+    }
+  },
 };

@@ -18,6 +18,9 @@ import { ROW_CASES } from "./row-cases.ts";
 import { ROW_VALUE_CASES } from "./row-value-cases.ts";
 import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStore, SuiteStores } from "./store.ts";
+import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
+import { DEFINITION_CASES } from "./tables/definition-cases.ts";
+import { RANGE_CASES } from "./tables/range-cases.ts";
 
 export type { SuiteStore, SuiteStores };
 
@@ -39,6 +42,9 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...ROW_VALUE_CASES,
     ...ORDER_CASES,
     ...LOST_UPDATE_CASES,
+    ...DEFINITION_CASES,
+    ...CONSTRAINT_CASES,
+    ...RANGE_CASES,
   })) {
     test(name, async () => {
       const stores = await open();

@@ -142,8 +142,8 @@ describe("TX-41: replicas agree", () => {
     log.commit(put(cities([4, 1, 2, 3])));
     log.commit(change(cities([4])));
     if (isRead) log.value.find([1, 2, 3], "id", "table");
-    log.commit(merge(cities([4])));
-    expect(log.commit(change(cities([9])))).toBe("KHONSU_KEY_COLUMN_DUPLICATE");
+    expect(log.commit(merge(cities([4])))).toBe("KHONSU_KEY_COLUMN_DUPLICATE");
+    expect(log.value.decode().numRows).toBe(4);
   });
 
   test("on a transaction that was prepared before the feature version changed", () => {

@@ -1,0 +1,133 @@
+/** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
+import {
+  applyTableChange,
+  definitionOf,
+  emptyBatchOf,
+  headOf,
+  replaceRows,
+  type TableChange,
+  type TableHead,
+  withDefinition,
+} from "@khonsu/core/tables";
+import { type ConflictPolicy, RowChange, RowsOperation, type RowWrite } from "@khonsu/core/transactions";
+import type { StoredValue } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
+import { ClusterError } from "../../errors.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { type Intent, stepsOf, withChanges, withDefinitionChange } from "../write-buffer.ts";
+
+const emptyTables = new WeakMap<TableHead, StoredValue>();
+
+/** A table without rows. It is the same object for the same head. */
+export function emptyTableOf(head: TableHead, key: string): StoredValue {
+  let table = emptyTables.get(head);
+  if (table === undefined) {
+    const rows = emptyBatchOf(head.schema);
+    table = head.definition === undefined ? rows : withDefinition(rows, head.definition, key);
+    emptyTables.set(head, table);
+  }
+  return table;
+}
+
+/** The columns and the definition that the key has for the transaction. */
+export async function ownHead(state: ClusterState, key: string): Promise<TableHead | undefined> {
+  const intent = state.writes.get(key)?.intent;
+  const isReplaced = intent?.kind === "put" || intent?.kind === "delete";
+  return headAfter(
+    intent,
+    isReplaced && state.writes.get(key)!.ownsDefinition ? undefined : await state.tables.head(key),
+    key,
+    state,
+  );
+}
+
+/** As `ownHead`, as far as earlier reads have shown it. */
+export function knownOwnHead(state: ClusterState, key: string): TableHead | undefined {
+  return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
+}
+
+function headAfter(
+  intent: Intent | undefined,
+  committed: TableHead | undefined,
+  key: string,
+  state: ClusterState,
+): TableHead | undefined {
+  if (intent?.kind === "delete") return undefined;
+  if (intent?.kind === "put") {
+    const keepsDefinition =
+      state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
+    return keepsDefinition ? committed : headOf(intent.value);
+  }
+  let head = committed;
+  for (const step of stepsOf(intent)) {
+    if ("change" in step) head = headOf(applyTableChange(head && emptyTableOf(head, key), step.change, key));
+    else
+      head ??= {
+        schema: step instanceof RowsOperation ? step.schema : step.rows.schema,
+        definition: undefined,
+        keyColumn: step.keyColumn,
+      };
+  }
+  return head;
+}
+
+/**
+ * Checks a change of the definition against the columns of the table, and returns the write to make. What
+ * depends on the rows, such as a duplicate, is checked by the commit.
+ *
+ * @throws ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has nodes of earlier releases
+ */
+export async function prepareDefinition(
+  state: ClusterState,
+  key: string,
+  change: TableChange,
+): Promise<() => void> {
+  if (!(await state.tables.keepsDefinitions(key))) {
+    const why = "all nodes of the cluster have to run a release with declared tables, and be reachable once";
+    throw new ClusterError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
+  }
+  const head = await ownHead(state, key);
+  const before = head && emptyTableOf(head, key);
+  if (applyTableChange(before, change, key) === before) {
+    if (state.writes.get(key)?.ownsDefinition !== true) state.reads.rows.addQuery(key, head!.keyColumn!, "");
+    return () => {};
+  }
+  return () => {
+    const former = state.writes.get(key);
+    const own =
+      former?.intent.kind === "put"
+        ? { kind: "put" as const, value: ownValue(state, key, former.intent.value) }
+        : former?.intent;
+    // A change of the definition alone applies to whatever rows are committed by then (TB-13).
+    const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
+    state.setWrite(key, withDefinitionChange(own, change, key), policy, undefined, true);
+  };
+}
+
+/** Rows that the transaction writes whole, under the definition that the key is known to have for it. */
+export function ownValue(state: ClusterState, key: string, rows: StoredValue): StoredValue {
+  const head = knownOwnHead(state, key);
+  return head?.definition === undefined || definitionOf(rows) !== undefined
+    ? rows
+    : replaceRows(emptyTableOf(head, key), rows, key);
+}
+
+/** Adds writes of single rows to the transaction, each with its own baseline under read committed. */
+export function changeRows(
+  state: ClusterState,
+  table: string,
+  keyColumn: string,
+  schema: Schema,
+  writes: readonly RowWrite[],
+  policy: ConflictPolicy,
+): void {
+  const former = state.writes.get(table)?.intent;
+  const own = former?.kind === "rows" && former.rows.keyColumn === keyColumn ? former.rows : undefined;
+  const changes = writes.map((write) => {
+    const { key } = write;
+    const baselines =
+      key === null ? undefined : (own?.find(key)?.baselines ?? state.rowBaseline(table, keyColumn, key));
+    return new RowChange(write, policy, baselines);
+  });
+  state.setWrite(table, withChanges(former, table, keyColumn, schema, changes), policy);
+}

@@ -1,0 +1,135 @@
+/** The committed definitions and index ranges that a transaction on a cluster reads. */
+import {
+  decodeDefinition,
+  encodeQuery,
+  FIRST,
+  type IndexQuery,
+  LAST,
+  type TableHead,
+  withDefinition,
+} from "@khonsu/core/tables";
+import { type StoredValue, toBatch } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { ClusterError } from "../../errors.ts";
+import type { FoundRows } from "../../shard/read.ts";
+import { decodeRows } from "../../shard/rows-change.ts";
+import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { versionOfOwner } from "../row-rules.ts";
+
+/** What a shard has selected in a declared table. */
+export interface FoundRange {
+  readonly rows: RecordBatch;
+  readonly count: number;
+  readonly version: VersionIdentity;
+}
+
+export class TableReads {
+  readonly #state: ClusterState;
+  /** Undefined: the table is absent. */
+  readonly #heads = new Map<string, TableHead | undefined>();
+
+  constructor(state: ClusterState) {
+    this.#state = state;
+  }
+
+  /** The head if an earlier read has shown it. */
+  known(key: string): TableHead | undefined {
+    return this.#heads.get(key);
+  }
+
+  /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
+  async head(key: string): Promise<TableHead | undefined> {
+    const isKept =
+      this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
+    if (isKept && this.#heads.has(key)) return this.#heads.get(key);
+    const found = (await this.keepsDefinitions(key))
+      ? await this.#ask({ key, keyColumn: "", rows: [], query: "" })
+      : undefined;
+    if (found?.found !== undefined) return this.note(found, toBatch(decodeRows(found.found)));
+    const { value } = await this.#state.committed(key);
+    const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
+    this.#heads.set(key, head);
+    return head;
+  }
+
+  /** Keeps the head that came with rows. */
+  note({ key, definition, keyColumn }: FoundRows, { schema }: RecordBatch): TableHead {
+    const known = this.#heads.get(key);
+    if (known !== undefined && this.#state.isolation !== "read-committed") return known;
+    const head = {
+      schema,
+      definition: definition === undefined ? undefined : decodeDefinition(definition),
+      keyColumn,
+    };
+    this.#heads.set(key, head);
+    return head;
+  }
+
+  /** The committed value with its definition, if an earlier read has shown one. */
+  declared(key: string, value: StoredValue | undefined): StoredValue | undefined {
+    const definition = this.#heads.get(key)?.definition;
+    if (value === undefined || definition === undefined) return value;
+    let table = declaredValues.get(value);
+    if (table === undefined) {
+      table = withDefinition(value, definition, key);
+      declaredValues.set(value, table);
+    }
+    return table;
+  }
+
+  /** The rows of a range, or their number. The caller records the read. Undefined: the query does not fit. */
+  async range(
+    key: string,
+    keyColumn: string,
+    query: IndexQuery,
+    isCountOnly: boolean,
+  ): Promise<FoundRange | undefined> {
+    const read = {
+      key,
+      keyColumn,
+      rows: [],
+      query: encodeQuery(query),
+      isCountOnly: isCountOnly || undefined,
+    };
+    const { found, count = 0, version } = await this.#ask(read);
+    return found && { rows: toBatch(decodeRows(found)), count, version };
+  }
+
+  /** The number of rows, as a read of the whole table that fetches none. */
+  async count(key: string): Promise<number | undefined> {
+    const head = await this.head(key);
+    if (head?.definition === undefined) return undefined;
+    const all = { index: "", low: FIRST, high: LAST, isReverse: false, limit: 0 };
+    const found = await this.range(key, head.keyColumn!, all, true);
+    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(all));
+    return found?.count;
+  }
+
+  /**
+   * Whether the shard of `key` may have declared tables.
+   *
+   * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be asked
+   */
+  async keepsDefinitions(key: string): Promise<boolean> {
+    const { runtime, shards } = this.#state.host;
+    const version = await versionOfOwner(shards, runtime, key, {
+      wanted: TABLES_VERSION,
+      mayAsk: true,
+      isExact: true,
+    });
+    if (version !== undefined) return version >= TABLES_VERSION;
+    throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {
+      retryable: true,
+    });
+  }
+
+  async #ask(read: RowsRead): Promise<FoundRows> {
+    const found = await this.#state.fetchRows(read);
+    this.#state.followKeys();
+    return found;
+  }
+}
+
+/** Later reads need the same object, for which the results of the transaction's writes are cached. */
+const declaredValues = new WeakMap<StoredValue, StoredValue>();

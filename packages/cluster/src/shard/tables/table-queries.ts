@@ -1,0 +1,58 @@
+/**
+ * Reads the definition of a table and ranges of its indexes, and finds the commits that affect them (TB-8).
+ */
+import { isKhonsuError } from "@khonsu/core";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { decodeQuery, emptyBatchOf, hasRowInRange, tableBy } from "@khonsu/core/tables";
+import { encodeBatches, type Rows } from "@khonsu/core/values";
+import type { FoundRows } from "../read.ts";
+import { RowError, type ShardValue } from "../shard-value.ts";
+import type { RowsRead } from "../transaction.ts";
+import type { Versions } from "../versions.ts";
+
+type Answer = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
+
+/** Without `found` if the query does not fit the table. The client then reads the table, and learns why. */
+export function answerQuery(value: ShardValue, { key, keyColumn, query, isCountOnly }: RowsRead): Answer {
+  const head = { definition: value.definition, keyColumn: value.keyColumn };
+  try {
+    const rows = value.decode();
+    const none = () => encodeBatches([emptyBatchOf(rows.schema)]);
+    if (query === "") return { ...head, found: none(), count: rows.numRows };
+    const table = tableBy(rows, value.definition === undefined ? keyColumn : value.keyColumn!, key);
+    const range = decodeQuery(query!);
+    if (isCountOnly === true) return { ...head, found: none(), count: table.indexes.count(range, key) };
+    const places = table.indexes.select(range, key);
+    return { ...head, found: encodeBatches([table.rowsAt(places)]), count: places.length };
+  } catch (error) {
+    if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
+    throw error;
+  }
+}
+
+/**
+ * Whether a commit after `since` has changed a row in the range, or has written the table whole.
+ *
+ * @param since not below the floor
+ */
+export function isRangeOutdated(
+  versions: Versions,
+  key: string,
+  query: string,
+  since: CommitTimestamp,
+): boolean {
+  for (let at = versions.newest(key); at !== undefined && at.timestamp > since; at = at.older) {
+    const { older, value } = at;
+    const keys = value === older?.value ? undefined : value?.changedKeys();
+    if (keys === undefined || value!.definition === undefined || older?.value === undefined) return true;
+    const affects = (each: ShardValue) => hasRowInRange(each.decode() as Rows, keys, decodeQuery(query), key);
+    try {
+      if (affects(value!) || affects(older.value)) return true;
+    } catch (error) {
+      // A query that does not fit the table is outdated on every replica alike.
+      if (isKhonsuError(error)) return true;
+      throw error;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,186 @@
+/**
+ * Applies the writes of a transaction to a table by the rules of `@khonsu/core/tables` (TB-2, TB-3). Rows are
+ * converted to the columns of the table here, before they become chunks. So a chunk always fits the value
+ * before it, and decoding needs no rules of its own.
+ */
+import {
+  applyTableChange,
+  checkKeyColumn,
+  conformRows,
+  conformWhole,
+  declaredTable,
+  decodeDefinition,
+  decodeTableChange,
+  definitionOf,
+  emptyBatchOf,
+  mergeRows,
+  tableBy,
+} from "@khonsu/core/tables";
+import { concatWidening, encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
+import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
+import { aboutRows, type RowRules, ShardValue } from "../shard-value.ts";
+import { type MergeBy, type MergeStep, type RowsStep, TABLES_VERSION, type Write } from "../transaction.ts";
+
+/** More rows at once count as a write of the whole table, as in the embedded store. */
+const ROWS_BY_KEY_MAX = 4096;
+
+export interface WriteRules extends RowRules {
+  /** As in `ShardTransaction`. Rows of other clients have to fit a table that is not declared as they are. */
+  readonly knowsTables: boolean;
+}
+
+/** The result of a put: the rows under the definition that the write gives, or else that of `base`. */
+export function replaced(
+  base: ShardValue | undefined,
+  { key, definition }: Write,
+  bytes: Uint8Array,
+): ShardValue {
+  if (definition === "" || (definition ?? base?.definition) === undefined) return ShardValue.of(bytes);
+  const [before, given] = [definition === undefined ? base!.decode() : undefined, ShardValue.of(bytes)];
+  return aboutRows(() => {
+    const rows = toBatch(decodeRows(bytes));
+    const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
+    const table = declaredTable(fitting, definitionOf(before) ?? decodeDefinition(definition!), key);
+    return ShardValue.declared(fitting === rows ? given : ShardValue.of(encodeBatches([fitting])), table);
+  });
+}
+
+/** The result of the steps of a merge. @throws RowError */
+export function merged(
+  base: ShardValue | undefined,
+  { key, mergeBy }: Write,
+  steps: readonly MergeStep[],
+  rules: WriteRules,
+): ShardValue | undefined {
+  let value = base;
+  for (const step of steps) {
+    const { change, isPartial, rows } = step;
+    if (change !== undefined) {
+      value = redefined(value, { change, rows }, key);
+      continue;
+    }
+    const isDefault = isPartial !== true && mergeBy?.isRequired === false;
+    const keyColumn =
+      step.keyColumn !== undefined && isDefault ? keyOf(value, step.keyColumn) : step.keyColumn;
+    const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
+    value = withRows(value, rows, by, key, rules, { isPartial, isOnlyStep: steps.length === 1 });
+  }
+  return value;
+}
+
+/** The default key column of an upsert does not apply to a declared table. */
+export function keyOf(table: ShardValue | undefined, defaultColumn: string): string {
+  return table?.definition === undefined ? defaultColumn : table.keyColumn!;
+}
+
+/** `base` with rows added, or merged by a key column. @throws RowError */
+export function withRows(
+  base: ShardValue | undefined,
+  bytes: Uint8Array,
+  by: MergeBy | undefined,
+  key: string,
+  rules: WriteRules,
+  {
+    isPartial,
+    isOnlyStep = true,
+  }: { readonly isPartial?: boolean | undefined; readonly isOnlyStep?: boolean } = {},
+): ShardValue {
+  if (base === undefined || rules.version < TABLES_VERSION)
+    return ShardValue.merge(base, bytes, by, key, rules);
+  const isDeclared = base.definition !== undefined;
+  const keyColumn = by?.isRequired === true ? by.keyColumn : undefined;
+  const rows = fitting(base, bytes, keyColumn, key, rules, { isPartial });
+  if (isDeclared && isOnlyStep) {
+    const batch = aboutRows(() => changedRows(rows));
+    if (batch.numRows > 0 && batch.numRows <= ROWS_BY_KEY_MAX) {
+      // The change by key below would replace a row whose key is taken.
+      if (keyColumn === undefined) aboutRows(() => mergeRows(base.decode(), batch, undefined, key));
+      return ShardValue.change(
+        base,
+        [{ keyColumn: base.keyColumn!, put: rows, deleted: undefined }],
+        key,
+        rules,
+      )!;
+    }
+  }
+  const value = ShardValue.merge(base, rows, by, key, rules);
+  // Rows that an earlier feature version has voted for are not refused later (TX-40).
+  if (by === undefined && rules.isVote === true && !isDeclared && base.keyColumn !== undefined) {
+    aboutRows(() => tableBy(value.decode(), base.keyColumn!, key).assertUniqueKeys(key));
+  }
+  return value;
+}
+
+/**
+ * The changes of an operation on single rows, with the columns of the table. In a declared table deletions
+ * come first and all other rows are one change, so that the operation is checked as a whole (TB-7).
+ *
+ * @throws RowError
+ */
+export function fittingChanges(
+  base: ShardValue | undefined,
+  { key, mergeBy }: Write,
+  given: RowsOperation,
+  dropped: readonly DroppedRows[],
+  rules: WriteRules,
+): RowsChange[] {
+  if (base === undefined || (base.definition === undefined && !rules.knowsTables))
+    return changesOf(key, given, dropped);
+  const isDefault = mergeBy?.isRequired === false && given.steps.every(({ isPartial }) => isPartial !== true);
+  const keyColumn = isDefault && rules.knowsTables ? keyOf(base, given.keyColumn) : given.keyColumn;
+  const fit = (put: Uint8Array, step: RowsStep) => fitting(base, put, keyColumn, key, rules, step);
+  const changes = changesOf(key, { ...given, keyColumn }, dropped, fit);
+  if (base.definition === undefined) return changes;
+  aboutRows(() => checkKeyColumn(base.decode(), keyColumn, key));
+  const puts = changes.flatMap(({ put }) => put ?? []);
+  const put =
+    puts.length <= 1 ? puts[0] : aboutRows(() => encodeBatches([concatWidening(puts.map(changedRows))]));
+  const deletions = changes.flatMap(({ deleted }) =>
+    deleted === undefined ? [] : { keyColumn, put: undefined, deleted },
+  );
+  return put === undefined ? deletions : [...deletions, { keyColumn, put, deleted: undefined }];
+}
+
+/** The same bytes if the rows fit as they are. */
+function fitting(
+  base: ShardValue,
+  bytes: Uint8Array,
+  keyColumn: string | undefined,
+  key: string,
+  { knowsTables }: WriteRules,
+  { isPartial, isNew }: Pick<RowsStep, "isPartial" | "isNew">,
+): Uint8Array {
+  const isDeclared = base.definition !== undefined;
+  if (!knowsTables && !isDeclared) return bytes;
+  const table = base.decode();
+  return aboutRows(() => {
+    const rows = changedRows(bytes);
+    const conformed = conformRows(
+      table,
+      rows,
+      keyColumn,
+      key,
+      isDeclared || isPartial === true,
+      () => isNew === true,
+    );
+    return conformed === rows ? bytes : encodeBatches([conformed]);
+  });
+}
+
+function redefined(
+  base: ShardValue | undefined,
+  encoded: { change: string; rows: Uint8Array },
+  key: string,
+): ShardValue {
+  const before = base?.decode();
+  return aboutRows(() => {
+    const table: Rows = applyTableChange(before, decodeTableChange(encoded), key);
+    if (table === before) return base!;
+    table.verify(key);
+    // A value starts with rows, which have its columns.
+    if (base === undefined)
+      return ShardValue.declared(ShardValue.of(encodeBatches([emptyBatchOf(table.schema)])), table);
+    return ShardValue.declared(base, table, encoded);
+  });
+}

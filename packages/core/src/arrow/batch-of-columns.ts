@@ -1,0 +1,34 @@
+/**
+ * Makes a checked batch of columns whose dictionaries may have got wider indices than the schema declares.
+ */
+import { type Data, DataType, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { assertChecked } from "./check-batch.ts";
+import { hasDictionaries, withChildFields, withDictionaryTypes, withFields } from "./index-types.ts";
+import { makeBatch } from "./make-batch.ts";
+import { retypeData } from "./retype.ts";
+
+/** @param columns at least one, of equal length */
+export function batchOfColumns(declared: Schema, columns: readonly Data[]): RecordBatch {
+  const schema = hasDictionaries(declared)
+    ? withFields(
+        declared,
+        declared.fields.map((field, i) => widened(field, columns[i]!)),
+      )
+    : declared;
+  const typed = schema.fields.map(({ type }, i) =>
+    columns[i]!.type === type ? columns[i]! : retypeData(columns[i]!, type),
+  );
+  const batch = makeBatch(schema, new Struct(schema.fields), columns[0]!.length, typed);
+  assertChecked(batch);
+  return batch;
+}
+
+function widened(field: Field, column: Data): Field {
+  const { type } = column;
+  if (DataType.isDictionary(type)) return withDictionaryTypes(field, type.indices, type.dictionary);
+  const children: Field[] = field.type.children ?? [];
+  return withChildFields(
+    field,
+    children.map((child, i) => widened(child, column.children[i]!)),
+  );
+}

@@ -1,0 +1,67 @@
+/** Puts changes of a table's definition into the write set of a transaction of an embedded store (TB-1). */
+import { KhonsuError } from "../errors.ts";
+import { type Operation, WriteEntry } from "../isolation/write-set.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import { applyTableChange, type TableChange } from "../table-rules/table-change.ts";
+import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+import { MergeOperation } from "../transaction/merge-operation.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { noteRowRead } from "./row-names.ts";
+import { visibleValue, wholeBaseline } from "./row-writes.ts";
+import { RowsOperation } from "./rows-operation.ts";
+
+/**
+ * A value with the columns and the definition that the key has for the transaction. Its rows may lack the
+ * transaction's own changes, and it does not count as read.
+ */
+export function definingValue(state: TransactionState, key: string): StoredValue | undefined {
+  const operation = state.entry(key)?.operation;
+  if (operation?.kind === "put") return operation.value;
+  if (operation?.kind === "delete") return undefined;
+  const visible = visibleValue(state, key);
+  return operation instanceof MergeOperation ? operation.mergeThroughDefinition(visible) : visible;
+}
+
+/**
+ * @throws KhonsuError as `applyTableChange`; `KHONSU_STORAGE_FORMAT` if the storage keeps no definitions. A
+ *   duplicate in a new key or unique index is found by the commit, or by an earlier use of the table.
+ */
+export function changeDefinition(state: TransactionState, key: string, change: TableChange): void {
+  const { host } = state;
+  if (!host.takesDefinitions) {
+    const why = "the storage does not set takesDefinitions";
+    throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
+  }
+  const former = state.entry(key);
+  const own = former?.operation;
+  const isMerged = own instanceof MergeOperation || own instanceof RowsOperation;
+  const before = definingValue(state, key) ?? (isMerged ? own.merge(undefined) : undefined);
+  const after = applyTableChange(before, change, key);
+  if (after === before) {
+    noteRowRead(state, key, undefined);
+    return;
+  }
+  host.hasTables = host.hasDefinitions = true;
+  let operation: Operation<StoredValue>;
+  if (own?.kind === "put" || own?.kind === "delete") {
+    operation = { kind: "put", value: after.verify(key) };
+  } else {
+    const steps = own instanceof RowsOperation ? MergeOperation.ofChanges(key, own) : own;
+    operation = MergeOperation.withDefinition(
+      key,
+      steps instanceof MergeOperation ? steps : undefined,
+      change,
+    );
+  }
+  // A change of the definition alone applies to whatever rows are committed by then (TB-13).
+  const entry = new WriteEntry<StoredValue, ConflictPolicy>(
+    key,
+    operation,
+    former?.expected,
+    former?.policy ?? { ...state.policy, onConflict: "replace" },
+  );
+  entry.baseline = own instanceof RowsOperation ? wholeBaseline(state, key, former) : former?.baseline;
+  entry.isReadBack = former?.isReadBack === true;
+  entry.ownsDefinition = true;
+  state.writes.set(entry);
+}

@@ -1,0 +1,109 @@
+/** Reads ranges of a table for a transaction of an embedded store, and records what they depend on (TB-8). */
+import type { Rows } from "../table/rows.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import { type IndexQuery, type IndexRange, rangeRead } from "../table-index/index-range.ts";
+import { definitionOf } from "../table-rules/table-writes.ts";
+import { MergeOperation } from "../transaction/merge-operation.ts";
+import { readCommitted, readOwn } from "../transaction/reads.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { definingValue } from "./definition-writes.ts";
+import { namesOfRange } from "./index-names.ts";
+import type { RangeAccess, Selection } from "./range-reads.ts";
+import { tableBy } from "./row-access.ts";
+import { noteRowRead } from "./row-names.ts";
+import { visibleValue } from "./row-writes.ts";
+import { RowsOperation } from "./rows-operation.ts";
+import { headOf, type TableHead } from "./table-head.ts";
+
+const NO_KEYS: readonly string[] = [];
+
+export class EmbeddedRanges implements RangeAccess {
+  readonly #state: TransactionState;
+  readonly #name: string;
+  readonly #keyColumn: string;
+
+  /** @param keyColumn the order of a table that is not declared */
+  constructor(state: TransactionState, name: string, keyColumn: string) {
+    this.#state = state;
+    this.#name = name;
+    this.#keyColumn = keyColumn;
+  }
+
+  /**
+   * The read that follows records the dependency. Without a table none follows, so its absence is recorded.
+   */
+  head(): TableHead | undefined {
+    return headOf(definingValue(this.#state, this.#name) ?? this.#view());
+  }
+
+  select(query: IndexQuery): Selection | undefined {
+    const table = this.#table();
+    if (table === undefined) return undefined;
+    const { indexes } = table;
+    const places = indexes.select(query, this.#name);
+    if (query.limit === 0 || !this.#isTrackedByRange()) return { table, places };
+    const last = places.length === query.limit ? places.at(-1) : undefined;
+    const end =
+      last === undefined ? undefined : indexes.entryAt(indexes.numberOf(query.index, this.#name), last);
+    this.#track(rangeRead(query, end));
+    const own = this.#state.entry(this.#name)?.operation;
+    const isReadCommitted = this.#state.active.level === "read-committed";
+    if (!(own instanceof RowsOperation) && !isReadCommitted) return { table, places };
+    for (const place of places) {
+      const key = table.keyAt(place)!;
+      const isOwn = own instanceof RowsOperation && own.readBack(key) !== undefined;
+      // A later write of the row is based on this read (RW-11).
+      if (isReadCommitted && !isOwn) noteRowRead(this.#state, this.#name, key);
+    }
+    return { table, places };
+  }
+
+  count(range: IndexRange): number {
+    const count = this.#table()?.indexes.count(range, this.#name) ?? 0;
+    if (this.#isTrackedByRange()) this.#track(range);
+    return count;
+  }
+
+  #table(): Rows | undefined {
+    const value = this.#view();
+    return (
+      value &&
+      (definitionOf(value) === undefined ? tableBy(value, this.#keyColumn, this.#name) : (value as Rows))
+    );
+  }
+
+  /** The table with the transaction's own writes. Unless ranges are tracked, all of it counts as read. */
+  #view(): StoredValue | undefined {
+    const state = this.#state;
+    const entry = state.entry(this.#name);
+    const operation = entry?.operation;
+    if (this.#isByRange()) {
+      const visible = visibleValue(state, this.#name);
+      return operation instanceof RowsOperation ? operation.viewOver(visible) : visible;
+    }
+    if (entry === undefined || operation!.kind === "ensure") return readCommitted(state, this.#name)?.value;
+    if (!(operation instanceof MergeOperation) || operation.lastChanges === undefined)
+      return readOwn(state, entry);
+    entry.isReadBack = true;
+    return operation.lastChanges.viewOver(
+      operation.mergeBeforeChanges(readCommitted(state, this.#name)?.value),
+    );
+  }
+
+  /** Only the commits of declared tables touch the names of index entries. */
+  #isByRange(): boolean {
+    const kind = this.#state.entry(this.#name)?.operation.kind;
+    const isByRow = kind === undefined || kind === "rows" || kind === "ensure";
+    return isByRow && definitionOf(visibleValue(this.#state, this.#name)) !== undefined;
+  }
+
+  #isTrackedByRange(): boolean {
+    return this.#state.active.reads !== undefined && this.#isByRange();
+  }
+
+  #track(range: IndexRange): void {
+    const { active, host } = this.#state;
+    noteRowRead(this.#state, this.#name, undefined);
+    host.manager.reads.trackRange(active, namesOfRange(this.#name, range), NO_KEYS);
+  }
+}

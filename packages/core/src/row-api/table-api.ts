@@ -1,0 +1,89 @@
+/** The types of `tx.table`, of its indexes and of `tx.describeTable`, for every kind of store. */
+import type { DataType } from "apache-arrow";
+import type { MaybePromise } from "../transaction/promise.ts";
+
+/** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
+export type RowChanges<R extends object, K extends keyof R> = {
+  [N in Exclude<keyof R, K>]?: R[N] | undefined;
+};
+
+/** A row in which optional columns may be left out. They become null. */
+export type NewRow<R extends object> = {
+  [N in keyof R as null extends R[N] ? never : N]: R[N];
+} & { [N in keyof R as null extends R[N] ? N : never]?: R[N] | undefined };
+
+/**
+ * A range of an index. Each list has values of the indexed columns, from the first one on. The conditions
+ * that are given all apply.
+ */
+export interface RangeOptions {
+  /** Rows that start with these values. */
+  readonly prefix?: readonly unknown[] | undefined;
+  /** The lower bound, inclusive. */
+  readonly from?: readonly unknown[] | undefined;
+  /** The upper bound, exclusive. */
+  readonly to?: readonly unknown[] | undefined;
+}
+
+export interface PageOptions extends RangeOptions {
+  /** From the last row of the range to the first. Default: false. */
+  readonly reverse?: boolean | undefined;
+  /** The largest number of rows. Default: no limit. */
+  readonly limit?: number | undefined;
+  /** The cursor of the previous page. */
+  readonly after?: string | undefined;
+}
+
+export interface Page<R> {
+  readonly rows: R[];
+  /** Pass it as `after` for the next page. Undefined if the page has fewer rows than `limit`. */
+  readonly cursor: string | undefined;
+}
+
+/** The rows of a table in the order of one index. */
+export interface IndexContext<R extends object> {
+  /** The first row with this value, or these values for an index of several columns. */
+  get(value: unknown): MaybePromise<R | undefined>;
+  page(options?: PageOptions): MaybePromise<Page<R>>;
+  count(range?: RangeOptions): MaybePromise<number>;
+  /** Deletes the rows in the range, and returns their number. */
+  delete(range: RangeOptions): MaybePromise<number>;
+}
+
+/**
+ * The rows of a table by their keys. A body that awaits the results it uses runs in every kind of store.
+ * Operations take effect in the order of their calls, and the commit waits for those that were not awaited.
+ */
+export interface RowTableContext<R extends object, K extends keyof R, Key = R[K], I extends string = string> {
+  /** The row with this key; undefined if it is not there. */
+  get(key: Key): MaybePromise<R | undefined>;
+  /** All rows as of now. */
+  rows(): MaybePromise<Iterable<R>>;
+  /** Adds the row. Fails with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken. */
+  insert(row: R | NewRow<R>): MaybePromise<void>;
+  /** Adds the row, or replaces the one with its key. */
+  upsert(row: R | NewRow<R>): void;
+  /** Changes some columns of a row, and returns whether the row was there. */
+  update(key: Key, changes: RowChanges<R, K>): MaybePromise<boolean>;
+  /** Deletes the row with this key, which need not be there. */
+  delete(key: Key): MaybePromise<void>;
+  /** Rows in the order of their keys. */
+  page(options?: PageOptions): MaybePromise<Page<R>>;
+  /** The number of rows in a range of keys. Default: all. */
+  count(range?: RangeOptions): MaybePromise<number>;
+  /** Deletes the rows in a range of keys, and returns their number. */
+  deleteRange(range: RangeOptions): MaybePromise<number>;
+  /** A secondary index of the table. */
+  by(index: I): IndexContext<R>;
+}
+
+/** What `describeTable` gives. */
+export interface TableDescription {
+  readonly columns: readonly { readonly name: string; readonly type: DataType; readonly nullable: boolean }[];
+  /** The primary key. Without a definition: the column by which rows were last changed, if any. */
+  readonly key: readonly string[];
+  readonly indexes: Readonly<Record<string, { readonly on: readonly string[]; readonly unique: boolean }>>;
+  readonly rowCount: number;
+  /** Whether the table has a stored definition. */
+  readonly isDeclared: boolean;
+}

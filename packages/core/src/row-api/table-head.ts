@@ -1,0 +1,84 @@
+/** What a transaction knows of a table without its rows, and the row type that follows from it. */
+import { Field, Schema } from "apache-arrow";
+import { declaredSchema } from "../arrow/index-types.ts";
+import { KhonsuError } from "../errors.ts";
+import { columnsOfKey } from "../row-codec/composite-key.ts";
+import type { Row } from "../row-codec/row-codec.ts";
+import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { keyColumnOf } from "../table/rows-by-key.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import { definitionOf } from "../table-rules/table-writes.ts";
+import type { TableDescription } from "./table-api.ts";
+
+/** @internal */
+export interface TableHead {
+  readonly schema: Schema;
+  readonly definition: TableDefinition | undefined;
+  /** The key of the definition, or else the column by which rows were last changed. */
+  readonly keyColumn: string | undefined;
+}
+
+/** @internal */
+export function headOf(value: StoredValue | undefined): TableHead | undefined {
+  return value && { schema: value.schema, definition: definitionOf(value), keyColumn: keyColumnOf(value) };
+}
+
+/** @internal */
+export function describeTable(
+  { schema, definition, keyColumn }: TableHead,
+  rowCount: number,
+): TableDescription {
+  const indexes = (definition?.indexes ?? []).map(({ name, on, unique }) => [name, { on: [...on], unique }]);
+  const key = definition === undefined ? (keyColumn === undefined ? [] : [keyColumn]) : [...definition.key];
+  const isNullable = (name: string) => definition === undefined || !key.includes(name);
+  return {
+    columns: declaredSchema(schema).fields.map(({ name, type, nullable }) => ({
+      name,
+      type,
+      nullable: nullable && isNullable(name),
+    })),
+    key,
+    indexes: Object.fromEntries(indexes),
+    rowCount,
+    isDeclared: definition !== undefined,
+  };
+}
+
+const knownTypes = new WeakMap<Schema, SomeRowType<Row>>();
+
+/**
+ * The row type of `tx.table(name)`.
+ *
+ * @internal
+ * @param defaultKey the store's `keyColumn`, for a table that was never changed by key
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING` if the table is absent or has no key
+ */
+export function rowTypeOf(
+  name: string,
+  head: TableHead | undefined,
+  defaultKey: string | undefined,
+): SomeRowType<Row> {
+  const table = JSON.stringify(name);
+  if (head === undefined) {
+    throw new KhonsuError(
+      "KHONSU_KEY_COLUMN_MISSING",
+      `Cannot use ${table} without a row type: there is no such table`,
+    );
+  }
+  const { schema, keyColumn = schema.fields.find((field) => field.name === defaultKey)?.name } = head;
+  if (keyColumn === undefined) {
+    const message = `Cannot use ${table} without a row type: it has no key. Call defineTable(${table}, { key })`;
+    throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", message);
+  }
+  let type = knownTypes.get(schema);
+  if (type?.keyColumn !== keyColumn) {
+    const key = head.definition === undefined ? [keyColumn] : columnsOfKey(keyColumn);
+    const fields = declaredSchema(schema).fields.map((field) =>
+      key.includes(field.name) ? new Field(field.name, field.type, false, field.metadata) : field,
+    );
+    type = new RowType<Row, string, unknown>(new Schema(fields), key.length === 1 ? keyColumn : key);
+    knownTypes.set(schema, type);
+  }
+  return type;
+}

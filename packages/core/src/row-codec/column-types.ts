@@ -1,0 +1,177 @@
+/**
+ * Column types for `rowType` whose values are everyday JavaScript values, and the TypeScript types of rows.
+ */
+import {
+  type DataType,
+  Decimal,
+  type Dictionary,
+  Field,
+  FixedSizeList,
+  Float32,
+  type LargeList,
+  List,
+  type Map_,
+  Struct,
+  TimestampMillisecond,
+} from "apache-arrow";
+import { KhonsuError } from "../errors.ts";
+
+/** An Arrow type whose values a row holds as `T`. */
+export interface ColumnType<T = unknown> {
+  readonly arrowType: DataType;
+  /** The plain value of `arrowType`. It throws a `TypeError` that says what the column holds. */
+  toStored(value: T): unknown;
+  fromStored(value: unknown): T;
+}
+
+/** A column that may hold null. */
+export interface OptionalColumn<T extends DataType | ColumnType = DataType> {
+  readonly optional: T;
+}
+
+export type Column = DataType | ColumnType | OptionalColumn<DataType | ColumnType>;
+
+export type Columns = Readonly<Record<string, Column>>;
+
+/** The value that a row has for a column. */
+export type ValueOf<C> =
+  C extends OptionalColumn<infer T>
+    ? ValueOf<T> | null
+    : C extends ColumnType<infer T>
+      ? T
+      : C extends DataType
+        ? PlainValue<C>
+        : never;
+
+/** The value of a bare Arrow type. Arrow's types do not tell whether children are nullable. */
+export type PlainValue<T extends DataType> = 0 extends 1 & T["TValue"]
+  ? T["TValue"]
+  : T extends Dictionary<infer V>
+    ? PlainValue<V>
+    : T extends List<infer I> | LargeList<infer I> | FixedSizeList<infer I>
+      ? (PlainValue<I> | null)[]
+      : T extends Map_<infer K, infer V>
+        ? Map<PlainValue<K>, PlainValue<V> | null>
+        : T extends Struct<infer F>
+          ? { [N in keyof F]: PlainValue<F[N]> | null }
+          : T["TValue"];
+
+/** Marks a column of `rowType`, an item of `list` or a field of `struct` that may hold null. */
+export function optional<T extends DataType | ColumnType>(type: T): OptionalColumn<T> {
+  return { optional: type };
+}
+
+/** A `Date`, stored as a timestamp in milliseconds. */
+export function date(): ColumnType<Date> {
+  return {
+    arrowType: new TimestampMillisecond(),
+    toStored: (value) => {
+      if (value instanceof Date && !Number.isNaN(value.getTime())) return value.getTime();
+      throw new TypeError("it holds valid instances of Date");
+    },
+    fromStored: (value) => new Date(value as number),
+  };
+}
+
+const DECIMAL_DIGITS_MAX = 38;
+
+/**
+ * An exact decimal number as a string, such as "10.50". A value with more digits than fit is refused.
+ *
+ * @param precision all digits, from 1 to 38
+ * @param scale the digits after the point
+ */
+export function decimal(precision: number, scale = 0): ColumnType<string> {
+  const isWhole = Number.isInteger(precision) && Number.isInteger(scale);
+  if (!isWhole || precision < 1 || precision > DECIMAL_DIGITS_MAX || scale < 0 || scale > precision) {
+    const why = `precision is from 1 to ${DECIMAL_DIGITS_MAX}, and scale from 0 to the precision`;
+    throw new KhonsuError("KHONSU_INVALID_OPTION", `Cannot make decimal(${precision}, ${scale}): ${why}`);
+  }
+  return {
+    arrowType: new Decimal(scale, precision, 128),
+    toStored: (value) => {
+      const parts = typeof value === "string" ? /^([+-]?)(?=\.?\d)0*(\d*)(?:\.(\d*))?$/.exec(value) : null;
+      const [, sign = "", whole = "", fraction = ""] = parts ?? [];
+      if (parts === null || whole.length > precision - scale || /[1-9]/.test(fraction.slice(scale))) {
+        const digits = `${precision - scale} digits before the point and ${scale} after it`;
+        throw new TypeError(`it holds decimal numbers as strings, with up to ${digits}`);
+      }
+      const units = BigInt(`${sign}0${whole}${fraction.slice(0, scale).padEnd(scale, "0")}`);
+      return new Uint32Array(BigInt64Array.of(units, units >> 64n).buffer);
+    },
+    fromStored: (value) => {
+      const units = integerOfWords(value as Uint32Array);
+      const digits = String(units < 0n ? -units : units).padStart(scale + 1, "0");
+      const point = digits.length - scale;
+      return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
+    },
+  };
+}
+
+/** The signed integer in little-endian words. */
+export function integerOfWords(words: Uint32Array): bigint {
+  const unsigned = words.reduceRight((sum, word) => (sum << 32n) | BigInt(word), 0n);
+  return BigInt.asIntN(32 * words.length, unsigned);
+}
+
+/** An array of any length. */
+export function list<const C extends Column>(item: C): ColumnType<ValueOf<C>[]> {
+  const { field, type } = describeColumn("item", item);
+  return {
+    arrowType: new List(field),
+    toStored: (value) => (Array.isArray(value) ? value.map((each) => toStored(type, each)) : value),
+    fromStored: (value) => (value as unknown[]).map((each) => fromStored(type, each) as ValueOf<C>),
+  };
+}
+
+/** An object with these fields. */
+export function struct<const C extends Columns>(
+  fields: C,
+): ColumnType<{ -readonly [N in keyof C]: ValueOf<C[N]> }> {
+  const described = Object.entries(fields).map(([name, column]) => describeColumn(name, column));
+  const convert = (value: unknown, each: typeof toStored) => {
+    if (typeof value !== "object" || Array.isArray(value)) return value;
+    const copy: Record<string, unknown> = { ...value };
+    for (const { field, type } of described) copy[field.name] = each(type, copy[field.name]);
+    return copy;
+  };
+  return {
+    arrowType: new Struct(described.map(({ field }) => field)),
+    toStored: (value) => convert(value, toStored),
+    fromStored: (value) => convert(value, fromStored) as never,
+  };
+}
+
+/** A `Float32Array` of this length, such as an embedding. */
+export function vector(length: number): ColumnType<Float32Array> {
+  if (!Number.isInteger(length) || length < 1) {
+    throw new KhonsuError(
+      "KHONSU_INVALID_OPTION",
+      `The length of a vector is a whole number from 1: ${length}`,
+    );
+  }
+  return {
+    arrowType: new FixedSizeList(length, new Field("item", new Float32(), false)),
+    toStored: (value) => value,
+    fromStored: (value) => Float32Array.from(value as (number | null)[], (item) => item ?? Number.NaN),
+  };
+}
+
+/** The Arrow field of a column, and its conversions unless it is a bare Arrow type. */
+export function describeColumn(
+  name: string,
+  column: Column,
+): { readonly field: Field; readonly type: ColumnType | undefined } {
+  const isOptional = "optional" in column;
+  const inner = isOptional ? column.optional : column;
+  const type = "arrowType" in inner ? inner : undefined;
+  return { field: new Field(name, type?.arrowType ?? (inner as DataType), isOptional), type };
+}
+
+export function toStored(type: ColumnType | undefined, value: unknown): unknown {
+  return type === undefined || value === null || value === undefined ? value : type.toStored(value);
+}
+
+export function fromStored(type: ColumnType | undefined, value: unknown): unknown {
+  return type === undefined || value === null ? value : type.fromStored(value);
+}

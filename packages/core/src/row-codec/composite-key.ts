@@ -1,0 +1,37 @@
+/**
+ * Keys of several columns. Wherever a key column is named, such a key has the names of its columns joined by
+ * a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
+ */
+import type { KeyValue } from "../arrow/key-value.ts";
+
+const SEPARATOR = "\u001f";
+
+export function keyNameOf(columns: readonly string[]): string {
+  return columns.join(SEPARATOR);
+}
+
+export function columnsOfKey(keyName: string): string[] {
+  return keyName.split(SEPARATOR);
+}
+
+/** Null if a part is null. Each part has its length in front, so different parts give different keys. */
+export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
+  let key = "";
+  for (const part of parts) {
+    if (part === null) return null;
+    const text = String(part);
+    key += `${text.length}:${text}`;
+  }
+  return key;
+}
+
+/** The parts of a joined key, as text. */
+export function splitKey(key: string): string[] {
+  const parts: string[] = [];
+  for (let at = 0; at < key.length; ) {
+    const start = key.indexOf(":", at) + 1;
+    at = start + Number(key.slice(at, start - 1));
+    parts.push(key.slice(start, at));
+  }
+  return parts;
+}

@@ -1,0 +1,322 @@
+/**
+ * Writes and reads the plain values of columns that are not flat. A list is an array, a struct an object and
+ * a map a `Map`. A dictionary, a view and a union give the value that they hold.
+ */
+import {
+  Binary,
+  Data,
+  DataType,
+  type Dictionary,
+  Field,
+  type FixedSizeList,
+  type Union,
+  Utf8,
+  Vector,
+} from "apache-arrow";
+import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { newArray } from "../arrow/build-data.ts";
+import { indexTypeFor, withDictionaryTypes } from "../arrow/index-types.ts";
+import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
+import { nullColumn } from "../arrow/null-column.ts";
+import { KhonsuError } from "../errors.ts";
+import type { ColumnCodec } from "./column-codec.ts";
+
+type CodecOf = (field: Field) => ColumnCodec;
+
+/** The part of a codec that depends on the layout. Nulls arrive as null or undefined. */
+interface Layout {
+  write(values: readonly unknown[]): Data;
+  /** The row is not null. */
+  read(column: Data, row: number): unknown;
+  isExact(value: unknown): boolean;
+}
+
+const isNull = (value: unknown): boolean => value === null || value === undefined;
+
+/** @param codecOf makes the codec of a child */
+export function nestedCodec(field: Field, codecOf: CodecOf): ColumnCodec {
+  const layout = layoutFor(field, codecOf);
+  const hasValidity = !DataType.isUnion(field.type) && !DataType.isNull(field.type);
+  const write = (values: readonly unknown[]): Data => {
+    if (!field.nullable && values.some(isNull)) throw invalid(field, "it is not nullable");
+    return layout.write(values);
+  };
+  const read = (column: Data, row: number) =>
+    hasValidity && isNullAt(column, row) ? null : layout.read(column, row);
+  return {
+    isVariable: true,
+    keep: (value) => read(write([value]), 0),
+    write,
+    read,
+    isExact: (value) => value === null || layout.isExact(value),
+  };
+}
+
+function layoutFor(field: Field, codecOf: CodecOf): Layout {
+  // The children of a null row are null too, so each layout checks the nulls of its children itself.
+  const inner = (child: Field) => codecOf(new Field(`${field.name}.${child.name}`, child.type, true));
+  const children: Field[] = field.type.children ?? [];
+  switch (layoutOf(field.type)) {
+    case "null":
+      return nulls(field);
+    case "view":
+      return views(
+        field,
+        codecOf(new Field(field.name, DataType.isUtf8View(field.type) ? new Utf8() : new Binary(), true)),
+      );
+    case "dictionary":
+      return dictionaries(field, codecOf(new Field(field.name, (field.type as Dictionary).dictionary, true)));
+    case "struct":
+      return structs(field, children.map(inner));
+    case "list":
+    case "fixed-size-list":
+      return DataType.isMap(field.type)
+        ? maps(field, inner(children[0]!))
+        : lists(field, inner(children[0]!));
+    default:
+      return unions(field, children.map(inner));
+  }
+}
+
+function nulls(field: Field): Layout {
+  return {
+    write: (values) => {
+      if (!values.every(isNull)) throw invalid(field, "it holds only null");
+      return nullColumn(field.type, values.length);
+    },
+    read: () => null,
+    isExact: () => true,
+  };
+}
+
+const VIEW_BYTES = 16;
+const INLINE_BYTES = 12;
+
+/** @param bytes the codec of the same values with offsets */
+function views(field: Field, bytes: ColumnCodec): Layout {
+  const decoder = DataType.isUtf8View(field.type) ? new TextDecoder("utf-8", { ignoreBOM: true }) : undefined;
+  return {
+    write: (values) => {
+      const { valueOffsets, values: content } = bytes.write(values);
+      const headers = new Uint8Array(values.length * VIEW_BYTES);
+      const numbers = new DataView(headers.buffer);
+      for (let row = 0, at = 0; row < values.length; row++, at += VIEW_BYTES) {
+        const [from, to] = [valueOffsets[row], valueOffsets[row + 1]];
+        numbers.setInt32(at, to - from, true);
+        headers.set(content.subarray(from, to - from > INLINE_BYTES ? from + 4 : to), at + 4);
+        if (to - from > INLINE_BYTES) numbers.setInt32(at + 12, from, true);
+      }
+      const { nullCount, bitmap } = validityOf(values);
+      const buffers = [undefined, headers, bitmap] as never;
+      return new Data(field.type, 0, values.length, nullCount, buffers, [], undefined, [content]);
+    },
+    read: ({ values, variadicBuffers }, row) => {
+      const at = row * VIEW_BYTES;
+      const numbers = new DataView(values.buffer, values.byteOffset + at, VIEW_BYTES);
+      const [size, buffer, from] = [0, 8, 12].map((offset) => numbers.getInt32(offset, true)) as [
+        number,
+        number,
+        number,
+      ];
+      const content: Uint8Array =
+        size <= INLINE_BYTES
+          ? values.subarray(at + 4, at + 4 + size)
+          : variadicBuffers[buffer]!.subarray(from, from + size);
+      return decoder === undefined ? new Uint8Array(content) : decoder.decode(content);
+    },
+    isExact: bytes.isExact,
+  };
+}
+
+function dictionaries(field: Field, entries: ColumnCodec): Layout {
+  return {
+    write: (values) => {
+      const distinct: unknown[] = [];
+      const known = new Map<unknown, number>();
+      const positions = values.map((value) => {
+        if (isNull(value)) return 0;
+        // A `Map` takes -0 for 0.
+        const identity = Object.is(value, -0) ? known : value;
+        if (!known.has(identity)) known.set(identity, distinct.push(value) - 1);
+        return known.get(identity)!;
+      });
+      const dictionary = entries.write(distinct);
+      const indices = indexTypeFor((field.type as Dictionary).indices, distinct.length);
+      const array = newArray(indices, values.length);
+      for (const [row, at] of positions.entries())
+        array[row] = (indices.bitWidth > 32 ? BigInt(at) : at) as never;
+      const { type } = withDictionaryTypes(field, indices, dictionary.type);
+      return build(type, values, undefined, array, [], new Vector([dictionary]));
+    },
+    read: (column, row) => {
+      let index = Number(column.values[row]);
+      for (const part of column.dictionary!.data) {
+        if (index < part.length) return owned(entries.read(part, index));
+        index -= part.length;
+      }
+      return null;
+    },
+    isExact: entries.isExact,
+  };
+}
+
+function structs(field: Field, codecs: readonly ColumnCodec[]): Layout {
+  const children: Field[] = field.type.children;
+  const names = children.map(({ name }) => name);
+  const check = (value: unknown) => {
+    if (typeof value !== "object" || Array.isArray(value)) throw invalid(field, "it holds objects");
+    const unknown = Object.keys(value!).find((name) => !names.includes(name));
+    if (unknown !== undefined) throw invalid(field, `it has no field ${JSON.stringify(unknown)}`);
+    const absent = children.find(({ name, nullable }) => !nullable && isNull(at(value, name)));
+    if (absent !== undefined)
+      throw invalid(field, `its field ${JSON.stringify(absent.name)} is not nullable`);
+  };
+  const at = (value: unknown, name: string) =>
+    isNull(value) ? null : (value as Record<string, unknown>)[name];
+  return {
+    write: (values) => {
+      for (const value of values) if (!isNull(value)) check(value);
+      const columns = codecs.map((codec, i) => codec.write(values.map((value) => at(value, names[i]!))));
+      return build(field.type, values, undefined, undefined, columns);
+    },
+    read: (column, row) =>
+      Object.fromEntries(codecs.map((codec, i) => [names[i], owned(codec.read(column.children[i]!, row))])),
+    isExact: (value) => codecs.every((codec, i) => codec.isExact(at(value, names[i]!))),
+  };
+}
+
+function lists(field: Field, items: ColumnCodec): Layout {
+  const size = DataType.isFixedSizeList(field.type) ? (field.type as FixedSizeList).listSize : undefined;
+  const areItemsNullable: boolean = field.type.children[0].nullable;
+  const itemsOf = (value: unknown): readonly unknown[] => {
+    if (isNull(value)) return new Array(size ?? 0).fill(null);
+    const isList = Array.isArray(value) || (ArrayBuffer.isView(value) && !(value instanceof DataView));
+    if (!isList) throw invalid(field, "it holds arrays");
+    const list = Array.from(value as ArrayLike<unknown>);
+    if (list.length !== (size ?? list.length))
+      throw invalid(field, `it holds ${size} items, not ${list.length}`);
+    if (!areItemsNullable && list.some(isNull)) throw invalid(field, "its items are not nullable");
+    return list;
+  };
+  return {
+    write: (values) => {
+      const all: unknown[] = [];
+      const ends = [0];
+      for (const value of values) {
+        for (const item of itemsOf(value)) all.push(item);
+        ends.push(all.length);
+      }
+      const offsets = hasLargeOffsets(field.type) ? BigInt64Array.from(ends, BigInt) : Int32Array.from(ends);
+      return build(field.type, values, size === undefined ? offsets : undefined, undefined, [
+        items.write(all),
+      ]);
+    },
+    read: ({ children, valueOffsets }, row) => {
+      const from = size === undefined ? Number(valueOffsets[row]) : row * size;
+      const list = new Array<unknown>(size ?? Number(valueOffsets[row + 1]) - from);
+      for (let i = 0; i < list.length; i++) list[i] = owned(items.read(children[0]!, from + i));
+      return list;
+    },
+    isExact: (value) => (value as unknown[]).every(items.isExact),
+  };
+}
+
+function maps(field: Field, entries: ColumnCodec): Layout {
+  const [key, value] = (field.type.children[0].type.children as Field[]).map(({ name }) => name) as [
+    string,
+    string,
+  ];
+  const list = lists(field, entries);
+  const toEntries = (map: unknown) => {
+    if (isNull(map)) return null;
+    if (!(map instanceof Map)) throw invalid(field, "it holds instances of Map");
+    return Array.from(map, (entry) => ({ [key]: entry[0], [value]: entry[1] }));
+  };
+  return {
+    write: (values) => list.write(values.map(toEntries)),
+    read: (column, row) =>
+      new Map(
+        (list.read(column, row) as Record<string, unknown>[]).map((entry) => [entry[key], entry[value]]),
+      ),
+    // A `Map` cannot hold a key twice.
+    isExact: () => false,
+  };
+}
+
+/** A value goes into the first child that can hold it. */
+function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
+  const type = field.type as Union;
+  const isDense = layoutOf(type) === "dense-union";
+  const childFor = (value: unknown): number => {
+    const child = codecs.findIndex((codec) => accepts(codec, value));
+    if (child < 0) throw invalid(field, "no member of its union can hold the value");
+    return child;
+  };
+  return {
+    write: (values) => {
+      const chosen = values.map(childFor);
+      const parts = codecs.map((): unknown[] => (isDense ? [] : new Array(values.length).fill(null)));
+      const offsets = Int32Array.from(chosen, (child, row) => {
+        if (isDense) return parts[child]!.push(values[row]) - 1;
+        parts[child]![row] = values[row];
+        return row;
+      });
+      const typeIds = Int8Array.from(chosen, (child) => type.typeIds[child]!);
+      const buffers = [isDense ? offsets : undefined, undefined, undefined, typeIds] as never;
+      return new Data(
+        type,
+        0,
+        values.length,
+        0,
+        buffers,
+        codecs.map((codec, i) => codec.write(parts[i]!)),
+      );
+    },
+    read: (column, row) => {
+      const child = type.typeIdToChildIndex[column.typeIds[row]]!;
+      return owned(codecs[child]!.read(column.children[child]!, isDense ? column.valueOffsets[row] : row));
+    },
+    // The value does not tell which child held it.
+    isExact: () => false,
+  };
+}
+
+function accepts(codec: ColumnCodec, value: unknown): boolean {
+  try {
+    codec.keep(value);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** A flat codec returns views of the column, which a caller must not be able to change. */
+function owned(value: unknown): unknown {
+  return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
+}
+
+function validityOf(values: readonly unknown[]): { readonly nullCount: number; readonly bitmap: Uint8Array } {
+  const bitmap = newBitmap(values.length);
+  let nullCount = 0;
+  for (let row = 0; row < values.length; row++) {
+    if (isNull(values[row])) nullCount++;
+    else setBit(bitmap, row);
+  }
+  return { nullCount, bitmap: nullCount === 0 ? new Uint8Array(0) : bitmap };
+}
+
+function build(
+  type: DataType,
+  values: readonly unknown[],
+  offsets: unknown,
+  data: unknown,
+  children: Data[],
+  dictionary?: Vector,
+): Data {
+  const { nullCount, bitmap } = validityOf(values);
+  return new Data(type, 0, values.length, nullCount, [offsets, data, bitmap] as never, children, dictionary);
+}
+
+function invalid({ name }: Field, why: string): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(name)}: ${why}`);
+}

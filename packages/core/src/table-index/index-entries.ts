@@ -1,0 +1,79 @@
+/**
+ * Reads the entries of an index from the rows of one version of a table. Entries are never stored (TB-11).
+ */
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
+import type { IndexDefinition } from "../table/definition.ts";
+import type { Contents } from "../table/table-contents.ts";
+import type { Entries } from "./index-tree.ts";
+import { compareValues, plainSortReader, type SortReader, type SortValue, sortReader } from "./sort-value.ts";
+
+interface IndexColumn {
+  readonly name: string;
+  readonly position: number;
+  readonly read: SortReader;
+  readonly readPlain: (value: unknown) => SortValue;
+}
+
+/** An index over the columns of a schema. */
+export class IndexPlan {
+  readonly definition: IndexDefinition;
+  /** The indexed columns, and then the other columns of the key, which break ties (TB-9). */
+  readonly columns: readonly IndexColumn[];
+
+  constructor(schema: Schema, key: readonly string[], definition: IndexDefinition) {
+    this.definition = definition;
+    this.columns = entryColumns(key, definition.on).map((name) => {
+      const position = schema.fields.findIndex((field) => field.name === name);
+      const read = sortReader(schema.fields[position]!.type);
+      return { name, position, read, readPlain: plainSortReader(schema, position) };
+    });
+  }
+}
+
+export function entryColumns(key: readonly string[], on: readonly string[]): string[] {
+  return [...on, ...key.filter((name) => !on.includes(name))];
+}
+
+export class IndexEntries implements Entries {
+  readonly #columns: readonly IndexColumn[];
+  readonly #contents: Contents;
+  readonly #chunkBits: number;
+
+  constructor({ columns }: IndexPlan, contents: Contents, chunkBits: number) {
+    this.#columns = columns;
+    this.#contents = contents;
+    this.#chunkBits = chunkBits;
+  }
+
+  at(place: number): SortValue[] {
+    const entry = new Array<SortValue>(this.#columns.length);
+    for (let i = 0; i < entry.length; i++) entry[i] = this.valueAt(place, i);
+    return entry;
+  }
+
+  compare(place: number, values: readonly SortValue[]): number {
+    for (let i = 0; i < values.length && i < this.#columns.length; i++) {
+      const order = compareValues(this.valueAt(place, i), values[i]!);
+      if (order !== 0) return order;
+    }
+    return 0;
+  }
+
+  /** @param place has a row */
+  valueAt(place: number, part: number): SortValue {
+    const { name, position, read, readPlain } = this.#columns[part]!;
+    const { chunks, stamp } = this.#contents;
+    const chunk = chunks[place >>> this.#chunkBits]!;
+    const at = place & ((1 << this.#chunkBits) - 1);
+    const beside = chunk.besideAt(at, stamp);
+    if (beside !== undefined) {
+      const { source, row } = beside;
+      return row < 0
+        ? readPlain((source as KeptRow)[name])
+        : read((source as RecordBatch).data.children[position]!, row);
+    }
+    const older = chunk.olderNumber(at, position, stamp);
+    return older === undefined ? read(chunk.columns[position]!, chunk.indexOf(at)) : readPlain(older);
+  }
+}

@@ -1,0 +1,114 @@
+/** Ranges of an index, and their forms as conflict keys, cursors and messages. */
+import { KhonsuError } from "../errors.ts";
+import { comparePrefixes, orderedText, type SortValue } from "./sort-value.ts";
+
+/** The position before or after all entries that start with some values. */
+export interface Bound {
+  readonly values: readonly SortValue[];
+  readonly isAfter: boolean;
+}
+
+export interface IndexRange {
+  /** The name of a secondary index, or "" for the primary key. */
+  readonly index: string;
+  readonly low: Bound;
+  readonly high: Bound;
+}
+
+export interface IndexQuery extends IndexRange {
+  readonly isReverse: boolean;
+  /** The largest number of rows. It may be infinite. */
+  readonly limit: number;
+}
+
+export const FIRST: Bound = { values: [], isAfter: false };
+export const LAST: Bound = { values: [], isAfter: true };
+
+export function compareBounds(a: Bound, b: Bound): number {
+  const order = comparePrefixes(a.values, b.values);
+  if (order !== 0) return order;
+  if (a.values.length === b.values.length) return Number(a.isAfter) - Number(b.isAfter);
+  if (a.values.length < b.values.length) return a.isAfter ? 1 : -1;
+  return b.isAfter ? -1 : 1;
+}
+
+export function isBefore(entry: readonly SortValue[], bound: Bound): boolean {
+  const order = comparePrefixes(entry, bound.values);
+  return order < 0 || (order === 0 && bound.isAfter);
+}
+
+export function isInRange(entry: readonly SortValue[], { low, high }: IndexRange): boolean {
+  return !isBefore(entry, low) && isBefore(entry, high);
+}
+
+/** The part of the range that a page has read. It ends at the last row only if the page is full (TB-8). */
+export function rangeRead(query: IndexQuery, last: readonly SortValue[] | undefined): IndexRange {
+  const { index, low, high, isReverse } = query;
+  if (last === undefined) return { index, low, high };
+  const end = { values: last, isAfter: !isReverse };
+  return isReverse ? { index, low: end, high } : { index, low, high: end };
+}
+
+/** Entries and bounds of one index have the order of these strings. */
+export function orderedName(index: string, values: readonly SortValue[], isAfter = false): string {
+  let name = `${index.length}:${index}`;
+  for (const value of values) name += orderedText(value);
+  return isAfter ? `${name}\uffff` : name;
+}
+
+/** The values as JSON, which has no bigints and not all numbers. */
+function toJson(values: readonly SortValue[]): unknown[] {
+  return values.map((value) => {
+    if (typeof value === "bigint") return { integer: String(value) };
+    return typeof value === "number" && !Number.isFinite(value) ? { number: String(value) } : value;
+  });
+}
+
+/** @throws TypeError, SyntaxError if `toJson` cannot have made the list */
+function fromJson(values: unknown): SortValue[] {
+  return (values as unknown[]).map((value) => {
+    if (value === null || typeof value !== "object") return value as SortValue;
+    const { integer, number } = value as { integer?: string; number?: string };
+    return number === undefined ? BigInt(integer!) : Number(number);
+  });
+}
+
+/** A cursor holds the entry of the last row, so it stays valid when that row is gone (TB-9). */
+export function encodeCursor(index: string, entry: readonly SortValue[]): string {
+  const json = JSON.stringify([encodeURIComponent(index), ...toJson(entry)]);
+  return btoa(json).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_RANGE` unless it is a cursor of this index, with `length` values */
+export function decodeCursor(index: string, cursor: string, length: number): SortValue[] {
+  try {
+    const [name, ...values] = JSON.parse(atob(cursor.replaceAll("-", "+").replaceAll("_", "/")));
+    if (name === encodeURIComponent(index) && values.length === length) return fromJson(values);
+  } catch {
+    // Reported below.
+  }
+  throw new KhonsuError("KHONSU_INVALID_RANGE", "Cannot continue: after is not a cursor of this index");
+}
+
+export function encodeQuery({ index, low, high, isReverse, limit }: IndexQuery): string {
+  const bounds = [low, high].map(({ values, isAfter }) => [isAfter, toJson(values)]);
+  return JSON.stringify([index, ...bounds, isReverse, Number.isFinite(limit) ? limit : null]);
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_RANGE` if the text is not a result of `encodeQuery` */
+export function decodeQuery(text: string): IndexQuery {
+  try {
+    const [index, low, high, isReverse, limit] = JSON.parse(text);
+    const bound = ([isAfter, values]: unknown[]): Bound => ({
+      values: fromJson(values),
+      isAfter: isAfter === true,
+    });
+    if (typeof index === "string" && (limit === null || (Number.isInteger(limit) && limit >= 0))) {
+      const most = limit ?? Number.POSITIVE_INFINITY;
+      return { index, low: bound(low), high: bound(high), isReverse: isReverse === true, limit: most };
+    }
+  } catch {
+    // Reported below.
+  }
+  throw new KhonsuError("KHONSU_INVALID_RANGE", "Cannot read a range of an index: it is malformed");
+}

@@ -1,0 +1,90 @@
+/**
+ * The values of indexed columns as primitives that compare in DuckDB's ascending order (TB-10): text by its
+ * UTF-8 bytes, -0 equal to 0, NaN above all numbers, and null last.
+ */
+import { type Data, DataType, type Dictionary, Precision, type Schema } from "apache-arrow";
+import { isNullAt } from "../arrow/bitmap.ts";
+import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { integerOfWords } from "../row-codec/column-types.ts";
+import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
+
+/** As `KeyValue`, except that a decimal is its integer of units. */
+export type SortValue = KeyValue | null;
+
+export type SortReader = (column: Data, row: number) => SortValue;
+
+export function compareValues(a: SortValue, b: SortValue): number {
+  if (a === b) return 0;
+  if (a === null) return 1;
+  if (b === null) return -1;
+  if (a < b) return -1;
+  if (a > b) return 1;
+  return Number(Number.isNaN(a)) - Number(Number.isNaN(b));
+}
+
+/** Compares the values that both lists have. */
+export function comparePrefixes(a: readonly SortValue[], b: readonly SortValue[]): number {
+  for (let i = 0; i < a.length && i < b.length; i++) {
+    const order = compareValues(a[i]!, b[i]!);
+    if (order !== 0) return order;
+  }
+  return 0;
+}
+
+export function sortReader(type: DataType): SortReader {
+  if (DataType.isNull(type)) return () => null;
+  const read = valueReader(type);
+  return (column, row) => (isNullAt(column, row) ? null : read(column, row));
+}
+
+function valueReader(type: DataType): SortReader {
+  if (DataType.isDictionary(type)) {
+    const read = sortReader((type as Dictionary).dictionary);
+    return ({ dictionary, values }, row) => {
+      let index = Number(values[row]);
+      for (const part of dictionary!.data) {
+        if (index < part.length) return read(part, index);
+        index -= part.length;
+      }
+      return null;
+    };
+  }
+  if (DataType.isDecimal(type)) {
+    return ({ values, stride }, row) =>
+      integerKey(integerOfWords(values.subarray(row * stride, (row + 1) * stride)));
+  }
+  if (DataType.isUtf8(type)) {
+    return ({ values, valueOffsets }, row) => bytesKey(values, valueOffsets[row], valueOffsets[row + 1]);
+  }
+  const isFloat = DataType.isFloat(type) && type.precision !== Precision.HALF;
+  if (isFloat || (DataType.isInt(type) && type.bitWidth < 64)) return ({ values }, row) => values[row];
+  if (DataType.isInt(type) || DataType.isTimestamp(type)) return ({ values }, row) => integerKey(values[row]);
+  return (column, row) => keyReader(column)(row);
+}
+
+/** Gives the sort value of a plain value of a column. */
+export function plainSortReader(schema: Schema, position: number): (value: unknown) => SortValue {
+  const { type } = schema.fields[position]!;
+  const isKey = !DataType.isDecimal(DataType.isDictionary(type) ? type.dictionary : type);
+  if (isKey) return plainKeyReader(schema, position);
+  const [codec, read] = [codecsOf(schema)[position]!, sortReader(type)];
+  return (value) => (value === null ? null : read(codec.write([value]), 0));
+}
+
+const bits = new DataView(new ArrayBuffer(8));
+
+/** A string whose order among such strings is that of the values. No result is a prefix of another. */
+export function orderedText(value: SortValue): string {
+  if (value === null) return "\u0003";
+  if (typeof value === "string") return `\u0001${value.replaceAll("\u0000", "\u0000\u0100")}\u0000\u0000`;
+  const number = Number(value);
+  if (Number.isNaN(number)) return "\u0002";
+  bits.setFloat64(0, number + 0);
+  const mask = number < 0 ? 0xffff : 0;
+  const words = [0, 2, 4, 6].map((at) => bits.getUint16(at) ^ (at === 0 ? mask | 0x8000 : mask));
+  // Large integers that round to one number differ in what the rounding took away.
+  const rest = typeof value === "bigint" ? value - BigInt(number) : 0n;
+  const suffix =
+    rest === 0n ? "1" : `${rest < 0n ? 0 : 2}${BigInt.asUintN(256, rest).toString(16).padStart(64, "0")}`;
+  return `\u0001${String.fromCharCode(...words)}${suffix}`;
+}

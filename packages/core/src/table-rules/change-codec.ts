@@ -1,0 +1,59 @@
+/** A change of a definition as text and a batch without rows, for logs. */
+import { type RecordBatch, Schema } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import { nullColumn } from "../arrow/null-column.ts";
+import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
+import { isIndex, isNames, malformed, parseObject } from "../table/definition.ts";
+import type { TableChange } from "./table-change.ts";
+
+/** @internal */
+export interface EncodedChange {
+  readonly change: string;
+  /** The columns of a `define`, as a result of `encodeBatches`. Empty if it has none. */
+  readonly rows: Uint8Array;
+}
+
+/** @internal */
+export function encodeTableChange(change: TableChange): EncodedChange {
+  if (change.kind === "alter") return { change: JSON.stringify(change), rows: new Uint8Array(0) };
+  const { schema, ...rest } = change;
+  const rows = schema.fields.length === 0 ? new Uint8Array(0) : encodeBatches([emptyBatchOf(schema)]);
+  return { change: JSON.stringify(rest), rows };
+}
+
+/**
+ * @internal
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless it is a result of `encodeTableChange`
+ */
+export function decodeTableChange({ change, rows }: EncodedChange): TableChange {
+  const { kind, key, indexes, reusesNames, rename, drop, dropIndexes } = parseObject(change);
+  if (
+    kind === "define" &&
+    isNames(key) &&
+    key.length > 0 &&
+    Array.isArray(indexes) &&
+    indexes.every(isIndex)
+  ) {
+    const schema = rows.length === 0 ? new Schema([]) : decodeBatches(rows)[0]!.schema;
+    return { kind, schema, key, indexes, reusesNames: reusesNames === true };
+  }
+  const isPair = (pair: unknown): pair is [string, string] => isNames(pair) && pair.length === 2;
+  if (
+    kind === "alter" &&
+    Array.isArray(rename) &&
+    rename.every(isPair) &&
+    isNames(drop) &&
+    isNames(dropIndexes)
+  ) {
+    return { kind, rename, drop, dropIndexes };
+  }
+  throw malformed();
+}
+
+/** @internal */
+export function emptyBatchOf(schema: Schema): RecordBatch {
+  return batchOfColumns(
+    schema,
+    schema.fields.map(({ type }) => nullColumn(type, 0)),
+  );
+}

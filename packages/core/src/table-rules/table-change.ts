@@ -1,0 +1,216 @@
+/** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
+import { Field, Schema } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
+import { columnMismatch } from "../arrow/schema.ts";
+import { KhonsuError } from "../errors.ts";
+import { keyNameOf } from "../row-codec/composite-key.ts";
+import { haveSameValues } from "../row-codec/recode.ts";
+import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
+import { type IndexDefinition, isNames, type TableDefinition } from "../table/definition.ts";
+import { keyColumnIndex } from "../table/key-column.ts";
+import type { Rows } from "../table/rows.ts";
+import { type StoredValue, tableOver } from "../table/stored-value.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
+import { emptyBatchOf } from "./change-codec.ts";
+import { withOwnDictionaryIds } from "./dictionary-ids.ts";
+import { definitionOf, keyMismatch } from "./table-writes.ts";
+
+/** The options of `alterTable`. Indexes are dropped first, then columns are dropped, and then renamed. */
+export interface AlterOptions {
+  /** New names of columns, by their old names. */
+  readonly rename?: Readonly<Record<string, string>> | undefined;
+  /** Columns to remove. They must not be part of the key or of an index that stays. */
+  readonly drop?: readonly string[] | undefined;
+  readonly dropIndexes?: readonly string[] | undefined;
+}
+
+/** Creates the table, or adds the columns and indexes that it lacks. */
+export interface Define {
+  readonly kind: "define";
+  readonly schema: Schema;
+  readonly key: readonly string[];
+  readonly indexes: readonly IndexDefinition[];
+  /** Whether names that were dropped or renamed are added again, as an explicit SQL statement does. */
+  readonly reusesNames?: boolean | undefined;
+}
+
+export interface Alter {
+  readonly kind: "alter";
+  readonly rename: readonly (readonly [string, string])[];
+  readonly drop: readonly string[];
+  readonly dropIndexes: readonly string[];
+}
+
+export type TableChange = Define | Alter;
+
+/** What `defineTable` takes in place of a row type, for programs that learn the columns at run time. */
+export interface TableOptions {
+  /** Default: the columns that the table has. */
+  readonly schema?: Schema | undefined;
+  readonly key: string | readonly string[];
+  readonly indexes?: Readonly<Record<string, IndexOptions>> | undefined;
+  /** Adds a column or index even if `alterTable` dropped or renamed that name. Default: false. */
+  readonly reuseNames?: boolean | undefined;
+}
+
+/** The parts of a row type that define a table. */
+type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & { readonly keyColumns: readonly string[] };
+
+export function defineOf(type: DefiningType | TableOptions): Define {
+  const indexes = Object.entries(type.indexes ?? {}).map(([name, index]) => {
+    refuseUnknownOptions(`the index ${JSON.stringify(name)}`, index, ["on", "unique"]);
+    if (!isNames(index.on)) throw invalid(`the index ${JSON.stringify(name)} needs { on: [columns] }`);
+    return { name, on: [...index.on], unique: index.unique === true };
+  });
+  if ("keyColumns" in type) return { kind: "define", schema: type.schema, key: type.keyColumns, indexes };
+  refuseUnknownOptions("defineTable", type, ["schema", "key", "indexes", "reuseNames"]);
+  const key = typeof type.key === "string" ? [type.key] : type.key;
+  if (!isNames(key) || key.length === 0) throw invalid("key is a column, or an array of columns");
+  const schema = type.schema === undefined ? new Schema([]) : ownSchema(type.schema);
+  return { kind: "define", schema, key: [...key], indexes, reusesNames: type.reuseNames === true };
+}
+
+export function alterOf(options: AlterOptions): Alter {
+  refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes"]);
+  const { rename = {}, drop = [], dropIndexes = [] } = options;
+  const isRenaming = typeof rename === "object" && !Array.isArray(rename) && isNames(Object.values(rename));
+  if (!isRenaming || !isNames(drop) || !isNames(dropIndexes)) {
+    throw invalid("rename is an object of names, and drop and dropIndexes are arrays of names");
+  }
+  return { kind: "alter", rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
+}
+
+/**
+ * The table after the change: `base` itself if nothing is missing. The result has yet to pass `Rows.verify`,
+ * which builds its new indexes.
+ *
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`,
+ *   `KHONSU_INVALID_OPTION`
+ */
+export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
+  return change.kind === "define" ? define(base, change, key) : alter(base, change, key);
+}
+
+function define(base: StoredValue | undefined, change: Define, name: string): Rows {
+  const old = definitionOf(base);
+  const { retiredColumns = [], retiredIndexes = [] } = old ?? {};
+  const isRetired = (names: readonly string[], each: string) =>
+    change.reusesNames !== true && names.includes(each);
+  if (new Set(change.key).size < change.key.length) throw invalid("the key has a column twice");
+  if (old !== undefined && keyNameOf(old.key) !== keyNameOf(change.key))
+    throw keyMismatch(name, old.key, change.key);
+  const value = base ?? emptyBatch(change.schema, name);
+  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(change.key), name));
+  const added = addedFields(table, change.schema, name).filter(
+    (field) => !isRetired(retiredColumns, field.name),
+  );
+  for (const field of added) {
+    if (field.nullable || table.numRows === 0) continue;
+    throw refusal(
+      name,
+      `the new column ${JSON.stringify(field.name)} must be optional, since the table has rows`,
+    );
+  }
+  const fields = [...table.schema.fields, ...withOwnDictionaryIds(added, table.schema)];
+  const schema = added.length === 0 ? table.schema : new Schema(fields, table.schema.metadata);
+  const isGone = (column: string) =>
+    !fields.some((field) => field.name === column) && isRetired(retiredColumns, column);
+  if (new Set(change.indexes.map((index) => index.name)).size < change.indexes.length)
+    throw invalid("two indexes have one name");
+  const indexes = change.indexes.filter(
+    (index) =>
+      !isRetired(retiredIndexes, index.name) && !index.on.some(isGone) && isNewIndex(old, index, name),
+  );
+  for (const index of indexes) checkedIndex(schema, index.name, { on: index.on, unique: index.unique });
+  if (old !== undefined && added.length === 0 && indexes.length === 0) return table;
+  const definition: TableDefinition = {
+    key: change.key,
+    indexes: [...(old?.indexes ?? []), ...indexes],
+    retiredColumns: retiredColumns.filter((each) => !added.some((field) => field.name === each)),
+    retiredIndexes: retiredIndexes.filter((each) => !indexes.some((index) => index.name === each)),
+  };
+  if (added.length === 0) return table.declared(definition);
+  const sources = fields.map((_, i) => (i < table.schema.fields.length ? i : -1));
+  return table.reshaped(schema, sources, definition);
+}
+
+function emptyBatch(schema: Schema, name: string): StoredValue {
+  if (schema.fields.length === 0) throw refusal(name, "there is no such table, and no columns were given");
+  return emptyBatchOf(schema);
+}
+
+function addedFields(table: Rows, schema: Schema, name: string): Field[] {
+  return schema.fields.filter((field) => {
+    const present = table.schema.fields.find((each) => each.name === field.name);
+    if (present !== undefined && !haveSameValues(present.type, field.type))
+      throw columnMismatch(name, present, field);
+    return present === undefined;
+  });
+}
+
+function isNewIndex(old: TableDefinition | undefined, index: IndexDefinition, table: string): boolean {
+  const present = old?.indexes.find(({ name }) => name === index.name);
+  if (present === undefined) return true;
+  if (present.unique === index.unique && keyNameOf(present.on) === keyNameOf(index.on)) return false;
+  throw refusal(
+    table,
+    `its index ${JSON.stringify(index.name)} is defined differently. Drop it, or use a new name`,
+  );
+}
+
+function alter(base: StoredValue | undefined, { rename, drop, dropIndexes }: Alter, name: string): Rows {
+  const old = definitionOf(base);
+  if (old === undefined) {
+    throw refusal(
+      name,
+      base === undefined ? "there is no such table" : "it is not declared. Call defineTable first",
+    );
+  }
+  const table = base as Rows;
+  const { fields } = table.schema;
+  for (const index of dropIndexes) {
+    if (!old.indexes.some((each) => each.name === index))
+      throw refusal(name, `it has no index ${JSON.stringify(index)}`);
+  }
+  const indexes = old.indexes.filter((index) => !dropIndexes.includes(index.name));
+  const renamed = new Map(rename);
+  for (const column of [...drop, ...renamed.keys()]) {
+    const isThere =
+      fields.some((field) => field.name === column) && !(drop.includes(column) && renamed.has(column));
+    if (!isThere) throw refusal(name, `it has no column ${JSON.stringify(column)}`);
+  }
+  for (const column of drop) {
+    const user = old.key.includes(column) ? "the key" : indexes.find(({ on }) => on.includes(column))?.name;
+    if (user !== undefined) throw refusal(name, `${user} uses the column ${JSON.stringify(column)}`);
+  }
+  const nameOf = (column: string) => renamed.get(column) ?? column;
+  const sources = fields.flatMap((field, i) => (drop.includes(field.name) ? [] : [i]));
+  const kept = sources
+    .map((i) => fields[i]!)
+    .map((f) => new Field(nameOf(f.name), f.type, f.nullable, f.metadata));
+  const names = kept.map((field) => field.name);
+  const twice = names.find((each, i) => each === "" || names.indexOf(each) < i);
+  if (twice !== undefined) throw refusal(name, `a column cannot get the name ${JSON.stringify(twice)}`);
+  const definition: TableDefinition = {
+    key: old.key.map(nameOf),
+    indexes: indexes.map((index) => ({ ...index, on: index.on.map(nameOf) })),
+    retiredColumns: [...new Set([...old.retiredColumns, ...drop, ...renamed.keys()])].filter(
+      (each) => !names.includes(each),
+    ),
+    retiredIndexes: [...new Set([...old.retiredIndexes, ...dropIndexes])],
+  };
+  if (drop.length + renamed.size > 0)
+    return table.reshaped(new Schema(kept, table.schema.metadata), sources, definition);
+  return dropIndexes.length === 0 ? table : table.declared(definition);
+}
+
+function refusal(table: string, why: string): KhonsuError {
+  return new KhonsuError(
+    "KHONSU_SCHEMA_MISMATCH",
+    `Cannot change the definition of ${JSON.stringify(table)}: ${why}`,
+  );
+}
+
+function invalid(why: string): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_OPTION", `Cannot change the definition of a table: ${why}`);
+}

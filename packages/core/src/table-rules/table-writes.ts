@@ -1,0 +1,178 @@
+/**
+ * The rules that every write of a table obeys, whatever its entry point and its kind of store (TB-2, TB-3).
+ * The embedded store, a thread's replica and a shard all call these functions.
+ */
+
+import type { RecordBatch, Schema } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import { concatWidening } from "../arrow/concat.ts";
+import { declaredSchema } from "../arrow/index-types.ts";
+import { doRowsFit } from "../arrow/schema.ts";
+import { KhonsuError } from "../errors.ts";
+import { columnsOfKey, keyNameOf } from "../row-codec/composite-key.ts";
+import type { KeptRow } from "../row-codec/kept-rows.ts";
+import { columnsOf } from "../row-codec/plain-columns.ts";
+import { checkedIndex } from "../row-codec/row-type.ts";
+import { ChangedRow, DELETED } from "../table/changed-row.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { keyColumnIndex } from "../table/key-column.ts";
+import type { RowWrite } from "../table/row-write.ts";
+import { Rows } from "../table/rows.ts";
+import { keysIn } from "../table/rows-by-key.ts";
+import { appendRows, type StoredValue, tableOver, toBatch } from "../table/stored-value.ts";
+import { conformBatch, type Replaced } from "./conform.ts";
+
+/** Undefined unless the value is a declared table. */
+export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
+  return value instanceof Rows ? value.declaration : undefined;
+}
+
+/**
+ * The rows of a batch as a declared table.
+ *
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_KEY_COLUMN_MISSING`
+ */
+export function declaredTable(rows: StoredValue, definition: TableDefinition, key: string): Rows {
+  if (definitionOf(rows) === definition) return (rows as Rows).verify(key);
+  return withDefinition(rows, definition, key).verify(key);
+}
+
+/**
+ * As `declaredTable`, for rows that are known to obey the definition. Indexes are built when they are needed.
+ *
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_OPTION` if the rows lack one of its
+ * columns
+ */
+export function withDefinition(rows: StoredValue, definition: TableDefinition, key: string): Rows {
+  for (const { name, on, unique } of definition.indexes) checkedIndex(rows.schema, name, { on, unique });
+  return tableOver(rows, keyColumnIndex(rows.schema, keyNameOf(definition.key), key)).declared(definition);
+}
+
+/**
+ * The result of `write`: the new rows, under the definition of `base` if it has one.
+ *
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_CONSTRAINT_VIOLATED`
+ */
+export function replaceRows(base: StoredValue | undefined, rows: StoredValue, key: string): StoredValue {
+  const definition = definitionOf(base);
+  if (definition === undefined) return rows;
+  if (definitionOf(rows) === definition) return rows;
+  return declaredTable(conformWhole(base!.schema, toBatch(rows), key), definition, key);
+}
+
+/** The rows with exactly the columns of a declared table, to replace all its rows. */
+export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string): RecordBatch {
+  const schema = declaredSchema(tableSchema);
+  const fitting = conformBatch(schema, rows, key, { isPartial: true });
+  return fitting.schema === schema ? fitting : batchOfColumns(schema, fitting.data.children);
+}
+
+/**
+ * The result of `append` or `upsert`. A table that was changed by key refuses a key that it has already.
+ *
+ * @param keyColumn undefined to append
+ * @throws KhonsuError as `appendRows`; `KHONSU_CONSTRAINT_VIOLATED`
+ */
+export function mergeRows(
+  base: StoredValue | undefined,
+  rows: RecordBatch,
+  keyColumn: string | undefined,
+  key: string,
+): StoredValue {
+  const result = appendRows(
+    base,
+    base === undefined ? rows : conformRows(base, rows, keyColumn, key),
+    keyColumn,
+    key,
+  );
+  if (keyColumn === undefined && result instanceof Rows) result.assertUniqueKeys(key);
+  return result;
+}
+
+/**
+ * The rows of an `append` or `upsert` with the columns of `base`. Rows of a row type, and rows for a declared
+ * table, may lack columns: those keep their values, or are null in a new row.
+ *
+ * @param isNew tells the rows that keep no values
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`
+ */
+export function conformRows(
+  base: StoredValue,
+  rows: RecordBatch,
+  keyColumn: string | undefined,
+  key: string,
+  isPartial = definitionOf(base) !== undefined,
+  isNew: (row: number) => boolean = () => false,
+): RecordBatch {
+  if (keyColumn !== undefined) checkKeyColumn(base, keyColumn, key);
+  if (doRowsFit(base.schema, rows.schema)) return rows;
+  if (keyColumn === undefined) return conformBatch(base.schema, rows, key, { isPartial });
+  const column = keyColumnIndex(base.schema, keyColumn, key);
+  keyColumnIndex(rows.schema, keyColumn, key);
+  const replaced = (): Replaced => {
+    const table = tableOver(base, column);
+    const places: number[] = [];
+    const positions = keysIn(rows, keyColumn, key).map((each, row) => {
+      const place = each === null || isNew(row) ? -1 : table.find(each, key);
+      return place < 0 ? -1 : places.push(place) - 1;
+    });
+    return { rows: table.rowsAt(places), positions };
+  };
+  return conformBatch(base.schema, rows, key, { isPartial, replaced });
+}
+
+/** The writes of a row type, with rows that have the columns of `base`. @param schema that of the writes */
+export function conformWrites<W extends RowWrite>(
+  base: StoredValue,
+  writes: readonly W[],
+  schema: Schema,
+  keyColumn: string,
+  key: string,
+): { readonly writes: readonly RowWrite[]; readonly schema: Schema } {
+  const puts = writes.filter(({ row }) => row !== DELETED);
+  const isNew = (row: number) => puts[row]!.isNew === true;
+  const batch = conformRows(base, batchOfWrites(schema, puts), keyColumn, key, true, isNew);
+  let at = 0;
+  const conformed = writes.map(({ key: row, plainKey, row: changed }) => ({
+    key: row,
+    plainKey,
+    row: changed === DELETED ? DELETED : new ChangedRow(row, batch, at++),
+  }));
+  return { writes: conformed, schema: batch.schema };
+}
+
+/** The rows of writes that are not deletions, in order. They are plain objects, or rows of batches. */
+export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): RecordBatch {
+  const plain = (part: readonly RowWrite[]) =>
+    batchOfColumns(
+      schema,
+      columnsOf(
+        schema,
+        part.map(({ row }) => row.source as KeptRow),
+      ),
+    );
+  const parts: RecordBatch[] = [];
+  for (let start = 0, end = 1; start < writes.length; start = end++) {
+    const first = writes[start]!.row;
+    const continues = ({ row }: RowWrite) =>
+      first.row < 0 ? row.row < 0 : row.source === first.source && row.row === first.row + end - start;
+    while (end < writes.length && continues(writes[end]!)) end++;
+    const batch = first.source as RecordBatch;
+    parts.push(
+      first.row < 0 ? plain(writes.slice(start, end)) : batch.slice(first.row, first.row + end - start),
+    );
+  }
+  return parts.length === 0 ? plain([]) : concatWidening(parts);
+}
+
+/** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a declared table is written by another key than its own */
+export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string, key: string): void {
+  if (base instanceof Rows && base.keyColumn !== keyColumn && base.declaration !== undefined) {
+    throw keyMismatch(key, base.declaration.key, columnsOfKey(keyColumn));
+  }
+}
+
+export function keyMismatch(table: string, key: readonly string[], used: readonly string[]): KhonsuError {
+  const why = `its primary key is (${key.join(", ")}), not (${used.join(", ")})`;
+  return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot change ${JSON.stringify(table)}: ${why}`);
+}

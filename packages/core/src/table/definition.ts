@@ -1,0 +1,87 @@
+/** The definition of a declared table. Its columns are those of the table's schema. */
+import { KhonsuError } from "../errors.ts";
+
+export interface IndexDefinition {
+  readonly name: string;
+  readonly on: readonly string[];
+  readonly unique: boolean;
+}
+
+/** Plain data that never changes. It is versioned with the rows (TB-1). */
+export interface TableDefinition {
+  /** The columns of the primary key. */
+  readonly key: readonly string[];
+  readonly indexes: readonly IndexDefinition[];
+  /** Names that were dropped or renamed, which `defineTable` does not add again (TB-12). */
+  readonly retiredColumns: readonly string[];
+  readonly retiredIndexes: readonly string[];
+}
+
+const FORMAT = 1;
+const texts = new WeakMap<TableDefinition, string>();
+
+/** The definition as text, for storages, logs and backups. Equal definitions give equal text. */
+export function encodeDefinition(definition: TableDefinition): string {
+  let text = texts.get(definition);
+  if (text === undefined) {
+    const { key, retiredColumns, retiredIndexes } = definition;
+    const indexes = definition.indexes.map(({ name, on, unique }) => ({ name, on, unique }));
+    text = JSON.stringify({ format: FORMAT, key, indexes, retiredColumns, retiredIndexes });
+    texts.set(definition, text);
+  }
+  return text;
+}
+
+/**
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`; `KHONSU_STORAGE_FORMAT` for a definition of a later release
+ */
+export function decodeDefinition(text: string): TableDefinition {
+  const { format, key, indexes, retiredColumns, retiredIndexes } = parseObject(text);
+  if (typeof format === "number" && format !== FORMAT) {
+    throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot read a table definition of format ${format}`);
+  }
+  const areValid = isNames(key) && key.length > 0 && isNames(retiredColumns) && isNames(retiredIndexes);
+  if (format !== FORMAT || !areValid || !Array.isArray(indexes) || !indexes.every(isIndex)) throw malformed();
+  return { key, indexes, retiredColumns, retiredIndexes };
+}
+
+/** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the text is a JSON object */
+export function parseObject(text: string): Record<string, unknown> {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    if (typeof parsed === "object" && parsed !== null) return parsed as Record<string, unknown>;
+  } catch {
+    // Reported below.
+  }
+  throw malformed();
+}
+
+export function isNames(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((name) => typeof name === "string");
+}
+
+export function isIndex(value: unknown): value is IndexDefinition {
+  const { name, on, unique } = (value ?? {}) as Partial<IndexDefinition>;
+  return typeof name === "string" && isNames(on) && typeof unique === "boolean";
+}
+
+export function malformed(): KhonsuError {
+  return new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot read a table definition: it is malformed");
+}
+
+/** The name of the primary key in errors. */
+export const PRIMARY_KEY = "primary key";
+
+/**
+ * @param index `PRIMARY_KEY` or the name of an index
+ * @param value the duplicate as text; undefined for a null in the key
+ */
+export function constraintViolated(table: string, index: string, value: string | undefined): KhonsuError {
+  const what = index === PRIMARY_KEY ? `the ${index}` : `the unique index ${JSON.stringify(index)}`;
+  const why = value === undefined ? `${what} would hold null` : `two rows would have ${value} in ${what}`;
+  const error = new KhonsuError(
+    "KHONSU_CONSTRAINT_VIOLATED",
+    `Cannot change ${JSON.stringify(table)}: ${why}`,
+  );
+  return Object.assign(error, { table, index, value: value ?? "null" });
+}

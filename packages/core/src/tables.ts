@@ -1,0 +1,59 @@
+/**
+ * The entry point `@khonsu/core/tables`: the rules of tables, for the other kinds of store in this project.
+ * A shard and a thread's replica call them to check and apply a change, and to decide whether it affects a
+ * read. The entry point is not meant for applications, and may change in any release.
+ */
+
+export { doRowsFit } from "./arrow/schema.ts";
+export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
+export type { Selection } from "./row-api/range-reads.ts";
+export { exactRowOf, tableBy } from "./row-api/row-access.ts";
+export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
+export { describeTable, headOf, type TableHead } from "./row-api/table-head.ts";
+export { columnsOfKey, keyNameOf } from "./row-codec/composite-key.ts";
+export type { SomeRowType } from "./row-codec/row-type.ts";
+export {
+  constraintViolated,
+  decodeDefinition,
+  encodeDefinition,
+  type IndexDefinition,
+  type TableDefinition,
+} from "./table/definition.ts";
+export {
+  type Bound,
+  decodeQuery,
+  encodeQuery,
+  FIRST,
+  type IndexQuery,
+  type IndexRange,
+  LAST,
+  rangeRead,
+} from "./table-index/index-range.ts";
+export type { SortValue } from "./table-index/sort-value.ts";
+export {
+  decodeTableChange,
+  type EncodedChange,
+  emptyBatchOf,
+  encodeTableChange,
+} from "./table-rules/change-codec.ts";
+export { hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
+export { isOwnStep } from "./table-rules/conform.ts";
+export {
+  type Alter,
+  alterOf,
+  applyTableChange,
+  type Define,
+  defineOf,
+  type TableChange,
+} from "./table-rules/table-change.ts";
+export {
+  batchOfWrites,
+  checkKeyColumn,
+  conformRows,
+  conformWhole,
+  declaredTable,
+  definitionOf,
+  mergeRows,
+  replaceRows,
+  withDefinition,
+} from "./table-rules/table-writes.ts";
