@@ -41,7 +41,7 @@ export type { ReceivedVersion, ShiftCommand } from "./shard/command.ts";
 export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
 export * from "./shard/index.ts";
 export type { LockTable, Obstacle } from "./shard/lock-table.ts";
-export type { EditionRefusal, FoundRows } from "./shard/read.ts";
+export type { EditionRefusal } from "./shard/read.ts";
 export type { DroppedRows } from "./shard/row-conflicts.ts";
 export type { RowsChange } from "./shard/rows-change.ts";
 export type {
@@ -53,6 +53,7 @@ export type {
   Standing,
   Standings,
 } from "./shard/shifting.ts";
+export type { FoundRows } from "./shard/tables/table-queries.ts";
 export type { Baseline, RowsRead, RowsStep } from "./shard/transaction.ts";
 export type { RestoredVersion, Versions } from "./shard/versions.ts";
 export type { StalledMigration } from "./shifts/migration-progress.ts";

@@ -71,7 +71,7 @@ export type { ConflictCounts, Stats } from "./store/stats.ts";
 export { Khonsu } from "./store/store.ts";
 export type { AlterOptions, TableOptions } from "./table-rules/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
-export type { ConflictResolution } from "./transaction/conflict-resolution.ts";
+export type { ConflictResolution } from "./transaction/conflict-policy.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
 export type { TransactionStatus } from "./transaction/scoped-state.ts";
 export { Transaction } from "./transaction/transaction.ts";

@@ -4,6 +4,7 @@
  * read. The entry point is not meant for applications, and may change in any release.
  */
 
+export { emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
 export type { Selection } from "./row-api/range-reads.ts";
@@ -30,12 +31,7 @@ export {
   rangeRead,
 } from "./table-index/index-range.ts";
 export type { SortValue } from "./table-index/sort-value.ts";
-export {
-  decodeTableChange,
-  type EncodedChange,
-  emptyBatchOf,
-  encodeTableChange,
-} from "./table-rules/change-codec.ts";
+export { decodeTableChange, type EncodedChange, encodeTableChange } from "./table-rules/change-codec.ts";
 export { hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
 export { isOwnStep } from "./table-rules/conform.ts";
 export {

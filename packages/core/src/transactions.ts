@@ -21,7 +21,7 @@ export {
 export { ChangedRow, DELETED } from "./table/changed-row.ts";
 export type { RowWrite } from "./table/row-write.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
-export type { ConflictPolicy } from "./transaction/conflict-resolution.ts";
+export type { ConflictPolicy } from "./transaction/conflict-policy.ts";
 export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
 export {
   RETRY,

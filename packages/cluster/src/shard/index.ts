@@ -9,7 +9,6 @@ export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";
 export type { HomeAnswer } from "./in-the-way.ts";
 export {
-  type FoundRows,
   newestIdentities,
   type RangeRequest,
   type RangeResult,
@@ -34,6 +33,7 @@ export {
   ShardStateMachine,
   type ShardStatus,
 } from "./state-machine.ts";
+export type { FoundRows } from "./tables/table-queries.ts";
 export {
   type Commitment,
   LATEST_VERSION,

@@ -13,6 +13,7 @@ import { unchangedSince } from "./row-conflicts.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
 import type { Shifting } from "./shifting.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
+import type { FoundRows } from "./tables/table-queries.ts";
 import { answerQuery } from "./tables/table-queries.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
@@ -22,24 +23,6 @@ export interface ReadRequest {
   readonly ranges: readonly RangeRequest[];
   /** Undefined: none. */
   readonly rows?: readonly RowsRead[] | undefined;
-}
-
-/** The rows that were found in one table. */
-export interface FoundRows {
-  readonly key: string;
-  /** The version of the table. */
-  readonly version: VersionIdentity;
-  /** None of the rows has changed since then, or it is not known whether one has before. */
-  readonly since: CommitTimestamp;
-  /**
-   * Those that are there, in the order asked for: a result of `encodeBatches`. Undefined: there is no table.
-   */
-  readonly found: Uint8Array | undefined;
-  /** Only for a query: the definition of a declared table, and the column by which rows were last changed. */
-  readonly definition?: string | undefined;
-  readonly keyColumn?: string | undefined;
-  /** Only for a query: the number of rows in its range, or in the table if it has none. */
-  readonly count?: number | undefined;
 }
 
 /** Why a state cannot answer a question about keys (SH-1). */

@@ -2,10 +2,11 @@
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ShardAnswer } from "../ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
-import type { FoundRows, RangeResult, ReadEntry } from "../shard/read.ts";
+import type { RangeResult, ReadEntry } from "../shard/read.ts";
 import { ShardValue } from "../shard/shard-value.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { rowsChange } from "../shard/table-chunks.ts";
+import type { FoundRows } from "../shard/tables/table-queries.ts";
 import {
   bool,
   type Codec,

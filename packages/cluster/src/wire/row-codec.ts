@@ -2,7 +2,7 @@
  * Encodes and decodes the rows that are read by key (`RowsRead` of proto/khonsu/shard/v1/transaction.proto).
  */
 import type { KeyValue } from "@khonsu/core/values";
-import type { FoundRows } from "../shard/read.ts";
+import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import {
   type Codec,

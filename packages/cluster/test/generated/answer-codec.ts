@@ -5,9 +5,10 @@
 import { create } from "@bufbuild/protobuf";
 import type { ShardAnswer } from "../../src/ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../../src/shard/changes.ts";
-import type { FoundRows, RangeResult, ReadEntry } from "../../src/shard/read.ts";
+import type { RangeResult, ReadEntry } from "../../src/shard/read.ts";
 import type { ShardValue } from "../../src/shard/shard-value.ts";
 import type { ShardStatus } from "../../src/shard/state-machine.ts";
+import type { FoundRows } from "../../src/shard/tables/table-queries.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
 import { fromOutcome, fromRefusal } from "./outcome-codec.ts";

@@ -1,10 +1,12 @@
 /**
  * Makes a checked batch of columns whose dictionaries may have got wider indices than the schema declares.
  */
+
 import { type Data, DataType, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { assertChecked } from "./check-batch.ts";
 import { hasDictionaries, withChildFields, withDictionaryTypes, withFields } from "./index-types.ts";
 import { makeBatch } from "./make-batch.ts";
+import { nullColumn } from "./null-column.ts";
 import { retypeData } from "./retype.ts";
 
 /** @param columns at least one, of equal length */
@@ -30,5 +32,13 @@ function widened(field: Field, column: Data): Field {
   return withChildFields(
     field,
     children.map((child, i) => widened(child, column.children[i]!)),
+  );
+}
+
+/** @internal */
+export function emptyBatchOf(schema: Schema): RecordBatch {
+  return batchOfColumns(
+    schema,
+    schema.fields.map(({ type }) => nullColumn(type, 0)),
   );
 }

@@ -1,26 +1,15 @@
 /** Puts changes of a table's definition into the write set of a transaction of an embedded store (TB-1). */
+
 import { KhonsuError } from "../errors.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import { applyTableChange, type TableChange } from "../table-rules/table-change.ts";
-import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { noteRowRead } from "./row-names.ts";
-import { visibleValue, wholeBaseline } from "./row-writes.ts";
+import { definingValue, wholeBaseline } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
-
-/**
- * A value with the columns and the definition that the key has for the transaction. Its rows may lack the
- * transaction's own changes, and it does not count as read.
- */
-export function definingValue(state: TransactionState, key: string): StoredValue | undefined {
-  const operation = state.entry(key)?.operation;
-  if (operation?.kind === "put") return operation.value;
-  if (operation?.kind === "delete") return undefined;
-  const visible = visibleValue(state, key);
-  return operation instanceof MergeOperation ? operation.mergeThroughDefinition(visible) : visible;
-}
 
 /**
  * @throws KhonsuError as `applyTableChange`; `KHONSU_STORAGE_FORMAT` if the storage keeps no definitions. A

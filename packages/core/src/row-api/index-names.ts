@@ -11,7 +11,7 @@ import { Rows } from "../table/rows.ts";
 import { toBatch } from "../table/stored-value.ts";
 import { type IndexRange, orderedName } from "../table-index/index-range.ts";
 import { definitionOf, replaceRows } from "../table-rules/table-writes.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
 
 const TOUCH = { kind: "touch", isDeletion: false } as const;

@@ -4,14 +4,14 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { defineOf } from "../table-rules/table-change.ts";
 import { definitionOf } from "../table-rules/table-writes.ts";
-import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import { changeDefinition, definingValue } from "./definition-writes.ts";
+import { changeDefinition } from "./definition-writes.ts";
 import { EmbeddedRanges } from "./range-access.ts";
 import { RangeReads } from "./range-reads.ts";
 import { readExactRow, readRow, readRows } from "./row-access.ts";
 import { assignmentsOf, deletionOf, updateOf, upsertOf } from "./row-changes.ts";
-import { changeRow, visibleValue } from "./row-writes.ts";
+import { changeRow, definingValue, visibleValue } from "./row-writes.ts";
 import type {
   IndexContext,
   NewRow,

@@ -6,12 +6,11 @@ import { definitionOf } from "../table-rules/table-writes.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import { readCommitted, readOwn } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import { definingValue } from "./definition-writes.ts";
 import { namesOfRange } from "./index-names.ts";
 import type { RangeAccess, Selection } from "./range-reads.ts";
 import { tableBy } from "./row-access.ts";
 import { noteRowRead } from "./row-names.ts";
-import { visibleValue } from "./row-writes.ts";
+import { definingValue, visibleValue } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
 import { headOf, type TableHead } from "./table-head.ts";
 

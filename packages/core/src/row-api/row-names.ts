@@ -11,7 +11,7 @@ import { ANY_COMMIT } from "../isolation/write-validation.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import type { ConflictPolicy, Entry } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import type { RowRead, TransactionState } from "../transaction/transaction-state.ts";
 import { RowsOperation } from "./rows-operation.ts";
 

@@ -13,10 +13,9 @@ import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
-import type { ConflictPolicy, Entry } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import { definingValue } from "./definition-writes.ts";
 import { type Baselines, RowChange, RowsOperation } from "./rows-operation.ts";
 
 /** More rows at once are written as a whole, which costs less than so many names. */
@@ -191,4 +190,16 @@ function baselinesOf(
         ? before.any
         : manager.baseline(active, anyRowOf(table)),
   };
+}
+
+/**
+ * A value with the columns and the definition that the key has for the transaction. Its rows may lack the
+ * transaction's own changes, and it does not count as read.
+ */
+export function definingValue(state: TransactionState, key: string): StoredValue | undefined {
+  const operation = state.entry(key)?.operation;
+  if (operation?.kind === "put") return operation.value;
+  if (operation?.kind === "delete") return undefined;
+  const visible = visibleValue(state, key);
+  return operation instanceof MergeOperation ? operation.mergeThroughDefinition(visible) : visible;
 }

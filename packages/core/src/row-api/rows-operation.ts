@@ -15,7 +15,7 @@ import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
 import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
-import type { ConflictPolicy } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 
 /** The newest commits that a write may replace under read committed. */
 export interface Baselines {

@@ -2,7 +2,8 @@
  * Writes the values of one column to new buffers, and reads them back. Nulls are handled here, values by
  * their type's codec.
  */
-import { type Data, DataType, type Field, Precision, TimeUnit } from "apache-arrow";
+
+import { DataType, type Field, Precision, TimeUnit } from "apache-arrow";
 import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
 import { checkType } from "../arrow/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
@@ -10,25 +11,9 @@ import { KhonsuError } from "../errors.ts";
 import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";
 import { bytesCodec } from "./bytes-codec.ts";
 import { nestedCodec } from "./nested-codec.ts";
+import type { ColumnCodec } from "./value-codec.ts";
 import { bits, floats, integers, milliseconds, type ValueCodec } from "./value-codec.ts";
 import { byVector } from "./vector-codec.ts";
-
-export interface ColumnCodec {
-  /** Whether the size of its values differs from row to row. */
-  readonly isVariable: boolean;
-  /**
-   * What `read` gives once the value has been written.
-   *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the column cannot hold the value
-   */
-  keep(value: unknown): unknown;
-  /** The column that holds `values`; null or undefined is null. */
-  write(values: readonly unknown[]): Data;
-  /** The value of a row, null where it is null. */
-  read(column: Data, row: number): unknown;
-  /** Whether writing a value that was read gives the same bits again. */
-  isExact(value: unknown): boolean;
-}
 
 const EMPTY = new Uint8Array(0);
 

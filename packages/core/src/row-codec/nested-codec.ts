@@ -19,7 +19,7 @@ import { indexTypeFor, withDictionaryTypes } from "../arrow/index-types.ts";
 import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { KhonsuError } from "../errors.ts";
-import type { ColumnCodec } from "./column-codec.ts";
+import type { ColumnCodec } from "./value-codec.ts";
 
 type CodecOf = (field: Field) => ColumnCodec;
 

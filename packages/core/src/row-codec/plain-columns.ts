@@ -5,8 +5,9 @@
 import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
-import { type ColumnCodec, columnCodec } from "./column-codec.ts";
+import { columnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
+import type { ColumnCodec } from "./value-codec.ts";
 
 const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
 

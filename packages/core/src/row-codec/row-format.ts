@@ -5,10 +5,10 @@
 
 import { type Data, DataType, type Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import type { ColumnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
+import type { ColumnCodec } from "./value-codec.ts";
 
 /** Compiling costs as much as some hundred rows, so a format that makes fewer does without. */
 const COMPILED_FROM_ROWS = 256;

@@ -3,8 +3,8 @@
  * that V8 looks each of them up anew. Functions that are compiled for the schema need no look-up.
  */
 import type { Data } from "apache-arrow";
-import type { ColumnCodec } from "./column-codec.ts";
 import type { KeptRow } from "./kept-rows.ts";
+import type { ColumnCodec } from "./value-codec.ts";
 
 export interface RowMakers {
   /** A copy of a caller's row, with the values that its columns would give back. */

@@ -98,3 +98,20 @@ export function milliseconds(general: ValueCodec): ValueCodec {
     },
   };
 }
+
+export interface ColumnCodec {
+  /** Whether the size of its values differs from row to row. */
+  readonly isVariable: boolean;
+  /**
+   * What `read` gives once the value has been written.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if the column cannot hold the value
+   */
+  keep(value: unknown): unknown;
+  /** The column that holds `values`; null or undefined is null. */
+  write(values: readonly unknown[]): Data;
+  /** The value of a row, null where it is null. */
+  read(column: Data, row: number): unknown;
+  /** Whether writing a value that was read gives the same bits again. */
+  isExact(value: unknown): boolean;
+}

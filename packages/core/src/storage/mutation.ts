@@ -7,7 +7,7 @@ import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
 import { Rows } from "../table/rows.ts";
 import { chunksAddedTo, chunksOf, placesSince, type StoredValue, tableOver } from "../table/stored-value.ts";
 import { definitionOf } from "../table-rules/table-writes.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
 /** @param takesRows whether the storage takes mutations of kind `rows` */

@@ -6,7 +6,7 @@
 import { Rows } from "../table/rows.ts";
 import { placesSince, type StoredValue } from "../table/stored-value.ts";
 import { definitionOf } from "../table-rules/table-writes.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { Manager, TransactionState } from "../transaction/transaction-state.ts";
 import type { Runtime } from "./runtime.ts";

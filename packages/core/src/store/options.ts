@@ -7,7 +7,7 @@ import type { VersionStore } from "../isolation/version-store.ts";
 import { toRange } from "../key.ts";
 import type { LoadProgress, Storage } from "../storage/storage.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-resolution.ts";
+import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-policy.ts";
 import type { MergeOptions, ScanOptions, WriteOptions } from "../transaction/transaction-context.ts";
 import { warnOfUnknownOptions } from "../unknown-options.ts";
 import type { Runtime } from "./runtime.ts";

@@ -8,7 +8,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { CommitLog } from "../storage/commit-log.ts";
 import { mutationsOf } from "../storage/mutation.ts";
 import type { Storage } from "../storage/storage.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 import { WatchHub, type WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 

@@ -1,7 +1,7 @@
 /** A change of a definition as text and a batch without rows, for logs. */
-import { type RecordBatch, Schema } from "apache-arrow";
-import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { nullColumn } from "../arrow/null-column.ts";
+
+import { Schema } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
 import { isIndex, isNames, malformed, parseObject } from "../table/definition.ts";
 import type { TableChange } from "./table-change.ts";
@@ -48,12 +48,4 @@ export function decodeTableChange({ change, rows }: EncodedChange): TableChange 
     return { kind, rename, drop, dropIndexes };
   }
   throw malformed();
-}
-
-/** @internal */
-export function emptyBatchOf(schema: Schema): RecordBatch {
-  return batchOfColumns(
-    schema,
-    schema.fields.map(({ type }) => nullColumn(type, 0)),
-  );
 }

@@ -1,6 +1,7 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
 import { Field, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
@@ -11,7 +12,6 @@ import { keyColumnIndex } from "../table/key-column.ts";
 import type { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
-import { emptyBatchOf } from "./change-codec.ts";
 import { withOwnDictionaryIds } from "./dictionary-ids.ts";
 import { definitionOf, keyMismatch } from "./table-writes.ts";
 

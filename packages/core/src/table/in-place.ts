@@ -5,9 +5,9 @@
 
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
-import type { ColumnCodec } from "../row-codec/column-codec.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { codecsOf, isFlat } from "../row-codec/plain-columns.ts";
+import type { ColumnCodec } from "../row-codec/value-codec.ts";
 import { type KeyColumns, positionsOf } from "./key-column.ts";
 
 export interface InPlaceColumn {

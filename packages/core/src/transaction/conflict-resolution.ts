@@ -7,27 +7,14 @@
 
 import type { RecordBatch } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { WriteEntry } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
 import { resolveByRow } from "../row-api/first-changes.ts";
 import { keyColumnOf } from "../table/rows-by-key.ts";
 import { type StoredValue, toBatch } from "../table/stored-value.ts";
 import { definitionOf, mergeRows } from "../table-rules/table-writes.ts";
+import type { ConflictPolicy, ConflictResolution, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
-
-export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
-
-/** How conflicts of a write are resolved. */
-export interface ConflictPolicy {
-  readonly onConflict: ConflictResolution;
-  /** The column by which `append` finds the rows to replace; undefined: all rows are added. */
-  readonly keyColumn: string | undefined;
-  /** Whether a batch without the key column is an error. If not, all its rows are added. */
-  readonly isKeyColumnRequired: boolean;
-}
-
-export type Entry = WriteEntry<StoredValue, ConflictPolicy>;
 
 export function resolveConflict(
   entry: Entry,

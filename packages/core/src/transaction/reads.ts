@@ -8,7 +8,7 @@ import { checkKey } from "../key.ts";
 import { readAllNames } from "../row-api/row-names.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import type { Entry } from "./conflict-resolution.ts";
+import type { Entry } from "./conflict-policy.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /** The value of `key` for the handle of `scope`; undefined if the key is absent. */

@@ -9,7 +9,7 @@ import type { RowTableContext, TableDescription } from "../row-api/table-api.ts"
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, TableOptions } from "../table-rules/table-change.ts";
-import type { ConflictResolution } from "./conflict-resolution.ts";
+import type { ConflictResolution } from "./conflict-policy.ts";
 import type { MaybePromise } from "./promise.ts";
 import type { TransactionStatus } from "./scoped-state.ts";
 

@@ -10,7 +10,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
 import { WriteSet } from "../isolation/write-set.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import type { ConflictPolicy, Entry } from "./conflict-resolution.ts";
+import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { type ScopedHost, ScopedState } from "./scoped-state.ts";
 
 export type Manager = TransactionManager<StoredValue, ConflictPolicy>;

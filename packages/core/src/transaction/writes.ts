@@ -7,9 +7,14 @@ import { toRecordBatch } from "../arrow/batch-input.ts";
 import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { versionMismatch } from "../isolation/write-validation.ts";
 import { checkKey } from "../key.ts";
-import { definingValue } from "../row-api/definition-writes.ts";
 import { upsertsOf } from "../row-api/row-changes.ts";
-import { changeRows, namedTable, ROWS_BY_NAME_MAX, wholeBaseline } from "../row-api/row-writes.ts";
+import {
+  changeRows,
+  definingValue,
+  namedTable,
+  ROWS_BY_NAME_MAX,
+  wholeBaseline,
+} from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
 import { checkExpectation, mergePolicy } from "../store/options.ts";
 import { IncomingRows } from "../table/incoming-rows.ts";
@@ -23,7 +28,7 @@ import {
   mergeRows,
   replaceRows,
 } from "../table-rules/table-writes.ts";
-import type { ConflictPolicy, Entry } from "./conflict-resolution.ts";
+import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted } from "./reads.ts";
 import type { BatchInput, WriteOptions } from "./transaction-context.ts";

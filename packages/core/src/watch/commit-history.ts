@@ -9,7 +9,7 @@
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { Rows } from "../table/rows.ts";
 import { changesSince, type StoredValue } from "../table/stored-value.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 
 /**
  * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.

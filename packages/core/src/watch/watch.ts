@@ -6,7 +6,7 @@
 import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, toRange } from "../key.ts";
-import type { Entry } from "../transaction/conflict-resolution.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
 import { CommitHistory, committedOf } from "./commit-history.ts";
 import { type Watch, Watcher } from "./watcher.ts";
 

@@ -1,4 +1,6 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
+
+import type { IsolationLevel } from "@khonsu/core";
 import {
   decodeDefinition,
   encodeQuery,
@@ -11,10 +13,10 @@ import {
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
-import type { FoundRows } from "../../shard/read.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
+import type { FoundRows } from "../../shard/tables/table-queries.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
-import type { ClusterState } from "../cluster-state.ts";
+import type { ReadLog, SeenKey } from "../read-log.ts";
 import { versionOfOwner } from "../row-rules.ts";
 
 /** What a shard has selected in a declared table. */
@@ -24,12 +26,24 @@ export interface FoundRange {
   readonly version: VersionIdentity;
 }
 
+/** The part of a transaction's state that reads of tables use. */
+interface ReadingState {
+  readonly isolation: IsolationLevel;
+  readonly reads: ReadLog;
+  readonly host: { readonly runtime: OwnerQuery[1]; readonly shards: OwnerQuery[0] };
+  committed(key: string): Promise<SeenKey>;
+  fetchRows(read: RowsRead): Promise<FoundRows>;
+  followKeys(): unknown;
+}
+
+type OwnerQuery = Parameters<typeof versionOfOwner>;
+
 export class TableReads {
-  readonly #state: ClusterState;
+  readonly #state: ReadingState;
   /** Undefined: the table is absent. */
   readonly #heads = new Map<string, TableHead | undefined>();
 
-  constructor(state: ClusterState) {
+  constructor(state: ReadingState) {
     this.#state = state;
   }
 

@@ -1,13 +1,13 @@
 /**
  * Reads the definition of a table and ranges of its indexes, and finds the commits that affect them (TB-8).
  */
+
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { decodeQuery, emptyBatchOf, hasRowInRange, tableBy } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
-import type { FoundRows } from "../read.ts";
 import { RowError, type ShardValue } from "../shard-value.ts";
-import type { RowsRead } from "../transaction.ts";
+import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
 type Answer = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
@@ -55,4 +55,22 @@ export function isRangeOutdated(
     }
   }
   return false;
+}
+
+/** The rows that were found in one table. */
+export interface FoundRows {
+  readonly key: string;
+  /** The version of the table. */
+  readonly version: VersionIdentity;
+  /** None of the rows has changed since then, or it is not known whether one has before. */
+  readonly since: CommitTimestamp;
+  /**
+   * Those that are there, in the order asked for: a result of `encodeBatches`. Undefined: there is no table.
+   */
+  readonly found: Uint8Array | undefined;
+  /** Only for a query: the definition of a declared table, and the column by which rows were last changed. */
+  readonly definition?: string | undefined;
+  readonly keyColumn?: string | undefined;
+  /** Only for a query: the number of rows in its range, or in the table if it has none. */
+  readonly count?: number | undefined;
 }

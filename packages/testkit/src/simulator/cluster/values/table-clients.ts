@@ -11,10 +11,17 @@ import { COLUMN_KINDS, type GeneratedRow, TableGenerator } from "../../../values
 import { ensure, SimulationFailure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
 import { UNKNOWN_OUTCOMES } from "../execute.ts";
-import type { ClusterSetup } from "../plan.ts";
 import type { TestCluster } from "../test-cluster.ts";
 import { withinLimit } from "./message-limit.ts";
 import { checkedRows } from "./real-values.ts";
+
+/** The part of a run's setup that these clients use. */
+interface TableSetup {
+  readonly nodes: number;
+  readonly faultsUntilUs: number;
+  readonly valueSeed: number;
+  readonly messageBytes: number;
+}
 
 export interface TableOperation {
   readonly kind: "tables";
@@ -44,7 +51,7 @@ const MISFITS: readonly string[] = [
   "KHONSU_STORAGE_CORRUPT",
 ];
 
-export function drawTableOperations(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): TableOperation[] {
+export function drawTableOperations(prng: Prng, { faultsUntilUs, nodes }: TableSetup): TableOperation[] {
   const count = prng.integer(15, 50);
   // Clients that hardly pause meet each other, and the others meet faults.
   const thinkMeanMs = prng.pick([0.05, 0.5, 1]) * (faultsUntilUs / 1000 / count) * PROCESSES;
@@ -72,7 +79,7 @@ export function drawTableOperations(prng: Prng, { faultsUntilUs, nodes }: Cluste
 export class TableClients {
   readonly counts = { "table commits": 0, "table reads": 0, "too large": 0 };
   readonly #cluster: TestCluster;
-  readonly #setup: ClusterSetup;
+  readonly #setup: TableSetup;
   readonly #generators: readonly TableGenerator[];
   /** By table and id, the writes of a row in the order of its client. */
   readonly #writes = TABLES.map(
@@ -81,7 +88,7 @@ export class TableClients {
   readonly #seen = new Set<number>();
   readonly #failed = new Set<number>();
 
-  constructor(cluster: TestCluster, setup: ClusterSetup) {
+  constructor(cluster: TestCluster, setup: TableSetup) {
     const prng = new Prng(setup.valueSeed);
     this.#cluster = cluster;
     this.#setup = setup;

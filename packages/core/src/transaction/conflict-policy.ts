@@ -1,0 +1,17 @@
+/** How the conflicts of a write are resolved. */
+import type { WriteEntry } from "../isolation/write-set.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import type { ConflictResolver } from "./resolver.ts";
+
+export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
+
+/** How conflicts of a write are resolved. */
+export interface ConflictPolicy {
+  readonly onConflict: ConflictResolution;
+  /** The column by which `append` finds the rows to replace; undefined: all rows are added. */
+  readonly keyColumn: string | undefined;
+  /** Whether a batch without the key column is an error. If not, all its rows are added. */
+  readonly isKeyColumnRequired: boolean;
+}
+
+export type Entry = WriteEntry<StoredValue, ConflictPolicy>;
