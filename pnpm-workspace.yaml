@@ -30,6 +30,7 @@ overrides:
   "khonsu>@khonsu/hash-ring": "-"
   "khonsu>@khonsu/node": "-"
   "khonsu>@khonsu/paxos": "-"
+  "khonsu>@khonsu/react": "-"
   "khonsu>@khonsu/sql": "-"
   "khonsu>@khonsu/storage-level": "-"
   "khonsu>@khonsu/testkit": "-"

@@ -171,6 +171,7 @@ export const shardAnswer: fc.Arbitrary<ShardAnswer> = fc.oneof(
     identities: fc.array(fc.record({ key, version: timestamp }), { maxLength: 3 }),
   }),
   fc.constant({ kind: "valid" as const }),
+  fc.record({ kind: fc.constant("valid" as const), clock: timestamp }),
   fc.record({ kind: fc.constant("turn" as const), isGranted: fc.boolean() }),
   fc.record({
     kind: fc.constant("reach" as const),

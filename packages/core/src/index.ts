@@ -20,6 +20,7 @@ export { batchForIpc } from "./ipc/ipc-input.ts";
 export type { IsolationLevel } from "./isolation/active-transaction.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/timestamp.ts";
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
+export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
 export type {
   IndexContext,

@@ -1,8 +1,8 @@
 /** Waits until one of several keys or ranges has changed since a snapshot. */
-import type { CommitTimestamp, KeySelection } from "@khonsu/core";
+import type { CommitTimestamp, KeySelection, LiveStore, TransactionContext } from "@khonsu/core";
 
-/** What a live query asks of a store in addition. */
-export interface WatchedStore {
+/** What a live query asks of a store in addition. It uses `watch` only if there is no `live`. */
+export interface WatchedStore extends Partial<LiveStore<TransactionContext>> {
   watch(
     options: KeySelection & {
       readonly fromTimestamp?: CommitTimestamp | undefined;

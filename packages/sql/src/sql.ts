@@ -1,9 +1,11 @@
 /** Statements in one call, for programs. */
+import type { LiveOptions, TransactionContext } from "@khonsu/core";
 import { Field, Int64, makeData, RecordBatch, Schema, Struct, Table } from "apache-arrow";
 import { SqlDatabase } from "./database.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import type { SqlSession } from "./session.ts";
+import type { SqlStatement } from "./statement.ts";
 import type { SqlStore } from "./store.ts";
 
 export interface SqlOptions {
@@ -41,8 +43,8 @@ export async function sql(
 }
 
 /**
- * Runs a query now, and again each time that a table that it reads has changed. Changes that come while the
- * caller uses a result are one change. An abort of the signal ends the iteration between two results.
+ * Runs a query now, and again each time that a table that it reads has changed. It is a live query of
+ * the store, and takes its options. An abort of the signal ends the iteration without an error.
  *
  * @throws as `sql`
  */
@@ -50,13 +52,30 @@ export async function* live(
   store: SqlStore & WatchedStore,
   text: string,
   parameters?: Parameters,
-  options: SqlOptions = {},
+  options: SqlOptions & LiveOptions = {},
 ): AsyncGenerator<Table, void, undefined> {
-  const { signal } = options;
-  const statement = await sessionOf(store).prepare(text, options);
+  const { signal, interval, onConnectionChange } = options;
+  const statement = await sessionOf(store).prepare(text, { signal });
   const row = parameterRow(statement.parameters, parameters);
+  if (store.live === undefined) return yield* liveByWatches(store, statement, row, signal);
+  const run = async (tx: TransactionContext) =>
+    tableOf(await statement.run(row, { snapshot: { tx, written: new Set() }, signal }));
+  try {
+    yield* store.live(run, { signal, interval, onConnectionChange });
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+  }
+}
+
+/** For a store of the caller's own that has `watch` but no `live`. */
+async function* liveByWatches(
+  store: WatchedStore,
+  statement: SqlStatement,
+  row: RecordBatch | undefined,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Table, void, undefined> {
   while (!signal?.aborted) {
-    const result = await statement.run(row, options);
+    const result = await statement.run(row, { signal });
     const selections = statement.tables.map(({ ref }) => ref);
     yield await tableOf(result);
     if (selections.length === 0) return;

@@ -7,6 +7,12 @@ import type { SqlTransaction } from "./transaction.ts";
 export interface SqlCall {
   /** Without one, the statement is a transaction of its own. */
   readonly transaction?: SqlTransaction | undefined;
+  /**
+   * The transaction of a live query.
+   *
+   * @internal
+   */
+  readonly snapshot?: WorkSnapshot | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -35,7 +41,8 @@ export class Work {
     return this.#run(call, false, body);
   }
 
-  #run<R>({ transaction, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
+  #run<R>({ transaction, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
+    if (snapshot !== undefined) return body(snapshot);
     if (transaction !== undefined) return body(transaction.snapshot);
     const { isolation } = this;
     return this.store.transact((tx) => body({ tx, written: new Set() }), { isolation, readOnly, signal });

@@ -16,7 +16,7 @@ import {
   ReplicaComparison,
   SHARD_BYTES_DEFAULT,
 } from "@khonsu/cluster";
-import { systemRuntime } from "@khonsu/core";
+import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level";
 import {
   answerShard,
@@ -182,6 +182,10 @@ export class KhonsuNode implements RunningNode {
 
   watch(options?: ClusterWatchOptions): ClusterWatch {
     return this.#own().watch(options);
+  }
+
+  live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: LiveOptions): LiveQuery<R> {
+    return this.#own().live(body, options);
   }
 
   session(): ClusterSession {

@@ -7,6 +7,7 @@ import type {
   ClusterWatch,
   ClusterWatchOptions,
 } from "@khonsu/cluster";
+import type { LiveOptions, LiveQuery } from "@khonsu/core";
 import type { NodeStatus } from "./node-status.ts";
 
 export interface RunningNode extends AsyncDisposable {
@@ -32,6 +33,11 @@ export interface RunningNode extends AsyncDisposable {
    * @throws as `begin`
    */
   watch(options?: ClusterWatchOptions): ClusterWatch;
+  /**
+   * Starts a live query, as `ClusterSession.live` does.
+   * @throws as `begin`
+   */
+  live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: LiveOptions): LiveQuery<R>;
   /**
    * Opens a new session.
    * @throws as `begin`

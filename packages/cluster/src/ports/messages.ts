@@ -127,7 +127,8 @@ export type ShardAnswer =
       readonly takenUpTo?: CommitTimestamp | undefined;
     }
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
-  | { readonly kind: "valid" }
+  /** `clock` only after `awaitChange`: the reads are current at that time too. */
+  | { readonly kind: "valid"; readonly clock?: CommitTimestamp | undefined }
   | { readonly kind: "turn"; readonly isGranted: boolean }
   /** The asker's map of keys is older than the last shift of the shard. Nothing was done. */
   | Moved

@@ -476,7 +476,12 @@ export class ShardReplica {
     const { log, runtime, patience } = this.#options;
     const isOutdated = () => ["moved", "outdated"].includes(validate(log.machine, validation).kind);
     await log.until(isOutdated, runtime, patience.changeMs);
-    return { kind: "outdated", clock: log.machine.clock };
+    // LQ-6: a replica that is cut off from its group must not confirm that nothing has changed.
+    if (!isOutdated()) await this.#options.consensus.readBarrier();
+    const { clock } = log.machine;
+    if (isOutdated()) return { kind: "outdated", clock };
+    // A prepared transaction may still commit below the clock.
+    return validate(log.machine, validation).kind === "valid" ? { kind: "valid", clock } : { kind: "valid" };
   }
 
   /** A replica that does not lead gives no turn, because other transactions would not wait for it. */

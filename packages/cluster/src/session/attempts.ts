@@ -202,9 +202,7 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
    */
   async #change(state: ClusterState): Promise<void> {
     const { shards, runtime } = this.#host;
-    state.followKeys();
-    const asked = state.reads.shards().map(async (shard) => {
-      const validation = state.reads.validationOf(shard, state.readAt(shard));
+    const asked = Array.from(state.validations(), async ([shard, validation]) => {
       return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_PATIENCE_MS);
     });
     // Later answers are ignored.

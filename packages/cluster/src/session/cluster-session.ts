@@ -2,11 +2,13 @@
  * A client's session. Each of its transactions sees what the earlier ones saw and wrote. `transact` runs a
  * body until it commits; with `begin` the caller commits. Both work as in the embedded store.
  */
+import type { LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { transact } from "@khonsu/core/transactions";
+import { live, transact } from "@khonsu/core/transactions";
 import { ClusterWatch, type ClusterWatchOptions } from "../watch/cluster-watch.ts";
 import { Attempts, type ClusterTransactOptions } from "./attempts.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
+import { LiveAttempts } from "./live/live-attempts.ts";
 import type { SessionPosition } from "./seen-times.ts";
 import { type ClusterSessionOptions, type ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 
@@ -84,6 +86,17 @@ export class ClusterSession {
     // A signal or a timeout can end the transaction at any time without telling the attempts.
     const isBounded = options.signal !== undefined || options.timeout !== undefined;
     return isBounded ? outcome.finally(() => attempts.end()) : outcome;
+  }
+
+  /**
+   * Runs `body` in a read-only transaction, and again whenever a key, row or index range that it has read
+   * changes. The query outlasts outages of any length, and reports them in `connected`.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_OPTION`; the iteration ends with the error of the body,
+   *   `KHONSU_ABORTED`, or a refusal such as `KHONSU_UNAUTHENTICATED`.
+   */
+  live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options: LiveOptions = {}): LiveQuery<R> {
+    return live(new LiveAttempts(this.#host), body, options);
   }
 
   /**

@@ -17,6 +17,7 @@ import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shifting.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
+import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadAnswer, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
@@ -245,6 +246,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The time at which the transaction has read `shard`. */
   readAt(shard: number): CommitTimestamp {
     return this.snapshot ?? this.cut?.times[shard] ?? this.observed;
+  }
+
+  /** The reads in each shard, by the present map of keys. */
+  validations(): Map<number, Validation> {
+    this.followKeys();
+    const { reads } = this;
+    return new Map(reads.shards().map((shard) => [shard, reads.validationOf(shard, this.readAt(shard))]));
   }
 
   /** Replaces the transaction's write of a key. */

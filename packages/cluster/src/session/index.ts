@@ -19,4 +19,4 @@ export type { Consistency } from "./cluster-state.ts";
 export { ClusterTable } from "./cluster-table.ts";
 export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";
-export type { ClusterSessionOptions, ClusterTransactionOptions } from "./session-host.ts";
+export type { ClusterSessionOptions, ClusterTransactionOptions, ConnectionState } from "./session-host.ts";

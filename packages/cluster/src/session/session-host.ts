@@ -17,6 +17,13 @@ import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { SeenTimes } from "./seen-times.ts";
 
+/** Whether a remote client has a connection to any node. */
+export interface ConnectionState {
+  readonly isConnected: boolean;
+  /** Calls `listener` after each change, until the returned function is called. */
+  watch(listener: () => void): () => void;
+}
+
 export interface ClusterSessionOptions {
   readonly shards: ShardAccess;
   readonly coordinator: CommitCoordinator;
@@ -24,6 +31,8 @@ export interface ClusterSessionOptions {
   readonly runtime: Runtime;
   /** Shared by the sessions of a client or of a node. Default: a board for this session alone. */
   readonly turnBoard?: TurnBoard;
+  /** Lets live queries report an outage before their requests time out. */
+  readonly connection?: ConnectionState;
 }
 
 export interface ClusterTransactionOptions extends TransactionOptions {
@@ -66,13 +75,15 @@ export class SessionHost implements ClusterHost, CommitHost {
   readonly clock: HybridClock;
   readonly runtime: Runtime;
   readonly turnBoard: TurnBoard;
+  readonly connection: ConnectionState | undefined;
   /** The largest timestamp that this session has seen. */
   observed = BEGINNING;
   readonly seen = new SeenTimes();
   readonly #name: string;
   #transactions = 0;
 
-  constructor({ shards, coordinator, clock, runtime, turnBoard }: ClusterSessionOptions) {
+  constructor({ shards, coordinator, clock, runtime, turnBoard, connection }: ClusterSessionOptions) {
+    this.connection = connection;
     this.shards = shards;
     this.coordinator = coordinator;
     this.clock = clock;

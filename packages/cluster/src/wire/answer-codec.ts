@@ -188,13 +188,18 @@ const rules: Codec<Kind<"rules">> = record("rules", { kind: constant("rules"), v
 
 const message = presentString(8);
 
+const valid = record<Extract<ShardAnswer, { kind: "valid" }>>("valid", {
+  kind: constant("valid"),
+  clock: optional(presentTimestamp(1)),
+});
+
 export const answer: Codec<ShardAnswer> = oneOf<ShardAnswer>("an answer", {
   status: nested(1, status),
   read: nested(2, rows),
   "snapshot-too-old": single("snapshot-too-old", "floor", presentTimestamp(3)),
   changes: nested(4, changes),
   identities: nested(5, identities),
-  valid: empty(6, "valid"),
+  valid: nested(6, valid),
   outdated: single("outdated", "clock", presentTimestamp(7)),
   unavailable: single("unavailable", "message", {
     ...message,

@@ -36,7 +36,10 @@ export function fromAnswer(answer: ShardAnswer): pb.ShardAnswer["answer"] {
       return { case: "identities", value: create(pb.IdentitiesAnswerSchema, fields) };
     }
     case "valid":
-      return { case: "valid", value: create(pb.ValidSchema) };
+      return {
+        case: "valid",
+        value: create(pb.ValidSchema, answer.clock === undefined ? {} : { clock: BigInt(answer.clock) }),
+      };
     case "outdated":
       return { case: "outdated", value: BigInt(answer.clock) };
     case "unavailable":

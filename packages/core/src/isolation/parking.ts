@@ -1,11 +1,11 @@
 /**
- * Parked transactions: they have called `retry`, and wait for a change to a key or range that they have read
- * (Harris et al. 2005, §4.3). Each registers itself with the version chains of the keys that it has read, and
- * pins them, so that the store keeps those of absent keys. A transaction is parked in the same synchronous
- * step that finds its reads current, so it cannot miss a change.
+ * Parked transactions: after `retry`, or as a run of a live query, they wait for a change to a key or range
+ * that they have read (Harris et al. 2005, §4.3). Each registers itself with the version chains of the keys
+ * that it has read, and pins them, so that the store keeps those of absent keys. A transaction is parked in
+ * the same synchronous step that finds its reads current, so it cannot miss a change.
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
-import { contains, type KeyRange } from "./predicate.ts";
+import { type Interval, IntervalTree } from "./interval-tree.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export interface Parked {
@@ -15,14 +15,13 @@ export interface Parked {
 
 class ParkedTransaction<V> implements Parked {
   readonly chains: readonly VersionChain<V>[];
-  readonly ranges: readonly KeyRange[];
+  readonly ranges: Interval<() => void>[] = [];
   readonly woken: Promise<void>;
   wake: () => void = () => {};
 
   constructor(transaction: ActiveTransaction<V>) {
     const reads = transaction.reads;
     this.chains = [...new Set(reads?.versions.map((version) => version.chain))];
-    this.ranges = reads?.ranges ?? [];
     this.woken = new Promise((resolve) => {
       this.wake = resolve;
     });
@@ -31,8 +30,8 @@ class ParkedTransaction<V> implements Parked {
 
 export class ParkingLot<V> {
   readonly #parked = new Set<ParkedTransaction<V>>();
-  /** The parked transactions that have read a range. */
-  readonly #scanners = new Set<ParkedTransaction<V>>();
+  /** The ranges that parked transactions have read, each with the function that wakes its reader. */
+  readonly #ranges = new IntervalTree<() => void>();
 
   get size(): number {
     return this.#parked.size;
@@ -41,7 +40,8 @@ export class ParkingLot<V> {
   park(transaction: ActiveTransaction<V>): Parked {
     const parked = new ParkedTransaction<V>(transaction);
     this.#parked.add(parked);
-    if (parked.ranges.length > 0) this.#scanners.add(parked);
+    for (const range of transaction.reads?.ranges ?? [])
+      parked.ranges.push(this.#ranges.add(range, parked.wake));
     for (const chain of parked.chains) {
       chain.pins++;
       chain.waiters ??= new Set();
@@ -53,7 +53,7 @@ export class ParkingLot<V> {
   /** Removes a parked transaction, and returns the chains that it had pinned. A second call returns none. */
   leave(parked: Parked): readonly VersionChain<V>[] {
     if (!(parked instanceof ParkedTransaction) || !this.#parked.delete(parked)) return [];
-    this.#scanners.delete(parked);
+    for (const range of parked.ranges) this.#ranges.delete(range);
     for (const chain of parked.chains) {
       chain.pins--;
       chain.waiters?.delete(parked.wake);
@@ -67,8 +67,10 @@ export class ParkingLot<V> {
   /** Wakes the transactions that wait for the key of `chain`, which has just changed. */
   wake(chain: VersionChain<V>): void {
     if (chain.waiters !== undefined) for (const wake of chain.waiters) wake();
-    for (const scanner of this.#scanners) {
-      if (scanner.ranges.some((range) => contains(range, chain.key))) scanner.wake();
-    }
+    this.#ranges.eachContaining(chain.key, call);
   }
+}
+
+function call(wake: () => void): void {
+  wake();
 }

@@ -79,15 +79,13 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Ends `transaction`, which then waits until something that it has read changes.
+   * Starts to wait until something that `transaction` has read changes. The wait outlasts the transaction.
    *
    * @returns undefined if something has changed already.
    */
   park(transaction: ActiveTransaction<V>): Parked | undefined {
     const isCurrent = firstOutdatedRead(transaction, this.ranges) === undefined;
-    const parked = isCurrent ? this.#parking.park(transaction) : undefined;
-    this.#finish(transaction);
-    return parked;
+    return isCurrent ? this.#parking.park(transaction) : undefined;
   }
 
   /**

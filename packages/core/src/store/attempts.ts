@@ -6,9 +6,10 @@
 import { KhonsuError } from "../errors.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { LiveHost, ReadWatch } from "../live/live-query.ts";
 import { lookUpReads } from "../row-api/row-names.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
-import type { Conflict, TransactHost } from "../transaction/transact.ts";
+import type { Conflict } from "../transaction/transact.ts";
 import { Transaction } from "../transaction/transaction.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import type { TransactOptions } from "./options.ts";
@@ -17,8 +18,9 @@ import type { StoreHost } from "./store-host.ts";
 
 const IMMEDIATE_RETRIES = 8;
 const BACKOFF_CAP_MS = 50;
+const CHANGED: ReadWatch = { changed: Promise.resolve(), cancel: () => {} };
 
-export class Attempts implements TransactHost<TransactionState, Transaction, TransactOptions> {
+export class Attempts implements LiveHost<TransactionState, Transaction> {
   readonly runtime: Runtime;
   readonly maxRetries: number;
   readonly #store: StoreHost;
@@ -55,28 +57,37 @@ export class Attempts implements TransactHost<TransactionState, Transaction, Tra
   }
 
   async waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
-    const { manager, ending } = this.#store;
     // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and waits
     // then.
     if (state.active.reads === undefined || state.status !== "open") {
       state.rollback(undefined);
       return;
     }
-    lookUpReads(state);
-    const { versions, ranges } = state.active.reads;
-    if (versions.length === 0 && ranges === undefined) {
-      state.rollback(undefined);
-      throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
-    }
-    const parked = manager.park(state.active);
+    const watch = this.watchReads(state);
     try {
       state.rollback(undefined);
-      if (parked === undefined) return;
-      const woken = ending.race(parked.woken);
-      await (abort === undefined ? woken : abort.race(woken));
+      if (watch === undefined)
+        throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
+      await (abort === undefined ? watch.changed : abort.race(watch.changed));
     } finally {
-      if (parked !== undefined) manager.unpark(parked);
+      watch?.cancel();
     }
+  }
+
+  watchReads(state: TransactionState): ReadWatch | undefined {
+    const { manager, ending } = this.#store;
+    lookUpReads(state);
+    const { versions, ranges } = state.active.reads!;
+    if (versions.length === 0 && ranges === undefined) return undefined;
+    const parked = manager.park(state.active);
+    if (parked === undefined) return CHANGED;
+    const unpark = () => manager.unpark(parked);
+    const forget = ending.listen(unpark);
+    const cancel = () => {
+      forget();
+      unpark();
+    };
+    return { changed: parked.woken.then(cancel), cancel };
   }
 
   isConflict(error: unknown): boolean {

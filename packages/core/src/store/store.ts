@@ -1,5 +1,7 @@
 /** The embedded store: the class that applications open. */
 
+import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
+import { live } from "../live/live-query.ts";
 import { transact } from "../transaction/transact.ts";
 import { Transaction } from "../transaction/transaction.ts";
 import type { WatchOptions } from "../watch/watch.ts";
@@ -75,6 +77,22 @@ export class Khonsu implements AsyncDisposable {
    */
   transact<R>(body: (tx: Transaction) => R | Promise<R>, options: TransactOptions = NO_OPTIONS): Promise<R> {
     return transact(this.#attempts, body, options);
+  }
+
+  /**
+   * Runs `body` in a read-only transaction, and again whenever a key, row or index range that it has read
+   * changes. Each result comes from one snapshot and is durable. The iteration ends when the store closes.
+   *
+   * @example
+   * ```ts
+   * const balances = db.live((tx) => tx.table("accounts", Account).get("alice")?.balance);
+   * for await (const balance of balances) console.log(balance);
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_OPTION`; the iteration ends with the error of the body,
+   *   `KHONSU_ABORTED` or `KHONSU_STORAGE_FAILED`.
+   */
+  live<R>(body: (tx: Transaction) => R | Promise<R>, options: LiveOptions = {}): LiveQuery<R> {
+    return live(this.#attempts, body, options);
   }
 
   /**

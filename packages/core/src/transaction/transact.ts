@@ -145,6 +145,16 @@ async function runUntil<S extends ScopedState, T, O extends TransactOptions, R>(
   return await run(host, body, options, abort, {});
 }
 
+/** As `transact` with checked options, for a caller that owns the scope which ends the call. */
+export function transactWithin<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  abort: AbortScope,
+): Promise<R> {
+  return run(host, body, options, abort, {});
+}
+
 /** Finishes the first attempt, and runs more attempts until one commits. */
 async function run<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
@@ -205,7 +215,11 @@ async function failureOf<S extends ScopedState, T, O extends TransactOptions>(
   }
 }
 
-async function pause(runtime: Runtime, milliseconds: number, abort: AbortScope | undefined): Promise<void> {
+export async function pause(
+  runtime: Runtime,
+  milliseconds: number,
+  abort: AbortScope | undefined,
+): Promise<void> {
   if (milliseconds === 0) return;
   let cancel = () => {};
   const elapsed = new Promise<void>((resolve) => {

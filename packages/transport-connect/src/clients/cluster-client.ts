@@ -15,7 +15,7 @@ import {
   LiveKeyMap,
   TurnBoard,
 } from "@khonsu/cluster";
-import type { Runtime } from "@khonsu/core";
+import type { LiveOptions, LiveQuery, Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { OpenLink } from "./client-link.ts";
@@ -132,6 +132,7 @@ export class ClusterClient {
       clock: this.#clock,
       runtime: this.#runtime,
       turnBoard: this.#turnBoard,
+      connection: this.#connections,
     });
   }
 
@@ -146,6 +147,11 @@ export class ClusterClient {
     options?: ClusterTransactOptions,
   ): Promise<R> {
     return this.#session.transact(body, options);
+  }
+
+  /** `live` of the client's own session. */
+  live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: LiveOptions): LiveQuery<R> {
+    return this.#session.live(body, options);
   }
 
   /** `begin` of the client's own session. */

@@ -4,7 +4,7 @@
  * shards in use. The client opens them in the background, at most one to each node, and no question waits for
  * them. The client learns the addresses of all members from the nodes, so that one right address is enough.
  */
-import { backoff, ClusterError, pause } from "@khonsu/cluster";
+import { backoff, ClusterError, type ConnectionState, pause } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf, TransportError } from "../errors.ts";
 import type { ClientLink, OpenLink } from "./client-link.ts";
@@ -47,7 +47,10 @@ interface Avoided {
   readonly failures: number;
 }
 
-export class Connections {
+export class Connections implements ConnectionState {
+  /** False from the time when all addresses have failed until a node answers. */
+  isConnected = true;
+  readonly #listeners = new Set<() => void>();
   readonly #options: ConnectionsOptions;
   readonly #addresses: string[];
   #next = 0;
@@ -90,6 +93,17 @@ export class Connections {
   /** The nodes that the client has a link to. */
   get nodes(): readonly number[] {
     return [...this.#byNode.keys()];
+  }
+
+  watch(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  #setConnected(isConnected: boolean): void {
+    if (isConnected === this.isConnected || this.#closed !== undefined) return;
+    this.isConnected = isConnected;
+    for (const listener of this.#listeners) listener();
   }
 
   /** Takes what a node reports about leaders. */
@@ -204,6 +218,7 @@ export class Connections {
       }
     }
     this.#problems = [...problems].join("; ");
+    this.#setConnected(this.#current !== undefined);
     throw last;
   }
 
@@ -244,6 +259,7 @@ export class Connections {
     this.#byNode.set(node, link);
     this.#current ??= link;
     this.#links.add(link);
+    this.#setConnected(true);
     void link.broken.then(() => {
       this.#links.delete(link);
       this.#drop(link);

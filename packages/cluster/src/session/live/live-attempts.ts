@@ -1,0 +1,100 @@
+/**
+ * The runs of one live query in a cluster. The first attempt is strict, so that it includes every commit
+ * that was acknowledged before. Later ones read a snapshot at or after the change that the session has seen.
+ * They never conflict with writers, and never delay them.
+ */
+import { KhonsuError, type TransactOptions } from "@khonsu/core";
+import type { AbortScope, LiveHost, ReadWatch } from "@khonsu/core/transactions";
+import { ClusterError } from "../../errors.ts";
+import { backoff } from "../../time/pause.ts";
+import { Attempts } from "../attempts.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import type { ClusterTransaction } from "../cluster-transaction.ts";
+import type { SessionHost } from "../session-host.ts";
+import { RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
+
+export class LiveAttempts extends Attempts implements LiveHost<ClusterState, ClusterTransaction> {
+  readonly #host: SessionHost;
+  /** A request cannot be cancelled, so runs share those of the shards whose reads stay the same. */
+  #waits = new Map<number, ShardWait>();
+  #hasRead = false;
+  #isAnswered = true;
+  #report: () => void = () => {};
+
+  constructor(host: SessionHost) {
+    super(host);
+    this.#host = host;
+  }
+
+  override begin(options: TransactOptions): ClusterState {
+    return this.#host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
+  }
+
+  override async commit(state: ClusterState, abort: AbortScope | undefined): ReturnType<Attempts["commit"]> {
+    const timestamp = await this.#host.commit(state, abort);
+    this.#hasRead = true;
+    this.#setAnswered(true);
+    return timestamp;
+  }
+
+  override isConflict(error: unknown): boolean {
+    if (!(error instanceof ClusterError)) return false;
+    const isOutage = error.code === "KHONSU_UNAVAILABLE";
+    if (isOutage) this.#setAnswered(false);
+    if (error.code === "KHONSU_SERIALIZATION_FAILURE") this.#hasRead = true;
+    return isOutage || error.retryable;
+  }
+
+  override pauseBefore(retry: number): number {
+    return backoff(this.runtime, retry, this.#isAnswered ? 1 : RECONNECT_MIN_MS, RECONNECT_MAX_MS);
+  }
+
+  override async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
+    state.rollback(undefined);
+    const watch = this.watchReads(state);
+    if (watch === undefined)
+      throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
+    this.#setAnswered(true);
+    await (abort?.race(watch.changed) ?? watch.changed).finally(watch.cancel);
+  }
+
+  watchReads(state: ClusterState): ReadWatch | undefined {
+    const waits = new Map<number, ShardWait>();
+    for (const [shard, validation] of state.validations()) {
+      const open = this.#waits.get(shard);
+      const isAdopted = open?.adopt(validation) === true;
+      waits.set(shard, isAdopted ? open : new ShardWait(this.#host, shard, validation, () => this.#report()));
+    }
+    this.#waits = waits;
+    if (waits.size === 0) return undefined;
+    let resolve = () => {};
+    const changed = new Promise<void>((settle) => {
+      resolve = settle;
+    });
+    const cancel = () => {
+      for (const wait of waits.values()) if (wait.onChange === cancel) wait.onChange = undefined;
+      resolve();
+    };
+    for (const wait of waits.values()) wait.onChange = cancel;
+    return { changed, cancel };
+  }
+
+  watchConnection(listener: (connected: boolean) => void): () => void {
+    const { connection } = this.#host;
+    this.#report = () => {
+      const areReachable = [...this.#waits.values()].every((wait) => wait.isReachable || wait.isOver);
+      listener(this.#isAnswered && areReachable && connection?.isConnected !== false);
+    };
+    const unwatch = connection?.watch(() => this.#report());
+    this.#report();
+    return () => {
+      unwatch?.();
+      this.#report = () => {};
+    };
+  }
+
+  #setAnswered(isAnswered: boolean): void {
+    this.#isAnswered = isAnswered;
+    this.#report();
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Waits until a live query's reads in one shard have changed, however long the shard is unreachable (LQ-6).
+ * A shard answers after a change, or confirms after some seconds that there was none.
+ */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { ClusterError } from "../../errors.ts";
+import { type Answer, WATCH_PATIENCE_MS } from "../../ports/messages.ts";
+import type { Validation } from "../../shard/validate.ts";
+import { backoff, pause } from "../../time/pause.ts";
+import type { SessionHost } from "../session-host.ts";
+
+export const RECONNECT_MIN_MS = 50;
+export const RECONNECT_MAX_MS = 1000;
+
+export class ShardWait {
+  /** Called once, after a change. The wait stops when its request returns and there is no listener. */
+  onChange: (() => void) | undefined = undefined;
+  isReachable = true;
+  isOver = false;
+  readonly #host: SessionHost;
+  readonly #shard: number;
+  readonly #onReachability: () => void;
+  #validation: Validation;
+
+  constructor(host: SessionHost, shard: number, validation: Validation, onReachability: () => void) {
+    this.#host = host;
+    this.#shard = shard;
+    this.#validation = validation;
+    this.#onReachability = onReachability;
+    void this.#run();
+  }
+
+  /** Continues with the reads of a later run, if they are the same. The open request then serves that run. */
+  adopt(validation: Validation): boolean {
+    if (this.isOver || readsOf(validation) !== readsOf(this.#validation)) return false;
+    this.#advanceTo(validation.snapshot);
+    return true;
+  }
+
+  async #run(): Promise<void> {
+    const { runtime } = this.#host;
+    let failures = 0;
+    do {
+      try {
+        const asked = this.#validation;
+        const answer = await this.#ask(failures > 0);
+        failures = 0;
+        this.#setReachable(true);
+        if (answer.kind === "outdated") {
+          // A run that has adopted the request meanwhile may have seen this change.
+          if (asked !== this.#validation && answer.clock <= this.#validation.snapshot) continue;
+          this.#host.observe(answer.clock);
+        }
+        if (answer.kind !== "valid") break;
+        // Otherwise the snapshot would fall below the shard's GC threshold, which counts as a change.
+        if (answer.clock !== undefined) this.#advanceTo(answer.clock);
+      } catch (error) {
+        // The next run meets the same error, and reports it.
+        if (!(error instanceof ClusterError && error.retryable)) break;
+        this.#setReachable(false);
+        await pause(runtime, backoff(runtime, failures++, RECONNECT_MIN_MS, RECONNECT_MAX_MS));
+      }
+    } while (this.onChange !== undefined);
+    this.isOver = true;
+    this.onChange?.();
+  }
+
+  /** @param isProbe whether the shard should answer at once, which shows that it is back */
+  async #ask(isProbe: boolean): Promise<Answer> {
+    const { shards } = this.#host;
+    const validation = this.#validation;
+    if (isProbe) return shards.ask(this.#shard, { kind: "validate", validation });
+    return shards.ask(this.#shard, { kind: "awaitChange", validation }, WATCH_PATIENCE_MS);
+  }
+
+  #advanceTo(snapshot: CommitTimestamp): void {
+    if (snapshot > this.#validation.snapshot) this.#validation = { ...this.#validation, snapshot };
+  }
+
+  #setReachable(isReachable: boolean): void {
+    if (isReachable === this.isReachable) return;
+    this.isReachable = isReachable;
+    this.#onReachability();
+  }
+}
+
+/** A text that is equal for equal reads. */
+function readsOf(validation: Validation): string {
+  return JSON.stringify({ ...validation, snapshot: 0 }, (_name, value: unknown) => {
+    const isExact = typeof value !== "bigint" && (typeof value !== "number" || Number.isFinite(value));
+    return isExact ? value : { [typeof value]: String(value) };
+  });
+}

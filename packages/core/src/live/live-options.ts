@@ -1,0 +1,28 @@
+/** The interface of live queries, which is the same for every kind of store. */
+
+export interface LiveOptions {
+  /** Ends the iteration with `KHONSU_ABORTED`. */
+  readonly signal?: AbortSignal | undefined;
+  /** The minimum time between the starts of two runs, in milliseconds. Default: 0. */
+  readonly interval?: number | undefined;
+  /** Called when `LiveQuery.connected` changes. It must not throw. An embedded store never calls it. */
+  readonly onConnectionChange?: ((connected: boolean) => void) | undefined;
+}
+
+/**
+ * The results of a read-only transaction: the current one, and a new one after each change of the data that
+ * it has read. The body runs only while the consumer waits for a result, so results never queue up.
+ */
+export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, AsyncDisposable {
+  /** False while a cluster does not answer, so that the last result may be outdated. */
+  readonly connected: boolean;
+  next(): Promise<IteratorResult<R, undefined>>;
+  /** Ends the query, also while a call of `next` is waiting. Leaving a `for await` loop calls it. */
+  return(): Promise<IteratorResult<R, undefined>>;
+  [Symbol.asyncIterator](): LiveQuery<R>;
+}
+
+/** A store with live queries, whose transactions have the type `T`. */
+export interface LiveStore<T> {
+  live<R>(body: (tx: T) => R | Promise<R>, options?: LiveOptions): LiveQuery<R>;
+}

@@ -1,0 +1,187 @@
+/**
+ * Live queries (LQ-1 to LQ-5 in docs/spec/live-queries.md). A run is a read-only call of `transact` that
+ * watches its reads before it commits, as `retry` does before it rolls back. The next run starts once these
+ * reads have changed and the consumer has asked for a result. Each kind of store implements `LiveHost`.
+ */
+import { isKhonsuError, KhonsuError } from "../errors.ts";
+import type { TransactOptions } from "../store/options.ts";
+import { AbortScope } from "../transaction/abort-scope.ts";
+import type { ScopedState } from "../transaction/scoped-state.ts";
+import { pause, type TransactHost, transactWithin } from "../transaction/transact.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
+import type { LiveOptions, LiveQuery } from "./live-options.ts";
+
+/** A wait for a change of the keys, rows and ranges that a transaction has read. */
+export interface ReadWatch {
+  /** Resolves after a change, and after `cancel`. It never rejects: the next run reports a failed store. */
+  readonly changed: Promise<void>;
+  cancel(): void;
+}
+
+export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, TransactOptions> {
+  /** Watches the reads of an open transaction, also beyond its end. Undefined if it has read nothing. */
+  watchReads(state: S): ReadWatch | undefined;
+  /** Reports changes of the connection until the returned function is called. Only remote stores have it. */
+  watchConnection?(listener: (connected: boolean) => void): () => void;
+}
+
+const OPTIONS = ["signal", "interval", "onConnectionChange"];
+const RUN: TransactOptions = {
+  isolation: "serializable",
+  readOnly: true,
+  maxRetries: Number.POSITIVE_INFINITY,
+};
+const DONE = { done: true, value: undefined } as const;
+const RETURNED = new KhonsuError("KHONSU_ABORTED", "The live query was ended");
+
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` */
+export function live<S extends ScopedState, T, R>(
+  host: LiveHost<S, T>,
+  body: (tx: T) => R | Promise<R>,
+  options: LiveOptions,
+): LiveQuery<R> {
+  refuseUnknownOptions("live", options, OPTIONS);
+  const { interval = 0 } = options;
+  if (!Number.isFinite(interval) || interval < 0) {
+    const message = `interval must be a number of milliseconds, at least 0: ${String(interval)}`;
+    throw new KhonsuError("KHONSU_INVALID_OPTION", message);
+  }
+  return new RunningQuery(host, body, options);
+}
+
+class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
+  connected = true;
+  readonly #host: WatchingHost<S, T>;
+  readonly #body: (tx: T) => R | Promise<R>;
+  readonly #interval: number;
+  readonly #abort: AbortScope;
+  /** Calls of `next` run one after the other. It resolves without a value, so that it retains no result. */
+  #queue: Promise<void> = Promise.resolve();
+  /** Undefined before the first run. */
+  #startedAt: number | undefined = undefined;
+  #isDone = false;
+
+  constructor(host: LiveHost<S, T>, body: (tx: T) => R | Promise<R>, options: LiveOptions) {
+    this.#host = new WatchingHost(host);
+    this.#body = body;
+    this.#interval = options.interval ?? 0;
+    this.#abort = new AbortScope(host.runtime, options.signal, undefined);
+    const unwatch = host.watchConnection?.((connected) => {
+      if (connected === this.connected) return;
+      this.connected = connected;
+      // A listener that throws must not disturb the client's other queries.
+      queueMicrotask(() => options.onConnectionChange?.(connected));
+    });
+    this.#abort.listen(() => {
+      this.#host.watch?.cancel();
+      this.#abort[Symbol.dispose]();
+      unwatch?.();
+    });
+  }
+
+  next(): Promise<IteratorResult<R, undefined>> {
+    const next = this.#queue.then(() => this.#next());
+    this.#queue = next.then(ignore, ignore);
+    return next;
+  }
+
+  async return(): Promise<IteratorResult<R, undefined>> {
+    this[Symbol.dispose]();
+    await this.#queue;
+    return DONE;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDone = true;
+    this.#abort.end(RETURNED);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
+  async #next(): Promise<IteratorResult<R, undefined>> {
+    if (this.#isDone) return DONE;
+    const { runtime, watch } = this.#host;
+    const last = this.#startedAt;
+    try {
+      if (last !== undefined) {
+        // The result of a body without reads never changes.
+        if (watch === undefined) throw RETURNED;
+        await watch.changed;
+        // LQ-3: commits that follow each other without a turn of the event loop cause one run.
+        await pause(runtime, Math.max(1, last + this.#interval - runtime.now()), this.#abort);
+      }
+      this.#startedAt = runtime.now();
+      const value = await transactWithin(this.#host, this.#body, RUN, this.#abort);
+      return this.#isDone ? DONE : { done: false, value };
+    } catch (error) {
+      const isClosed = last !== undefined && isKhonsuError(error, "KHONSU_STORE_CLOSED");
+      const isEnd = this.#isDone || error === RETURNED || isClosed;
+      this[Symbol.dispose]();
+      if (isEnd) return DONE;
+      throw error;
+    }
+  }
+}
+
+/** Tracks the reads of every attempt, and watches them before the commit releases them. */
+class WatchingHost<S extends ScopedState, T> implements TransactHost<S, T, TransactOptions> {
+  readonly maxRetries = Number.POSITIVE_INFINITY;
+  readonly #host: LiveHost<S, T>;
+  /** The reads of the last attempt that tried to commit. */
+  watch: ReadWatch | undefined = undefined;
+
+  constructor(host: LiveHost<S, T>) {
+    this.#host = host;
+  }
+
+  get runtime(): LiveHost<S, T>["runtime"] {
+    return this.#host.runtime;
+  }
+
+  begin(options: TransactOptions, _hasWaited: boolean, abort: AbortScope | undefined): S | Promise<S> {
+    this.watch?.cancel();
+    return this.#host.begin(options, true, abort);
+  }
+
+  commit(state: S, abort: AbortScope | undefined): unknown {
+    state.checkUsable(0);
+    this.watch = this.#host.watchReads(state);
+    return this.#host.commit(state, abort);
+  }
+
+  handleOf(state: S): T {
+    return this.#host.handleOf(state);
+  }
+
+  async confirmFailure(state: S): Promise<void> {
+    await this.#host.confirmFailure?.(state);
+  }
+
+  waitForChange(state: S, abort: AbortScope | undefined): Promise<void> {
+    return this.#host.waitForChange(state, abort);
+  }
+
+  isConflict(error: unknown): boolean {
+    return this.#host.isConflict(error);
+  }
+
+  toConflict(error: unknown): ReturnType<LiveHost<S, T>["toConflict"]> {
+    return this.#host.toConflict(error);
+  }
+
+  pauseBefore(retry: number): number {
+    return this.#host.pauseBefore(retry);
+  }
+
+  noteRetry(): void {
+    this.#host.noteRetry();
+  }
+}
+
+function ignore(): void {}
