@@ -200,8 +200,8 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    *
    * @example
    * ```ts
-   * const latest = tx.table("orders", Order).by("byCustomer").page({ prefix: [42], reverse: true, limit: 20
-   * }); ```
+   * const latest = tx.table("orders", Order).by("byCustomer").page({ prefix: [42], reverse: true });
+   * ```
    */
   by(index: I): TableIndex<R> {
     return {

@@ -10,7 +10,7 @@ export interface RowMakers {
   /** A copy of a caller's row, with the values that its columns would give back. */
   keep(row: KeptRow): KeptRow;
   read(columns: readonly Data[], index: number): Record<string, unknown>;
-  /** A copy of a row that was kept. */
+  /** A copy of the named columns of a row that was kept. */
   copy(row: KeptRow): Record<string, unknown>;
 }
 
@@ -28,7 +28,11 @@ export function loopingMakers(names: readonly string[], codecs: readonly ColumnC
       for (let i = 0; i < names.length; i++) row[names[i]!] = codecs[i]!.read(columns[i]!, index);
       return row;
     },
-    copy: (row) => ({ ...row }),
+    copy: (row) => {
+      const copy = { ...blank };
+      for (let i = 0; i < names.length; i++) copy[names[i]!] = row[names[i]!];
+      return copy;
+    },
   };
 }
 

@@ -12,6 +12,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
   shifts: async () => (await import("../../mutants/shifts.ts")).shiftsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
+  tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   values: async () => (await import("../../mutants/values.ts")).valuesMutants,
 };
 

@@ -1,0 +1,33 @@
+/**
+ * Runs the same seeded programs on every kind of store and entry point, and compares them with SQLite.
+ * `KHONSU_SEED` sets the first seed and `KHONSU_MODEL_SEEDS` their number.
+ */
+import { test } from "vitest";
+import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import { runProgram } from "./run-program.ts";
+import { inMemory, onDisk, oneNode, type Subject, simulatedCluster } from "./subjects.ts";
+
+const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
+
+const SUBJECTS: readonly (readonly [string, (seed: number) => Promise<Subject>, number, number])[] = [
+  ["the embedded store in memory", inMemory, howMany(6, 20), 80],
+  ["the embedded store on disk", onDisk, howMany(2, 6), 80],
+  ["a simulated cluster", simulatedCluster, howMany(1, 4), 80],
+  ["one node", () => oneNode(false), howMany(1, 2), 80],
+  ["one node with Flight and the command line", () => oneNode(true), 1, 50],
+];
+
+for (const [name, open, count, length] of SUBJECTS) {
+  const seeds = Array.from(
+    { length: Number(process.env.KHONSU_MODEL_SEEDS ?? count) },
+    (_, at) => FIRST_SEED + at,
+  );
+  test.each(seeds)(`${name} agrees with SQLite, seed %i`, { timeout: 300_000 }, async (seed) => {
+    const subject = await open(seed);
+    try {
+      await runProgram(subject, seed, length);
+    } finally {
+      await subject.close();
+    }
+  });
+}

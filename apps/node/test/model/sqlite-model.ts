@@ -1,0 +1,124 @@
+/** The expected results of a program, from SQLite. */
+import { DatabaseSync } from "node:sqlite";
+import type { Range, Row, Step, TableName, WholeRow } from "./program.ts";
+
+export const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
+
+/** The steps to run, and what they give. */
+export interface Expectation {
+  readonly steps: readonly Step[];
+  readonly results: readonly unknown[];
+  /** Whether the last step violates a constraint that a store may check as late as the commit. */
+  readonly isRefused: boolean;
+}
+
+export class SqliteModel {
+  readonly #db = new DatabaseSync(":memory:");
+
+  constructor() {
+    this.#db.exec(`
+      create table "t/declared" (id integer primary key, n integer, u text unique, stamp integer);
+      create table "t/plain" (id integer primary key, n integer, u text, stamp integer)`);
+  }
+
+  rows(table: TableName): WholeRow[] {
+    return this.#all(`select id, n, u, stamp from "${table}" order by id`);
+  }
+
+  /** The rows of a query, the number of changed rows, or the code of a refusal. */
+  statement(text: string): unknown {
+    return this.#atomically(() => (text.startsWith("select") ? this.#all(text) : this.#run(text)));
+  }
+
+  transaction(steps: readonly Step[], isAborted: boolean): Expectation {
+    const results: unknown[] = [];
+    let isRefused = false;
+    this.#db.exec("begin; savepoint s");
+    for (const step of steps) {
+      if (step.kind === "savepoint") this.#db.exec("savepoint s");
+      if (step.kind === "rollback") this.#db.exec("rollback to s");
+      results.push(this.#atomically(() => this.#step(step)));
+      isRefused = results.at(-1) === VIOLATED && step.kind !== "insert" && step.kind !== "update";
+      if (isRefused) break;
+    }
+    this.#db.exec(isAborted || isRefused ? "rollback" : "commit");
+    return { steps: steps.slice(0, results.length), results, isRefused };
+  }
+
+  #step(step: Step): unknown {
+    const table = `"${step.table}"`;
+    switch (step.kind) {
+      case "get":
+        return this.#all(`select id, n, u from ${table} where id = ?`, step.id)[0];
+      case "find":
+        return this.#all(`select id, n, u from ${table} where u = ?`, step.u)[0];
+      case "delete":
+        return void this.#run(`delete from ${table} where id = ?`, step.id);
+      case "insert":
+        return this.#insert(table, step.row);
+      case "put":
+        return this.#insert(table, step.row, "on conflict (id) do update set n = excluded.n, u = excluded.u");
+      case "update": {
+        const [[column, value]] = Object.entries(step.changes) as [[string, number | string]];
+        return this.#run(`update ${table} set ${column} = ? where id = ?`, value, step.id) === 1;
+      }
+      case "page": {
+        const direction = step.reverse ? "desc" : "asc";
+        const order = `${columnOf(step.range)} ${direction}, id ${direction}`;
+        return this.#all(
+          `select id, n, u from ${table} ${where(step.range)} order by ${order} limit ${step.limit}`,
+        );
+      }
+      case "count":
+        return this.#all(`select id from ${table} ${where(step.range)}`).length;
+      case "deleteRange":
+        return this.#run(`delete from ${table} ${where(step.range)}`);
+      case "write":
+      case "append":
+      case "upsert":
+        // A batch is checked as a whole, so the rows that it replaces go first.
+        if (step.kind === "write") this.#run(`delete from ${table}`);
+        if (step.kind === "upsert")
+          this.#run(`delete from ${table} where id in (${step.rows.map(({ id }) => id)})`);
+        for (const row of step.rows) this.#insert(table, row);
+        return undefined;
+      case "read":
+        return this.rows(step.table);
+      default:
+        return undefined;
+    }
+  }
+
+  #insert(table: string, { id, n, u, stamp = null }: Row & Partial<WholeRow>, clause = ""): undefined {
+    this.#run(`insert into ${table} values (?, ?, ?, ?) ${clause}`, id, n, u, stamp);
+  }
+
+  #atomically(work: () => unknown): unknown {
+    this.#db.exec("savepoint operation");
+    try {
+      return work();
+    } catch (error) {
+      if (!/UNIQUE constraint failed/.test(String(error))) throw error;
+      this.#db.exec("rollback to operation");
+      return VIOLATED;
+    } finally {
+      this.#db.exec("release operation");
+    }
+  }
+
+  #run(text: string, ...values: (number | string | null)[]): number {
+    return Number(this.#db.prepare(text).run(...values).changes);
+  }
+
+  #all<T>(text: string, ...values: (number | string)[]): T[] {
+    return this.#db
+      .prepare(text)
+      .all(...values)
+      .map((row) => ({ ...row }) as T);
+  }
+}
+
+const columnOf = ({ index }: Range) => (index === undefined ? "id" : "n");
+
+const where = (range: Range) =>
+  `where ${columnOf(range)} >= ${range.from} and ${columnOf(range)} < ${range.to}`;

@@ -1,0 +1,156 @@
+/** The stores and entry points that the model test runs on. */
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { Khonsu, type Watch } from "@khonsu/core";
+import { concatWidening, encodeBatches } from "@khonsu/core/values";
+import type { SqlStore } from "@khonsu/sql";
+import { LevelStorage } from "@khonsu/storage-level";
+import { connectCluster } from "@khonsu/transport-connect";
+import { type RecordBatch, Table, tableFromIPC } from "apache-arrow";
+import { all, toFlightData, toTable } from "../../../../packages/flight/test/flight-data.ts";
+import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
+import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
+import { shift } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
+import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
+import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { CALM } from "../node/calm.ts";
+import { LocalCluster } from "../node/local-cluster.ts";
+import { quickKhonsu } from "../quick-khonsu.ts";
+import type { BatchMode } from "./program.ts";
+import { VIOLATED } from "./sqlite-model.ts";
+
+export interface Subject {
+  readonly store: SqlStore & { watch(options: { prefix: string }): Watch };
+  readonly blobBytesMax?: number;
+  /** Waits for a promise. `needsRealTime`: it waits for another thread too. */
+  settle<T>(promise: Promise<T>, needsRealTime?: boolean): Promise<T>;
+  /** Writes rows from outside the process. */
+  load?(key: string, batch: RecordBatch, mode: BatchMode): Promise<void>;
+  /** Reads a table from outside the process, once for each entry point. */
+  download?(key: string): Promise<RecordBatch[]>;
+  restart(): Promise<void>;
+  close(): Promise<void>;
+}
+
+const settle = <T>(promise: Promise<T>) => promise;
+
+export async function inMemory(): Promise<Subject> {
+  const store = await Khonsu.open();
+  return { store, settle, restart: async () => {}, close: () => store.close() };
+}
+
+export async function onDisk(): Promise<Subject> {
+  const directory = new TemporaryDirectory("khonsu-model-");
+  const open = async () => Khonsu.open({ storage: await LevelStorage.open(directory.path) });
+  const subject = {
+    store: await open(),
+    settle,
+    async restart() {
+      await subject.store.close();
+      subject.store = await open();
+    },
+    async close() {
+      await subject.store.close();
+      directory[Symbol.dispose]();
+    },
+  };
+  return subject;
+}
+
+/** A restart crashes a node, and splits or merges the shard of the tables. */
+export async function simulatedCluster(seed: number): Promise<Subject> {
+  const cluster = await TestCluster.open({ seed, nodes: 3, shards: 2, restores: 0.05 });
+  const { runtime } = cluster;
+  let restarts = seed;
+  const subject = {
+    store: cluster.node(1).session(),
+    async settle<T>(promise: Promise<T>, needsRealTime = false) {
+      let isPending = needsRealTime;
+      promise.finally(() => (isPending = false)).catch(() => {});
+      while (isPending) await Promise.all([runtime.elapse(2), setTimeout(1)]);
+      return runtime.settle(promise);
+    },
+    async restart() {
+      const id = 1 + (restarts++ % 3);
+      cluster.crash(id);
+      await runtime.settle(cluster.start(id));
+      await cluster.until(() => cluster.isServing(id));
+      const shard = cluster.placement.shardOf("t/plain");
+      const into = cluster.placement
+        .shardsOf({ low: "", high: undefined, isHighIncluded: false })
+        .find((other) => other !== shard);
+      await shift(
+        cluster,
+        restarts % 2 && into !== undefined ? { kind: "merge", shard, into } : { kind: "split", shard },
+      );
+      subject.store = cluster.node(id).session();
+    },
+    async close() {
+      cluster.close();
+      assert.deepEqual(cluster.problems, []);
+    },
+  };
+  return subject;
+}
+
+/** A client of one node. With `hasOutside`, tables are also written and read by Flight and the command line. */
+export async function oneNode(hasOutside: boolean): Promise<Subject> {
+  const cluster = await LocalCluster.open(1, CALM);
+  const directory = new TemporaryDirectory("khonsu-model-");
+  const [address, file] = [cluster.node(1).address, join(directory.path, "rows.arrows")];
+  const connect = () => connectCluster({ addresses: [address] });
+  let loads = 0;
+
+  async function overFlight<T>(work: (client: ReturnType<typeof connectFlight>["client"]) => Promise<T>) {
+    const { client, disconnect } = connectFlight(`http://${address}`);
+    return work(client).finally(disconnect);
+  }
+
+  async function command(...args: string[]): Promise<void> {
+    const { status, stderr } = await quickKhonsu({}, ...args, "--address", address);
+    if (status !== 0) throw new Error(stderr);
+  }
+
+  async function load(key: string, batch: RecordBatch, mode: BatchMode): Promise<void> {
+    if (loads++ % 2 === 0) {
+      writeFileSync(file, encodeBatches([batch]));
+      return command("put", key, file, ...(mode === "write" ? [] : [`--${mode}`]));
+    }
+    async function* stream() {
+      yield* toFlightData(new Table(batch), descriptorOf({ key, mode }));
+    }
+    await overFlight((client) => all(client.doPut(stream())));
+  }
+
+  const outside: Pick<Subject, "load" | "download"> = {
+    load: (key, batch, mode) =>
+      load(key, batch, mode).catch((error) => {
+        throw /two rows would have/.test(error.message) ? Object.assign(error, { code: VIOLATED }) : error;
+      }),
+    async download(key) {
+      await command("get", key, "--format", "arrow", "--output", file);
+      const messages = await overFlight((client) => all(client.doGet({ ticket: Buffer.from(key) })));
+      const tables = [tableFromIPC(readFileSync(file)), toTable(messages)!];
+      return tables.filter(({ numRows }) => numRows > 0).map(({ batches }) => concatWidening(batches));
+    },
+  };
+  const subject = {
+    store: await connect(),
+    settle,
+    ...(hasOutside ? outside : {}),
+    async restart() {
+      await subject.store.close();
+      await cluster.stop(1);
+      await (await cluster.start(1)).ready();
+      subject.store = await connect();
+    },
+    async close() {
+      await subject.store.close();
+      await cluster.close();
+      directory[Symbol.dispose]();
+    },
+  };
+  return subject;
+}

@@ -1,0 +1,122 @@
+// Bugs in the rules of declared tables (docs/spec/tables.md).
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const core = (file: string) => `packages/core/src/${file}`;
+const cluster = (file: string) => `packages/cluster/src/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "tb-1-storage-not-asked",
+    description: "A storage that keeps no definitions is given one.",
+    file: core("row-api/definition-writes.ts"),
+    search: "if (!host.takesDefinitions) {",
+    replace: "if (host === undefined) {",
+  },
+  {
+    name: "tb-2-write-drops-definition",
+    description: "`write` replaces the definition together with the rows.",
+    file: core("table-rules/table-writes.ts"),
+    search: "if (definition === undefined) return rows;",
+    replace: "if (definition !== null) return rows;",
+  },
+  {
+    name: "tb-3-upsert-erases-columns",
+    description: "An upsert through a row type erases the columns that the row type lacks.",
+    file: core("table-rules/table-writes.ts"),
+    search: "each === null || isNew(row) ? -1",
+    replace: "each === null || row >= 0 ? -1",
+  },
+  {
+    name: "tb-6-unique-not-checked",
+    description: "A change of single rows is not checked against a unique index.",
+    file: core("table-index/table-indexes.ts"),
+    search: "const values = unique ? entry.slice(0, on.length) : undefined;",
+    replace: "const values = unique && place < 0 ? entry.slice(0, on.length) : undefined;",
+  },
+  {
+    name: "tb-6-nulls-collide",
+    description: "Two nulls violate a unique index.",
+    file: core("table-index/table-indexes.ts"),
+    search: "if (values !== undefined && !values.includes(null)) {",
+    replace: "if (values !== undefined) {",
+  },
+  {
+    name: "tb-6-unique-not-locked",
+    description: "A prepared transaction does not lock its unique values.",
+    file: cluster("shard/tables/unique-locks.ts"),
+    search: "return values.map((name) => indexNamesOf(key) + name);",
+    replace: "return values.slice(0, 0);",
+  },
+  {
+    name: "tb-7-update-checked-late",
+    description: "An update with a taken unique value is kept, and fails the whole transaction.",
+    file: core("row-api/range-reads.ts"),
+    search: "if (values.includes(null)) continue;",
+    replace: "if (values.includes(null) || changed !== undefined) continue;",
+  },
+  {
+    name: "tb-8-old-entry-not-touched",
+    description: "A row that leaves a range does not conflict with its readers.",
+    file: core("row-api/index-names.ts"),
+    search: "for (const table of [base, result]) add(table, place);",
+    replace: "for (const table of [result]) add(table, place);",
+  },
+  {
+    name: "tb-8-phantom-in-a-shard",
+    description: "A shard misses a row that enters a range.",
+    file: cluster("shard/tables/table-queries.ts"),
+    search: "affects(value!) || affects(older.value)",
+    replace: "affects(older.value)",
+  },
+  {
+    name: "tb-9-no-cursor",
+    description: "A full page has no cursor.",
+    file: core("row-api/range-reads.ts"),
+    search: "places.length === limit ? places.at(-1)",
+    replace: "places.length > limit ? places.at(-1)",
+  },
+  {
+    name: "tb-10-reverse-not-reversed",
+    description: "A reverse page is in ascending order.",
+    file: core("table-index/table-indexes.ts"),
+    search: "to - query.limit), to).reverse();",
+    replace: "to - query.limit), to);",
+  },
+  {
+    name: "tb-11-old-entry-stays",
+    description: "A changed row keeps its old index entry.",
+    file: core("table-index/table-indexes.ts"),
+    search: "tree = withoutEntry(tree, entry, place);",
+    replace: "if (!isThere) tree = withoutEntry(tree, entry, place);",
+  },
+  {
+    name: "tb-12-name-comes-back",
+    description: "`defineTable` brings back a column that was renamed.",
+    file: core("table-rules/table-change.ts"),
+    search: "change.reusesNames !== true && names.includes(each);",
+    replace: "change.reusesNames === true && names.includes(each);",
+  },
+  {
+    name: "tb-13-changes-missed",
+    description: "A new index misses the rows that were changed during its build.",
+    file: core("store/index-builds.ts"),
+    search: "if (place < this.table.places) this.changed?.add(place);",
+    replace: "if (place < 0) this.changed?.add(place);",
+  },
+];
+
+export const tablesMutants: MutantSuite = {
+  packages: ["core", "cluster"],
+  trial: {
+    kind: "command",
+    command: [
+      "sh",
+      "-c",
+      "node_modules/.bin/vitest run --root packages/core --bail=1 declared-tables && " +
+        "node_modules/.bin/vitest run --root packages/testkit --bail=1 src/transaction-suite declared-tables",
+    ],
+    minutesMax: 5,
+  },
+  mutants,
+};

@@ -1,0 +1,148 @@
+/**
+ * Concurrent transactions read ranges and race for unique values while nodes crash and shards are split and
+ * merged. Replayed one by one in the order of their commit timestamps, they must read what they did read.
+ */
+import { shardsOf } from "@khonsu/cluster";
+import { isKhonsuError, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { howMany } from "../../../../../tools/properties/src/how-many.ts";
+import { Prng } from "../prng.ts";
+import { batch, inCluster, shift } from "./in-cluster.ts";
+
+const Seat = rowType(
+  { id: new Int32(), room: new Int32(), ticket: new Int32() },
+  { key: "id", indexes: { byRoom: { on: ["room"] }, byTicket: { on: ["ticket"], unique: true } } },
+);
+type SeatRow = RowOf<typeof Seat>;
+
+const TABLES = ["a", "b", "c"];
+const SEATS_MAX = 3;
+
+interface Request extends SeatRow {
+  readonly table: string;
+  readonly kind: number;
+}
+
+/** The operations that `book` needs, on a store or on the model. */
+interface Seats {
+  inRoom(room: number): Promise<number[]>;
+  holderOf(ticket: number): Promise<number | undefined>;
+  put(row: SeatRow): void;
+  delete(id: number): Promise<void>;
+}
+
+/** Returns what it has read. Kind 0 takes a ticket unread, so only the unique index protects it. */
+async function book(seats: Seats, { kind, id, room, ticket }: Request): Promise<unknown> {
+  if (kind === 0) return seats.put({ id, room: -1, ticket });
+  const [ids, holder] = [await seats.inRoom(room), await seats.holderOf(ticket)];
+  if (holder !== undefined) await seats.delete(holder);
+  if (kind === 1 && ids.length > 0) await seats.delete(ids[0]!);
+  else if (ids.length < SEATS_MAX) seats.put({ id, room, ticket });
+  return [ids, holder];
+}
+
+function stored(tx: TransactionContext, table: string): Seats {
+  const seats = tx.table(table, Seat);
+  return {
+    inRoom: async (room) => (await seats.by("byRoom").page({ prefix: [room] })).rows.map(({ id }) => id),
+    holderOf: async (ticket) => (await seats.by("byTicket").get(ticket))?.id,
+    put: (row) => seats.upsert(row),
+    delete: async (id) => seats.delete(id),
+  };
+}
+
+function modelled(rows: Map<number, SeatRow>): Seats {
+  const where = (matches: (row: SeatRow) => boolean) =>
+    [...rows.values()]
+      .filter(matches)
+      .map(({ id }) => id)
+      .sort((a, b) => a - b);
+  return {
+    inRoom: async (room) => where((row) => row.room === room),
+    holderOf: async (ticket) => where((row) => row.ticket === ticket)[0],
+    put(row) {
+      rows.set(row.id, row);
+      expect(where(({ ticket }) => ticket === row.ticket)).toEqual([row.id]);
+    },
+    delete: async (id) => void rows.delete(id),
+  };
+}
+
+const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
+const SEEDS = Array.from({ length: howMany(1, 6) }, (_, at) => FIRST_SEED + at);
+
+test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and splits, seed %i", (seed) =>
+  inCluster({ seed, shards: 1, restores: 0.02 }, async (cluster) => {
+    const { runtime } = cluster;
+    const prng = new Prng(seed);
+    const below = (bound: number) => prng.uint32() % bound;
+    const transact = <R>(body: (tx: TransactionContext) => Promise<R>) =>
+      runtime.settle(cluster.node(1).session().transact(body));
+    await transact(async (tx) => {
+      for (const table of TABLES) await tx.defineTable(table, Seat);
+    });
+
+    // Each attempt writes a key of its own. The key's version tells whether and when it has committed.
+    const attempts: { request: Request; read: unknown; isAcknowledged?: true }[] = [];
+    let isOver = false;
+    const client = async (): Promise<void> => {
+      while (!isOver) {
+        const request = {
+          table: TABLES[below(3)]!,
+          kind: below(4),
+          id: below(30),
+          room: below(3),
+          ticket: below(20),
+        };
+        const body = async (tx: TransactionContext) => {
+          const number = attempts.push({ request, read: "unfinished" }) - 1;
+          attempts[number]!.read = await book(stored(tx, request.table), request);
+          tx.write(`log/${number}`, batch(number));
+          return number;
+        };
+        const id = 1 + below(3);
+        try {
+          const number = cluster.isServing(id)
+            ? await cluster.onNode(id, (node) => node.session().transact(body))
+            : undefined;
+          if (number !== undefined) attempts[number]!.isAcknowledged = true;
+        } catch (error) {
+          if (!isKhonsuError(error) || (error.code === "KHONSU_CONSTRAINT_VIOLATED" && request.kind !== 0))
+            throw error;
+        }
+        await runtime.sleep(below(150));
+      }
+    };
+    const clients = Promise.all(Array.from({ length: 5 }, client));
+    for (const kind of ["split", "crash", "split", "crash", "merge"] as const) {
+      await runtime.elapse(400);
+      const [shard, into] = shardsOf(cluster.directory.state!) as [number, number];
+      if (kind !== "crash") {
+        await shift(cluster, kind === "split" ? { kind, shard } : { kind, shard, into });
+        continue;
+      }
+      const victim = cluster.leaderOf(cluster.placement.shardOf("a")) ?? 1;
+      cluster.crash(victim);
+      await runtime.elapse(600);
+      await runtime.settle(cluster.start(victim));
+    }
+    isOver = true;
+    await runtime.settle(clients);
+
+    const { versions, tables } = await transact(async (tx) => ({
+      versions: await Promise.all(attempts.map((_, number) => tx.version(`log/${number}`))),
+      tables: await Promise.all(TABLES.map(async (table) => (await tx.table(table, Seat).page()).rows)),
+    }));
+    const history = attempts.map((attempt, number) => ({ ...attempt, at: versions[number] }));
+    expect(history.filter(({ at, isAcknowledged }) => isAcknowledged && at === undefined)).toEqual([]);
+    const committed = history.filter(({ at }) => at !== undefined).sort((a, b) => a.at! - b.at!);
+    const model = new Map(TABLES.map((table) => [table, new Map<number, SeatRow>()]));
+    for (const { request, read } of committed) {
+      expect(read).toEqual(await book(modelled(model.get(request.table)!), request));
+    }
+    expect(tables).toEqual([...model.values()].map((rows) => [...rows.values()].sort((a, b) => a.id - b.id)));
+    expect(committed.length).toBeGreaterThan(40);
+    expect(cluster.problems).toEqual([]);
+  }),
+);
