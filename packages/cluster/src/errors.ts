@@ -41,6 +41,8 @@ export type ClusterErrorCode =
   | "KHONSU_DATA_TOO_OLD"
   /** The transaction's part in one shard is larger than an entry of the log may be. Nothing was applied. */
   | "KHONSU_TRANSACTION_TOO_LARGE"
+  /** The shard no longer has the uploaded rows of the transaction. Nothing was applied. */
+  | "KHONSU_UPLOAD_LOST"
   /** Timestamps have reached their largest value. */
   | "KHONSU_TIMESTAMP_LIMIT"
   /**

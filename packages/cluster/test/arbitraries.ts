@@ -160,7 +160,9 @@ export const refusal: fc.Arbitrary<Refusal> = fc.oneof(
   }),
   fc.record({ kind: fc.constant("busy" as const), key: fc.oneof(key, range), holder: id }),
   fc.record({ kind: fc.constant("snapshot-too-old" as const), floor: timestamp }),
-  fc.record({ kind: fc.constantFrom("timestamp-limit" as const, "moved" as const) }),
+  fc.record({
+    kind: fc.constantFrom("timestamp-limit" as const, "moved" as const, "upload-missing" as const),
+  }),
   fc.record({
     kind: fc.constant("unmergeable" as const),
     key,
@@ -281,5 +283,12 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant("advance" as const), timestamp }),
   fc.record({ kind: fc.constant("floors" as const), gcFloor: timestamp, idFloor: integer }),
   fc.record({ kind: fc.constant("rules" as const), version: integer }),
+  fc.record({
+    kind: fc.constant("piece" as const),
+    upload: integer,
+    piece: fc.nat(),
+    parts: fc.array(fc.uint8Array()),
+  }),
+  fc.record({ kind: fc.constant("dropUpload" as const), upload: integer }),
   shiftCommand,
 );

@@ -94,6 +94,14 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     edition,
   }),
   fc.record({
+    kind: fc.constant("upload" as const),
+    upload: timestamp,
+    step: fc.constantFrom("renew" as const, "add" as const, "fetch" as const, "drop" as const),
+    piece: fc.nat(),
+    parts: fc.array(fc.uint8Array()),
+    expectedBytes: timestamp,
+  }),
+  fc.record({
     kind: fc.constant("rules" as const),
     isOfNode: fc.boolean(),
     edition: fc.option(fc.nat(), { nil: undefined }),
@@ -161,6 +169,14 @@ export const shardAnswer: fc.Arbitrary<ShardAnswer> = fc.oneof(
   }),
   fc.record({ kind: fc.constant("snapshot-too-old" as const), floor: timestamp }),
   fc.record({ kind: fc.constant("rules" as const), version: timestamp }),
+  fc.record({
+    kind: fc.constant("upload" as const),
+    pieces: fc.nat(),
+    pieceBytesMax: timestamp,
+    timeoutMs: timestamp,
+    parts: fc.array(fc.uint8Array()),
+    refusal: fc.option(fc.string(), { nil: undefined }),
+  }),
   fc.record({
     kind: fc.constant("changes" as const),
     commits: fc.array(changeSet, { maxLength: 2 }),

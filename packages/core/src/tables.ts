@@ -43,6 +43,14 @@ export {
   type TableChange,
 } from "./table-rules/table-change.ts";
 export {
+  type ListOptions,
+  type LoadOptions,
+  loadRows,
+  type TableSummary,
+  type TableTransfer,
+  transferOf,
+} from "./table-rules/table-transfer.ts";
+export {
   batchOfWrites,
   checkKeyColumn,
   conformRows,

@@ -17,7 +17,7 @@ export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
-export { assertSchemaFits } from "./arrow/schema.ts";
+export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";

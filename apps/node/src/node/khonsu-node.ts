@@ -385,6 +385,11 @@ export class KhonsuNode implements RunningNode {
       runtime: systemRuntime,
       wallClock: Date.now,
       retention,
+      uploads: {
+        // A client's request also has a frame, and a limit that is 64 KiB lower.
+        pieceBytesMax: this.#config.limits.messageBytes - 65 * 1024,
+        refusal: (addedBytes, totalBytes) => this.#room.uploadRefusal(addedBytes, totalBytes),
+      },
     });
     await member.record.countStart(Math.floor(systemRuntime.random() * 2 ** 32), Date.now());
     // Set before this node listens, so that no link is made without the check of its disk.

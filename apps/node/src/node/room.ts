@@ -36,6 +36,9 @@ const NATIVE_BYTES = 64 * 2 ** 20;
 /** About what a write takes in memory beside its key and rows. */
 const WRITE_BYTES = 512;
 
+/** The commit of an upload combines its pieces and encodes the result, before it frees the pieces. */
+const COMMIT_COPIES = 2;
+
 export class Room {
   readonly #options: RoomOptions;
   #measuredAt = Number.NEGATIVE_INFINITY;
@@ -72,6 +75,29 @@ export class Room {
         : disk.refusal()?.message;
     this.#refusal = why === undefined ? undefined : new ClusterError("KHONSU_STORAGE_FULL", why);
     return this.#refusal;
+  }
+
+  /**
+   * UP-5: why an upload cannot continue. Its pieces have to stay below `memoryPercent`, and its commit has
+   * to fit into the memory.
+   *
+   * @param addedBytes the size of the pieces that are still to be stored
+   * @param totalBytes the size of the upload with them
+   */
+  uploadRefusal(addedBytes: number, totalBytes: number): string | undefined {
+    const full = this.writeRefusal() ?? this.refusal(addedBytes);
+    if (full !== undefined) return full.message;
+    const { memory, memoryPercent } = this.#options;
+    const neededBytes = addedBytes + COMMIT_COPIES * totalBytes;
+    const fits = ({ limitBytes, usedBytes }: MemoryUse): boolean =>
+      (usedBytes + addedBytes) * 100 <= limitBytes * memoryPercent && usedBytes + neededBytes <= limitBytes;
+    // Rows are stored outside the heap, so its limit does not apply.
+    const measure = memory ?? wholeMemory;
+    if (fits(measure())) return undefined;
+    if (memory === undefined) collectGarbage();
+    const use = measure();
+    if (fits(use)) return undefined;
+    return `Cannot add data: committing ${mebibytes(totalBytes)} of rows needs ${mebibytes(neededBytes)} more memory, the node uses ${mebibytes(use.usedBytes)} of ${mebibytes(use.limitBytes)}, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Append the rows in several transactions, or give the node more memory`;
   }
 }
 
@@ -123,12 +149,16 @@ function liveMemory(percent: number): MemoryUse {
 
 /** @param garbageBytes of the heap */
 function memoryOfProcess(garbageBytes: number): MemoryUse {
-  const { external, heapTotal } = process.memoryUsage();
-  const [usedBytes, limitBytes] = [heapTotal + external + NATIVE_BYTES, memoryLimit()];
+  const { usedBytes, limitBytes } = wholeMemory();
   const [heapLimit, heapUsed] = [usableHeapBytes(), usedHeapBytes() - garbageBytes];
   // The heap has a limit of its own. Whichever is nearer to its limit counts.
   const isHeapNearer = heapUsed / heapLimit > usedBytes / limitBytes;
   return isHeapNearer ? { usedBytes: heapUsed, limitBytes: heapLimit } : { usedBytes, limitBytes };
+}
+
+function wholeMemory(): MemoryUse {
+  const { external, heapTotal } = process.memoryUsage();
+  return { usedBytes: heapTotal + external + NATIVE_BYTES, limitBytes: memoryLimit() };
 }
 
 function mebibytes(bytes: number): string {

@@ -54,12 +54,10 @@ test("a node that stops hands leadership over, and comes back with what it had",
   expect(both).toEqual([7, 8]);
 });
 
-test("a transaction that no log could take is refused at once", async () => {
+test("a transaction that is larger than a log entry commits", async () => {
   const large = tableFromArrays({ value: new Float64Array(2 ** 20 + 2 ** 10) }).batches[0]!;
-  await expect(cluster.node(2).transact((tx) => tx.write("large", large))).rejects.toMatchObject({
-    code: "KHONSU_TRANSACTION_TOO_LARGE",
-    retryable: false,
-  });
+  await cluster.node(2).transact((tx) => tx.write("large", large));
+  expect(await cluster.node(1).transact(async (tx) => (await tx.read("large"))?.numRows)).toBe(large.numRows);
 });
 
 test("a stopped node says so", async () => {
@@ -73,7 +71,7 @@ test("a stopped node says so", async () => {
   await (await cluster.start(3)).ready();
 });
 
-test("so are single rows that no log could take", async () => {
+test("a single row that no log could take is refused", async () => {
   const File = rowType({ id: new Int32(), bytes: new Binary() }, { key: "id" });
   const row = { id: 1, bytes: new Uint8Array(9 * 2 ** 20) };
   const commit = cluster.node(2).transact((tx) => tx.table("files", File).upsert(row), { maxRetries: 0 });

@@ -24,6 +24,7 @@ import {
 } from "../replica/floor-keeper.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_PATIENCE, type Patience, ShardReplica } from "../replica/shard-replica.ts";
+import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
 import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
@@ -42,6 +43,8 @@ export interface ClusterNodeOptions {
   readonly wallClock: () => number;
   readonly patience?: Partial<Patience>;
   readonly retention?: Partial<Retention>;
+  /** The default of `timeoutMs` is `retention.snapshotMs`. */
+  readonly uploads?: Partial<UploadLimits>;
   /**
    * The highest feature version that the node knows. Default: the highest of this code. Tests of
    * upgrades set a lower one.
@@ -207,6 +210,7 @@ export class ClusterNode {
       askHome: (id, request) => this.router.askHome(id, request),
       commonVersion: () => this.#commonVersion(shard),
       patience: { ...DEFAULT_PATIENCE, ...patience },
+      uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));
@@ -279,6 +283,7 @@ export class ClusterNode {
         const ledMs = tenure.ledMs(now);
         keepFloors(replica, history, retention, ledMs, now);
         keepClock(replica, latest, ledMs);
+        replica.uploads.dropAbandoned();
       }
       this.#scheduleFloors();
     });

@@ -89,6 +89,17 @@ export type ShardRequest =
       /** From the source shard of a key migration: its own version, to which the shard has to switch. */
       readonly atLeast?: number | undefined;
     }
+  /** A step of an upload, which only the leader takes (docs/spec/uploads.md). */
+  | {
+      readonly kind: "upload";
+      readonly upload: number;
+      /** Each step but "drop" renews the upload. "fetch" returns a piece, for the new shard of its keys. */
+      readonly step: "renew" | "add" | "fetch" | "drop";
+      readonly piece: number;
+      readonly parts: readonly Uint8Array[];
+      /** The size of the complete upload if the client knows it, for an early refusal. Otherwise 0. */
+      readonly expectedBytes: number;
+    }
   /**
    * A step of a shift of keys, which only nodes ask for. Without a command it asks how far shifts have come,
    * and may ask for a digest of the keys of a shift.
@@ -143,6 +154,19 @@ export type ShardAnswer =
       readonly digest?: number | undefined;
     }
   | { readonly kind: "rules"; readonly version: number }
+  | {
+      readonly kind: "upload";
+      /** The number of pieces that the shard has. */
+      readonly pieces: number;
+      /** The largest total size of the parts of a piece. */
+      readonly pieceBytesMax: number;
+      /** The leader drops an upload that is not renewed for this time, in milliseconds. */
+      readonly timeoutMs: number;
+      /** Those of the fetched piece; empty if it is missing. */
+      readonly parts: readonly Uint8Array[];
+      /** Why the node has no room for the upload. Then no piece was added. */
+      readonly refusal?: string | undefined;
+    }
   /** Something has changed. The client reads again at or above `clock`. */
   | { readonly kind: "outdated"; readonly clock: CommitTimestamp }
   /** Nothing was applied. Another replica, or a later attempt, may succeed. */

@@ -103,8 +103,13 @@ export class ShardLog implements LogApplication {
   }
 
   savedBytes(): number {
-    const { outcomeCount, versions } = this.#machine;
-    return versions.byteLength + versions.supersededBytes + RECORD_BYTES * (versions.keyCount + outcomeCount);
+    const { outcomeCount, uploads, versions } = this.#machine;
+    return (
+      versions.byteLength +
+      versions.supersededBytes +
+      uploads.byteLength +
+      RECORD_BYTES * (versions.keyCount + outcomeCount)
+    );
   }
 
   restore(image: Uint8Array): void {

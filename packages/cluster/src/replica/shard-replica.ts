@@ -33,6 +33,7 @@ import { FeatureSwitch } from "./feature-switch.ts";
 import { NearbyReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
+import { type UploadLimits, UploadService } from "./uploads/upload-service.ts";
 import { WriteBrake } from "./write-brake.ts";
 
 export interface ShardReplicaOptions {
@@ -47,6 +48,7 @@ export interface ShardReplicaOptions {
   /** Whether all nodes know transactions with single rows. It counts only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
   readonly patience: Patience;
+  readonly uploads?: Partial<UploadLimits> | undefined;
 }
 
 /** How long a replica waits, in milliseconds. */
@@ -93,6 +95,7 @@ export class ShardReplica {
   readonly leases = new SnapshotLeases();
   readonly turns: Turns;
   readonly brake: WriteBrake;
+  readonly uploads: UploadService;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
@@ -105,6 +108,7 @@ export class ShardReplica {
     this.#options = options;
     this.#digest = new TakenDigest(options.runtime);
     this.brake = new WriteBrake(options.runtime);
+    this.uploads = new UploadService(options);
     this.turns = new Turns(options.runtime);
     const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =
       options;
@@ -150,6 +154,8 @@ export class ShardReplica {
           return await this.#shift(request);
         case "rules":
           return await this.#rules(request);
+        case "upload":
+          return await this.uploads.serve(request);
       }
     } catch (error) {
       return { kind: "unavailable", message: error instanceof Error ? error.message : String(error) };

@@ -2,7 +2,7 @@
  * A client's session. Each of its transactions sees what the earlier ones saw and wrote. `transact` runs a
  * body until it commits; with `begin` the caller commits. Both work as in the embedded store.
  */
-import type { LiveOptions, LiveQuery } from "@khonsu/core";
+import type { BatchInput, LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { live, transact } from "@khonsu/core/transactions";
 import { ClusterWatch, type ClusterWatchOptions } from "../watch/cluster-watch.ts";
@@ -11,6 +11,7 @@ import { ClusterTransaction } from "./cluster-transaction.ts";
 import { LiveAttempts } from "./live/live-attempts.ts";
 import type { SessionPosition } from "./seen-times.ts";
 import { type ClusterSessionOptions, type ClusterTransactionOptions, SessionHost } from "./session-host.ts";
+import { type Upload, type UploadOptions, uploadRows } from "./uploads/upload.ts";
 
 export class ClusterSession {
   readonly #host: SessionHost;
@@ -97,6 +98,22 @@ export class ClusterSession {
    */
   live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options: LiveOptions = {}): LiveQuery<R> {
     return live(new LiveAttempts(this.#host), body, options);
+  }
+
+  /**
+   * Sends the rows of one key to its shard while they are produced, so that the client never holds them all.
+   * They stay invisible until a transaction commits them with `load`, and outlive its retries.
+   *
+   * @param batches at least one, all with the same columns
+   * @throws ClusterError `KHONSU_STORAGE_FULL`, `KHONSU_TRANSACTION_TOO_LARGE` for a single row above the
+   *   limit, `KHONSU_UPLOAD_LOST`, `KHONSU_UNAVAILABLE`; what `batches` throws. Nothing is kept then.
+   */
+  upload(
+    key: string,
+    batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
+    options: UploadOptions = {},
+  ): Promise<Upload> {
+    return uploadRows(this.#host, key, batches, options);
   }
 
   /**

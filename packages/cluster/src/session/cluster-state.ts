@@ -92,6 +92,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   ignoredKeys: readonly string[] = [];
   /** Whether its commit was refused because of another transaction. */
   hasConflicted = false;
+  /** Whether `load` has written rows that are in a shard already. */
+  hasUploads = false;
   readonly #certifiesReads: boolean;
   /** Keys that were fetched before the body asked for them. */
   #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
@@ -141,6 +143,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The value of `key` after the transaction's own write. */
   async applied(intent: Intent, key: string): Promise<StoredValue | undefined> {
+    this.refuseUploaded(key);
     if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
     const { value } = await this.committed(key);
     // The definition decides how the rows are merged.
@@ -263,6 +266,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     expected?: CommitTimestamp,
     ownsDefinition = false,
   ): void {
+    this.refuseUploaded(key);
     const former = this.writes.get(key);
     const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
     this.writes.set({
@@ -274,6 +278,19 @@ export class ClusterState extends ScopedState<ClusterHost> {
       isReadBack: former?.isReadBack ?? false,
       ownsDefinition: former?.ownsDefinition === true || intent.kind === "delete" || ownsDefinition,
     });
+  }
+
+  /** The client does not have uploaded rows, so it can neither show nor change them. */
+  refuseUploaded(key: string): void {
+    if (!this.hasUploads || this.writes.get(key)?.uploaded === undefined) return;
+    const message = `Cannot use ${JSON.stringify(key)} after load in the same transaction: commit it first`;
+    throw new KhonsuError("KHONSU_INVALID_OPTION", message);
+  }
+
+  /** UP-9: keeps the snapshot while the commit uploads its rows. Throws if the transaction has ended. */
+  keepSnapshot(): void {
+    this.#checkAlive();
+    this.#noteRead();
   }
 
   /** What a write that is made at this moment is based on (`WriteIntent.basis`). */

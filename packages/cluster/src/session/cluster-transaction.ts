@@ -6,6 +6,7 @@ import {
   type AlterOptions,
   type BatchInput,
   checkKey,
+  KhonsuError,
   type MergeOptions,
   type OpenTransaction,
   type Row,
@@ -18,10 +19,16 @@ import {
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
+  declaredTable,
   defineOf,
   describeTable,
+  type ListOptions,
+  type LoadOptions,
+  loadRows,
   type SomeRowType,
   type TableChange,
+  type TableDefinition,
+  type TableSummary,
   upsertsOf,
 } from "@khonsu/core/tables";
 import {
@@ -39,7 +46,17 @@ import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
-import { changeRows, knownOwnHead, ownHead, ownValue, prepareDefinition } from "./tables/own-tables.ts";
+import { listTables } from "./tables/list-tables.ts";
+import {
+  changeRows,
+  knownOwnHead,
+  ownHead,
+  ownValue,
+  prepareDefinition,
+  requireDefinitions,
+} from "./tables/own-tables.ts";
+import type { Upload } from "./uploads/upload.ts";
+import { uploadLost } from "./uploads/uploader.ts";
 import { type Intent, mayChangeRows, withRows } from "./write-buffer.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
@@ -161,6 +178,59 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       !policy.isKeyColumnRequired && !batch.schema.fields.some(({ name }) => name === policy.keyColumn);
     if (needsHead) void state.operations.modify(() => ownHead(state, key), add);
     else state.operations.write(add);
+  }
+
+  /**
+   * Writes the rows of `ClusterSession.upload` to their key. The transaction cannot read or write that key
+   * afterwards.
+   *
+   * @throws as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed, disposed of or lost
+   */
+  load({ key, batch, sent }: Upload, options: LoadOptions = {}): void {
+    const state = this.#state;
+    if (sent?.uploader.isEnded === true) throw uploadLost(false);
+    if (sent === undefined) {
+      loadRows(this, key, batch, options);
+      return;
+    }
+    this.#checkWritable(key);
+    state.operations.write(() => {
+      const isMerged = options.mode === "append" || options.mode === "upsert";
+      const former = state.writes.get(key)?.intent;
+      const isRedefined = former?.kind === "merge" && former.steps.every((step) => "change" in step);
+      // The client would have to combine its own rows with the uploaded ones.
+      if (isMerged && former !== undefined && !isRedefined) {
+        const message = `Cannot add uploaded rows to ${JSON.stringify(key)}: the transaction has written it`;
+        throw new KhonsuError("KHONSU_INVALID_OPTION", message);
+      }
+    });
+    loadRows(this, key, batch, options);
+    state.operations.write(() => {
+      state.writes.set({ ...state.writes.get(key)!, uploaded: sent });
+      state.hasUploads = true;
+    });
+  }
+
+  /** @internal */
+  replaceTable(
+    key: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options?: WriteOptions,
+  ): void {
+    const state = this.#state;
+    this.delete(key, options);
+    const value = definition === undefined ? rows : declaredTable(rows, definition, key);
+    const policy = mergePolicy(state.policy, options);
+    const put = () => state.setWrite(key, { kind: "put", value }, policy);
+    if (definition === undefined) state.operations.write(put);
+    else void state.operations.modify(() => requireDefinitions(state, key), put);
+  }
+
+  /** @internal */
+  listTables(options: ListOptions = {}): Promise<TableSummary[]> {
+    this.#state.checkUsable(this.#scope);
+    return listTables(this.#state, options);
   }
 
   #addRows(key: string, batch: RecordBatch, givenKey: string | undefined, policy: ConflictPolicy): void {

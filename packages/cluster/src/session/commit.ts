@@ -12,12 +12,15 @@ import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
+import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { TurnBoard } from "../turns/turn-board.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { shardTransactions } from "./shard-transactions.ts";
+import { CommitUploads } from "./uploads/commit-uploads.ts";
+import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-buffer.ts";
 
 /** The longest pause before a transaction is divided anew because its keys are moving, in milliseconds. */
@@ -26,10 +29,9 @@ const MOVING_MS = 10;
 const MOVED_MS = 10_000;
 
 /** What a commit needs of the session. */
-export interface CommitHost {
+export interface CommitHost extends UploadHost {
   readonly coordinator: CommitCoordinator;
   readonly turnBoard: TurnBoard;
-  randomId(): number;
 }
 
 /** The progress of a commit. */
@@ -38,6 +40,8 @@ export interface CommitAttempt {
   pending: TransactionId | undefined;
   /** Whether the client has stopped waiting. */
   isAbandoned: boolean;
+  /** Undefined unless the rows exceed a message. */
+  uploads?: CommitUploads;
 }
 
 /** Validates the reads of a transaction without writes, behind a read index at every shard that it read. */
@@ -84,22 +88,41 @@ export async function commitWrites(
   attempt: CommitAttempt,
 ): Promise<Commitment> {
   const { runtime } = tx.host;
-  const deadline = runtime.now() + MOVED_MS;
+  let deadline: number | undefined;
   for (;;) {
-    const requests = await shardTransactions(tx);
+    let requests: ReadonlyMap<number, ShardTransaction> = await shardTransactions(tx);
+    if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
+      attempt.uploads ??= new CommitUploads(tx, session);
+      requests = await attempt.uploads.apply(requests);
+    }
+    deadline ??= runtime.now() + MOVED_MS;
     // The client has stopped waiting, so nothing more is sent.
     if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     const home = homeOf(tx, requests, session);
     const id: TransactionId = { birth: tx.host.clock.next(), random: session.randomId(), home };
     attempt.pending = id;
-    const result = await session.coordinator.commit(id, requests);
-    if (result.kind === "committed") return result.value;
+    let result: CommitResult;
+    try {
+      result = await session.coordinator.commit(id, requests);
+    } catch (error) {
+      // Only the coordinator knows the limit of a message.
+      if (!CommitUploads.isRefusal(error)) throw error;
+      attempt.pending = deadline = undefined;
+      attempt.uploads ??= new CommitUploads(tx, session);
+      await attempt.uploads.afterRefusal(error as ClusterError);
+      continue;
+    }
+    if (result.kind === "committed") {
+      attempt.uploads?.end();
+      return result.value;
+    }
     if (result.kind === "aborted") attempt.pending = undefined;
     if (tx.writes.size === 0 && (result.kind === "inDoubt" || result.kind === "expired")) {
       attempt.pending = undefined;
       throw unconfirmed(id);
     }
     const refusal = refusalIn(result);
+    if (refusal?.kind === "upload-missing") attempt.uploads?.end();
     if (refusal?.kind === "conflict") tx.observe(refusal.clock);
     if (refusal?.kind === "moved" && runtime.now() < deadline) {
       await tx.refreshKeys(requests.keys());
@@ -137,6 +160,12 @@ function homeOf(
   session: CommitHost,
 ): number {
   if (requests.size === 1) return requests.keys().next().value!;
+  // The largest upload takes the longest to apply, and a prepare has a timeout.
+  const [largest, bytes] = Array.from(
+    requests,
+    ([shard, request]) => [shard, uploadedBytes(request)] as const,
+  ).reduce((a, b) => (b[1] > a[1] ? b : a));
+  if (bytes > 0) return largest;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.values()) {
     const wanted = session.turnBoard.wanted(key);
@@ -167,6 +196,7 @@ async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<bo
   if (refusal.kind !== "conflict" || refusal.conflict !== "write-write") return false;
   const { key, committedAt } = refusal;
   const write = tx.writes.get(key);
+  if (write?.uploaded !== undefined) return false;
   if (write === undefined || typeof write.policy.onConflict !== "function") return false;
   if (tx.isolation === "serializable" && (write.isReadBack || tx.reads.get(key) !== undefined)) return false;
   const committed = await tx.readNewest(key);
@@ -255,6 +285,8 @@ function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; 
         message: "Cannot commit: some of the keys are moving to another shard",
         isRetryable: true,
       };
+    case "upload-missing":
+      return { code: "KHONSU_UPLOAD_LOST", message: uploadLost(true).message, isRetryable: true };
     case "timestamp-limit":
       return {
         code: "KHONSU_TIMESTAMP_LIMIT",

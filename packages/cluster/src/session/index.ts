@@ -6,6 +6,7 @@
  * `attempts.ts` runs the body again after a conflict. `cluster-watch.ts` follows what others commit.
  */
 
+export type { LoadOptions } from "@khonsu/core/tables";
 export {
   type ClusterChange,
   type ClusterCommitEvent,
@@ -20,3 +21,4 @@ export { ClusterTable } from "./cluster-table.ts";
 export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";
 export type { ClusterSessionOptions, ClusterTransactionOptions, ConnectionState } from "./session-host.ts";
+export { Upload, type UploadOptions } from "./uploads/upload.ts";

@@ -70,7 +70,7 @@ export async function takesRows(
   );
 }
 
-async function versionOfShard(
+export async function versionOfShard(
   shards: ShardAccess,
   runtime: Runtime,
   shard: number,

@@ -172,6 +172,7 @@ export class SessionHost implements ClusterHost, CommitHost {
       return timestamp;
     } finally {
       this.observe(state.observed);
+      if (attempt.uploads !== undefined) await attempt.uploads.drop();
     }
   }
 

@@ -30,6 +30,7 @@ import {
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { MergeBy, NamedResolution, Operation, RowsStep, VersionIdentity } from "../shard/transaction.ts";
 import type { Basis } from "./read-log.ts";
+import type { SentRows } from "./uploads/upload.ts";
 
 /** Rows to add, or to merge by a key column, to a value that is not known yet. */
 interface MergeRows {
@@ -68,6 +69,8 @@ export interface WriteIntent {
   isReadBack: boolean;
   /** Whether the transaction has dropped or changed the definition, so that a put replaces it. */
   readonly ownsDefinition?: boolean;
+  /** Rows that are in the shard already. The put, or the last step, has only their columns. */
+  readonly uploaded?: SentRows;
 }
 
 /** The intent after adding rows. */
@@ -214,7 +217,8 @@ const ROWS_BY_KEY_MAX = 4096;
  * Whether the write changes single rows, which conflict one by one. A resolver function decides about the
  * whole table, and so does an expected version.
  */
-export function isOfRows({ expected, intent, policy }: WriteIntent): boolean {
+export function isOfRows({ expected, intent, policy, uploaded }: WriteIntent): boolean {
+  if (uploaded !== undefined) return false;
   if (expected !== undefined || typeof policy.onConflict === "function") return false;
   if (intent.kind === "rows") return true;
   const [step, ...more] = intent.kind === "merge" ? intent.steps : [];

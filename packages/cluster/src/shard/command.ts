@@ -7,6 +7,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Refusal } from "./refusal.ts";
 import type { Commitment, ShardTransaction } from "./transaction.ts";
+import type { UploadPiece } from "./uploads/uploads.ts";
 
 export type ShardRecord = Exclude<LogRecord<ShardTransaction, Commitment, Refusal>, { kind: "floor" }>;
 
@@ -29,6 +30,10 @@ export type Command =
    * stop here, so all of them were asked before.
    */
   | { readonly kind: "rules"; readonly version: number }
+  /** Stores a piece of an upload. */
+  | ({ readonly kind: "piece" } & UploadPiece)
+  /** Drops an upload, unless a prepared transaction refers to it. */
+  | { readonly kind: "dropUpload"; readonly upload: number }
   | ShiftCommand;
 
 /** A version of a key that is on its way to another shard. */

@@ -52,4 +52,5 @@ export {
   WIDENING_VERSION,
   type Write,
 } from "./transaction.ts";
+export { uploadedBytes } from "./uploads/payloads.ts";
 export { type Validation, type ValidationResult, validate } from "./validate.ts";

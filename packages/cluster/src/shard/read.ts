@@ -15,6 +15,7 @@ import type { Shifting } from "./shifting.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundRows } from "./tables/table-queries.ts";
 import { answerQuery } from "./tables/table-queries.ts";
+import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
 /** Keys to read, ranges to scan from either end up to a limit, and single rows of tables. */
@@ -35,6 +36,11 @@ export interface RangeRequest {
   readonly limit: number;
   /** The scan stops once the values have this many bytes. It returns at least one key. */
   readonly bytesMax: number;
+  /**
+   * From `TABLES_VERSION` on: asks for summaries in place of entries, of the declared tables and of other
+   * values with at least this many bytes. `limit` then counts all keys that were looked at.
+   */
+  readonly summariesFrom?: number | undefined;
 }
 
 export interface ReadEntry {
@@ -53,6 +59,8 @@ export interface RangeResult {
    */
   readonly covered: KeyRange;
   readonly isCut: boolean;
+  /** Only if they were asked for. */
+  readonly summaries?: readonly (ValueSummary & { readonly key: string })[] | undefined;
 }
 
 export type ReadResult =
@@ -190,10 +198,17 @@ function readVisible(
 /** Locks are checked after the scan, because a prepared transaction may write a key that is absent so far. */
 function readRange(
   shard: ShardStateMachine,
-  { range, isReverse, limit, bytesMax }: RangeRequest,
+  { range, isReverse, limit, bytesMax, summariesFrom }: RangeRequest,
   timestamp: CommitTimestamp,
 ): RangeResult {
   if (!(limit >= 1)) throw new RangeError(`A limit must be 1 or more: it is ${limit}`);
+  if (summariesFrom !== undefined) {
+    const all = { range, isReverse, limit, bytesMax: Number.POSITIVE_INFINITY };
+    const { entries, covered, isCut } = readRange(shard, all, timestamp);
+    const listed = entries.filter(({ value }) => isListed(value!, summariesFrom));
+    const summaries = listed.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
+    return { entries: [], covered, isCut, summaries };
+  }
   const entries: ReadEntry[] = [];
   let bytes = 0;
   for (const { key } of shard.versions.chainsIn(range, isReverse)) {

@@ -26,6 +26,8 @@ export type Refusal =
    * anew.
    */
   | { readonly kind: "moved" }
+  /** A piece of an upload is not in the shard. A retry has to upload the rows again. */
+  | { readonly kind: "upload-missing" }
   /** The commit timestamp would be above the largest one. */
   | { readonly kind: "timestamp-limit" }
   /**

@@ -77,6 +77,9 @@ interface Chunks {
 const CHANGES_BYTES_MIN = 2 ** 16;
 const CHANGES_BYTES_A_ROW = 64;
 
+/** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
+const CACHED_BYTES_MAX = 2 ** 20;
+
 export class ShardValue {
   readonly #chunks: Chunks;
   /** The value before the last chunk. It is kept until this one is decoded. */
@@ -324,8 +327,10 @@ export class ShardValue {
     const isAsStored =
       (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.#usesDictionaries());
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
-    this.#rows ??= encodeBatches([toBatch(this.decode())]);
-    return [this.#rows];
+    const declared = this.chunkCount === 2 ? streamOfDeclared(this.chunks()) : undefined;
+    const rows = declared ?? this.#rows ?? encodeBatches([toBatch(this.decode())]);
+    if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
+    return [rows];
   }
 
   /** The chunks that follow those of `older`, if appends or changes made this value from it. */
@@ -364,6 +369,12 @@ export class ShardValue {
     this.#decoded ??= this.#decodeFromBefore();
     this.#before = undefined;
     return this.#decoded;
+  }
+
+  /** As `decode`, but a small value keeps nothing: its decoded rows take more memory than its bytes. */
+  peek(): StoredValue {
+    const isKept = this.#decoded !== undefined || this.isTable || this.byteLength > CACHED_BYTES_MAX;
+    return isKept ? this.decode() : this.#decodeAfresh();
   }
 
   #decodeFromBefore(): StoredValue {
@@ -536,6 +547,13 @@ function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
     if (isKhonsuError(error)) return false;
     throw error;
   }
+}
+
+/** The first chunk, if it has all rows as they are and the second one only declares them. */
+function streamOfDeclared([first, second]: readonly Uint8Array[]): Uint8Array | undefined {
+  const read = readTableChunk(second!);
+  const isOnlyDeclared = read?.kind === "definition" && read.change === undefined;
+  return isOnlyDeclared && readTableChunk(first!) === undefined ? first : undefined;
 }
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {

@@ -22,6 +22,7 @@ export function stateHash(shard: ShardStateMachine): number {
   digest.numbers(shard.shard, clock, gcFloor, table.floor);
   if (rules !== undefined) digest.numbers(rules);
   for (const fragment of fragments) digest.bytes(fragment);
+  for (const number of shard.uploads.digest()) digest.numbers(number);
   if (shifting !== undefined) digest.bytes(encode(shiftingState, shifting));
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   for (const entry of table.entries) {

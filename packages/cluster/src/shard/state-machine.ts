@@ -35,6 +35,7 @@ import {
   mergeCommitments,
   type ShardTransaction,
 } from "./transaction.ts";
+import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
 import { type RestoredVersion, Versions } from "./versions.ts";
 
 export type ShardStatus = Status<Commitment, Refusal>;
@@ -92,6 +93,8 @@ export interface ShardCheckpoint {
   readonly shifting?: ShiftingState | undefined;
   /** The leading bytes of a chunk that is arriving. Undefined: none. */
   readonly fragments?: readonly Uint8Array[] | undefined;
+  /** The pieces of uploads, rising. Undefined: none. */
+  readonly uploads?: readonly UploadPiece[] | undefined;
   readonly entries: readonly CheckpointEntry[];
 }
 
@@ -124,6 +127,7 @@ export class ShardStateMachine {
   readonly versions: Versions;
   readonly locks = new LockTable();
   readonly shifting: Shifting;
+  readonly uploads: Uploads;
   readonly #table: OutcomeTable<ShardTransaction, Commitment, Refusal>;
   readonly #prepared = new TransactionMap<Prepared>();
   readonly #fragments: Fragments;
@@ -145,6 +149,7 @@ export class ShardStateMachine {
     this.#clock = checkpoint?.clock ?? START;
     this.#rules = checkpoint?.rules ?? MERGE_VERSION;
     this.#fragments = new Fragments(checkpoint?.fragments);
+    this.uploads = new Uploads(checkpoint?.uploads);
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
     this.shifting = new Shifting(shard, checkpoint?.shifting);
@@ -209,7 +214,21 @@ export class ShardStateMachine {
 
   /** The prepared transaction that holds something which `transaction` needs. */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
-    return this.locks.isEmpty ? undefined : this.locks.obstacleTo(footprintOf(transaction, this.versions));
+    if (this.locks.isEmpty) return undefined;
+    // Uploaded rows are not decoded for this estimate: their tables count as written whole.
+    const writes =
+      transaction.uploads === undefined
+        ? transaction.writes
+        : transaction.writes.map((write) => ({ ...write, operation: { kind: "ensure" } as const }));
+    return this.locks.obstacleTo(footprintOf({ ...transaction, writes }, this.versions));
+  }
+
+  /** Whether a prepared transaction refers to the upload. */
+  isUploadHeld(upload: number): boolean {
+    for (const { transaction } of this.#prepared.values()) {
+      if (transaction.uploads?.some(({ id }) => id === upload)) return true;
+    }
+    return false;
   }
 
   get preparedCount(): number {
@@ -239,6 +258,12 @@ export class ShardStateMachine {
         return NOTHING;
       case "rules":
         this.#switchRules(command.version);
+        return NOTHING;
+      case "piece":
+        this.uploads.add(command);
+        return NOTHING;
+      case "dropUpload":
+        this.#dropUpload(command.upload);
         return NOTHING;
       case "give":
       case "withdraw":
@@ -275,6 +300,7 @@ export class ShardStateMachine {
     const rules = this.#rules === MERGE_VERSION ? undefined : this.#rules;
     const gcFloor = versions.floor;
     const fragments = this.#fragments.parts.length === 0 ? undefined : this.#fragments.parts;
+    const pieces = this.uploads.pieces();
     return {
       shard,
       clock,
@@ -284,6 +310,7 @@ export class ShardStateMachine {
       rules,
       shifting,
       fragments,
+      uploads: pieces.length === 0 ? undefined : pieces,
       entries: versions.capture(),
     };
   }
@@ -304,6 +331,11 @@ export class ShardStateMachine {
       if (certified.kind !== "certified") throw cannotApply(certified.key, certified.code);
       this.#prepared.set(prepared.id, { ...prepared, installs: certified.installs });
     }
+  }
+
+  /** UP-3: a replica that restores a prepared transaction from a checkpoint needs its pieces. */
+  #dropUpload(upload: number): void {
+    if (!this.isUploadHeld(upload)) this.uploads.drop(upload);
   }
 
   #shift(command: ShiftCommand): void {
@@ -365,8 +397,13 @@ export class ShardStateMachine {
     if (record.kind === "decide" && record.outcome.kind === "committed") {
       this.#assertDecision(record.id, record.outcome.value.timestamp);
     }
+    const request = record.kind === "commit" ? record.request : this.#prepared.get(record.id)?.transaction;
     const { status, change } = this.#table.apply(record);
     const installed = this.#carryOut(record, change);
+    // UP-3: after a refusal or an abort the pieces stay for the next attempt.
+    if (installed !== undefined && request?.uploads !== undefined) {
+      for (const { id } of request.uploads) this.#dropUpload(id);
+    }
     this.#giveIfFree();
     return { status, installed };
   }
@@ -448,7 +485,9 @@ export class ShardStateMachine {
     const timestamp = assignTimestamp(transaction, this.#clock);
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const { locks, versions } = this;
-    const verdict = certify(transaction, {
+    const resolved = this.uploads.resolve(transaction);
+    if ("kind" in resolved) return { kind: "no", reason: resolved };
+    const verdict = certify(resolved, {
       versions,
       locks,
       clock: this.#clock,
@@ -465,15 +504,19 @@ export class ShardStateMachine {
 
   readonly #installsOf = (id: TransactionId): readonly Install[] => this.#prepared.get(id)!.installs;
 
-  #hold(
-    { id, participants, request: transaction, value: { timestamp } }: Voted,
-    certified: Certified | undefined,
-  ): void {
+  #hold({ id, participants, request, value: { timestamp } }: Voted, certified: Certified | undefined): void {
     if (certified === undefined)
       throw violated("TX-7", `nothing under a prepared transaction changes: ${formatTransactionId(id)}`);
+    const transaction = this.#withUploads(request);
     this.locks.hold(id, footprintOf(transaction, this.versions));
     const { installs, conflicts, dropped } = certified;
     this.#prepared.set(id, { id, participants, timestamp, transaction, installs, conflicts, dropped });
+  }
+
+  #withUploads(prepared: ShardTransaction): ShardTransaction {
+    const resolved = this.uploads.resolve(prepared);
+    if ("kind" in resolved) throw violated("UP-3", "a prepared transaction has lost its upload");
+    return resolved;
   }
 
   /** Locks the keys of the prepared transactions in a checkpoint. */
@@ -482,9 +525,14 @@ export class ShardStateMachine {
     for (const entry of this.#table.unfinished()) {
       if (entry.state !== "prepared") continue;
       const { keys: conflicts = [], rows: dropped = [] } = known.get(formatTransactionId(entry.id)) ?? {};
-      const certified = resolveWrites(entry.request, { conflicts, dropped }, this.versions, {
-        version: this.#rules,
-      });
+      const certified = resolveWrites(
+        this.#withUploads(entry.request),
+        { conflicts, dropped },
+        this.versions,
+        {
+          version: this.#rules,
+        },
+      );
       this.#hold(entry, certified.kind === "certified" ? certified : undefined);
     }
   }

@@ -113,6 +113,9 @@ export const WIDENING_VERSION = 3;
 /** The feature version from which tables can be declared, and columns match by name. */
 export const TABLES_VERSION = WIDENING_VERSION;
 
+/** The feature version from which a transaction can upload its rows in pieces. */
+export const UPLOADS_VERSION = TABLES_VERSION;
+
 /** The highest feature version that this code knows. */
 export const LATEST_VERSION = WIDENING_VERSION;
 
@@ -124,7 +127,8 @@ export function mergesRows({ writes }: ShardTransaction): boolean {
 }
 
 /** Whether the transaction has a part that only shards from `TABLES_VERSION` on know. */
-export function usesTables({ rows = [], writes }: ShardTransaction): boolean {
+export function usesTables({ rows = [], uploads, writes }: ShardTransaction): boolean {
+  if (uploads !== undefined) return true;
   const isNewStep = (step: Partial<MergeStep & RowsStep>) =>
     step.change !== undefined || step.isPartial || step.isNew;
   const isNewWrite = ({ definition, operation }: Write) =>
@@ -137,6 +141,18 @@ export function versionOf({ knowsTables, rows, writes }: ShardTransaction): numb
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")
     ? ROWS_VERSION
     : MERGE_VERSION;
+}
+
+/** Names the pieces that carry payloads of a transaction (docs/spec/uploads.md). */
+export interface UploadReference {
+  readonly id: number;
+  readonly pieces: number;
+  /** The result of `hashOfUpload`. */
+  readonly hash: number;
+  /** The size of the pieces, from which clients and coordinators estimate the time of the commit. */
+  readonly bytes: number;
+  /** The payloads that the parts belong to, in their order. Positions are those of `mapPayloads`. */
+  readonly payloads: readonly { readonly position: number; readonly parts: number }[];
 }
 
 export interface ShardTransaction {
@@ -161,6 +177,8 @@ export interface ShardTransaction {
   readonly edition?: number | undefined;
   /** Whether the client knows that the shard has `TABLES_VERSION` and expects its rules. */
   readonly knowsTables?: boolean | undefined;
+  /** Only with `knowsTables`. The payloads that they carry are empty in `writes`. Undefined: none. */
+  readonly uploads?: readonly UploadReference[] | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

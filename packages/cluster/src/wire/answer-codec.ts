@@ -9,6 +9,7 @@ import { rowsChange } from "../shard/table-chunks.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import {
   bool,
+  bytes,
   type Codec,
   constant,
   empty,
@@ -27,11 +28,12 @@ import {
   union,
   writeNested,
 } from "./codec.ts";
-import { checkKey, key, malformed, once, presentTimestamp } from "./fields.ts";
+import { checkKey, key, malformed, once, presentTimestamp, text } from "./fields.ts";
 import { outcome, refusal } from "./outcome-codec.ts";
 import { foundRows, some } from "./row-codec.ts";
 import { keyLayout, shiftingState } from "./shift-codec.ts";
 import { commitment, pointRead, range } from "./transaction-codec.ts";
+import { uploadAnswer } from "./upload-codec.ts";
 
 type Kind<K extends ShardAnswer["kind"]> = Extract<ShardAnswer, { kind: K }>;
 
@@ -90,27 +92,44 @@ const entry: Codec<ReadEntry> = {
   },
 };
 
+type Summary = NonNullable<RangeResult["summaries"]>[number];
+
+const summary: Codec<Summary> = record("a summary", {
+  key: key(1),
+  rows: uint(2),
+  bytes: uint(3),
+  definition: optional(text(4)),
+  columns: bytes(5),
+});
+
 const rangeResult: Codec<RangeResult> = {
-  write: (writer, { entries, covered, isCut }) => {
+  write: (writer, { entries, covered, isCut, summaries }) => {
     for (const each of entries) writeNested(writer, 1, entry, each);
     writeNested(writer, 2, range, covered);
     writer.bool(3, isCut);
+    writer.bool(4, summaries !== undefined);
+    for (const each of summaries ?? []) writeNested(writer, 5, summary, each);
   },
   read: (reader) => {
     let seen = 0;
     let isCut = false;
+    let hasSummaries = false;
+    const summaries: Summary[] = [];
     let covered: KeyRange | undefined;
     const entries: ReadEntry[] = [];
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field === 1) entries.push(reader.nested(entry.read));
+      else if (field === 5) summaries.push(reader.nested(summary.read));
       else {
         seen = once(reader, seen, field, "a range");
         if (field === 2) covered = reader.nested(range.read);
         else if (field === 3) isCut = reader.bool();
+        else if (field === 4) hasSummaries = reader.bool();
         else throw reader.unsupported(`a range has field ${field}`);
       }
     }
     if (covered === undefined) throw malformed("a range has no bounds");
+    if (hasSummaries) return { entries, covered, isCut, summaries };
     if (entries.some((each) => each.value === undefined)) throw malformed("a range has an absent key");
     // The client asks for the rest from the last entry on. Without one it would ask for the same forever.
     if (isCut && entries.length === 0) throw malformed("a range was cut before its first key");
@@ -211,4 +230,5 @@ export const answer: Codec<ShardAnswer> = oneOf<ShardAnswer>("an answer", {
   moved: single("moved", "layout", nested(14, keyLayout)),
   shifting: nested(15, shifting),
   rules: nested(16, rules),
+  upload: nested(20, uploadAnswer),
 });

@@ -83,6 +83,12 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     fragments,
   });
 
+  const { uploads = [] } = checkpoint;
+  for (const each of uploads) {
+    writeRecord(writer, { kind: "piece", ...each });
+    yield* piece(writer);
+  }
+
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   let outcomes = 0;
   for (const entry of table.entries) {
@@ -105,7 +111,7 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     versions++;
     if (writer.length >= PIECE_BYTES) yield* piece(writer);
   }
-  writeRecord(writer, { kind: "end", outcomes, versions });
+  writeRecord(writer, { kind: "end", outcomes, versions, pieces: uploads.length });
   yield* piece(writer);
 }
 

@@ -3,6 +3,7 @@ import { compareTransactionIds } from "@khonsu/2pc";
 import { ShardValue } from "../shard/shard-value.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
 import { MERGE_VERSION } from "../shard/transaction.ts";
+import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { corrupt, FrameReader } from "./checkpoint-frames.ts";
 import {
   type CheckpointRecord,
@@ -29,6 +30,7 @@ export class CheckpointReader {
   readonly #onVersion: (entry: CheckpointEntry) => void;
   readonly #outcomes: TableEntry[] = [];
   readonly #resolved: ResolvedConflicts[] = [];
+  readonly #pieces: UploadPiece[] = [];
   #header: HeaderRecord | undefined;
   #versions = 0;
   #last: CheckpointEntry | undefined;
@@ -76,6 +78,7 @@ export class CheckpointReader {
       rules: format === MERGE_VERSION ? undefined : format,
       shifting,
       fragments: fragments.length === 0 ? undefined : fragments,
+      uploads: this.#pieces.length === 0 ? undefined : this.#pieces,
     };
   }
 
@@ -101,6 +104,9 @@ export class CheckpointReader {
     switch (record.kind) {
       case "header":
         this.#takeHeader(record);
+        break;
+      case "piece":
+        this.#pieces.push({ upload: record.upload, piece: record.piece, parts: record.parts });
         break;
       case "outcome":
         this.#takeOutcome(record);
@@ -163,8 +169,9 @@ export class CheckpointReader {
     this.#onVersion(entry);
   }
 
-  #checkComplete({ outcomes, versions }: EndRecord): void {
-    const isComplete = outcomes === this.#outcomes.length && versions === this.#versions;
+  #checkComplete({ outcomes, pieces, versions }: EndRecord): void {
+    const isComplete =
+      outcomes === this.#outcomes.length && versions === this.#versions && pieces === this.#pieces.length;
     if (!isComplete) throw corrupt("records are missing");
     this.#isComplete = true;
   }

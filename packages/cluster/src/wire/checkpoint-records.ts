@@ -9,6 +9,7 @@ import type { DroppedRows } from "../shard/row-conflicts.ts";
 import type { ShiftingState } from "../shard/shifting.ts";
 import type { ResolvedConflicts } from "../shard/state-machine.ts";
 import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
+import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import {
   bool,
   type Codec,
@@ -34,6 +35,7 @@ import { itself, key, keys, rising } from "./fields.ts";
 import { abortReason } from "./outcome-codec.ts";
 import { shiftingState } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
+import { uploadPiece } from "./upload-codec.ts";
 
 export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 
@@ -86,9 +88,12 @@ export interface EndRecord {
   readonly kind: "end";
   readonly outcomes: number;
   readonly versions: number;
+  readonly pieces: number;
 }
 
-export type CheckpointRecord = HeaderRecord | OutcomeRecord | VersionRecord | EndRecord;
+export type PieceRecord = { readonly kind: "piece" } & UploadPiece;
+
+export type CheckpointRecord = HeaderRecord | PieceRecord | OutcomeRecord | VersionRecord | EndRecord;
 
 type State<K extends OutcomeState["kind"]> = Extract<OutcomeState, { kind: K }>;
 type Chunks = Extract<VersionRecord["value"], { kind: "chunks" }>;
@@ -165,6 +170,7 @@ const end: Codec<EndRecord> = record("an end", {
   kind: constant("end"),
   outcomes: uint(1),
   versions: uint(2),
+  pieces: uint(3),
 });
 
 export const checkpointRecord: Codec<CheckpointRecord> = oneOf<CheckpointRecord>("a record", {
@@ -172,6 +178,7 @@ export const checkpointRecord: Codec<CheckpointRecord> = oneOf<CheckpointRecord>
   outcome: nested(2, outcomeRecord),
   version: nested(3, version),
   end: nested(4, end),
+  piece: nested(5, uploadPiece),
 });
 
 /** @param resolved of a prepared transaction, if there are some */

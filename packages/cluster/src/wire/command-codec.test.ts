@@ -112,7 +112,7 @@ test.each<readonly [string, Command, string]>([
 
 test("what a later version added is an error of its own", () => {
   const unknown = create(EntrySchema);
-  unknown.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
+  unknown.$unknown = [{ no: 99, wireType: 0, data: Uint8Array.of(1) }];
   expect(() => decodeCommand(toBinary(EntrySchema, unknown))).toThrow(
     expect.objectContaining({ code: "KHONSU_ENTRY_UNSUPPORTED" }),
   );

@@ -23,6 +23,7 @@ import { decode, encode, itself, malformed, once, rising } from "./fields.ts";
 import { outcome } from "./outcome-codec.ts";
 import { forget, give, receive, take, withdraw } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
+import { dropUpload, uploadPiece } from "./upload-codec.ts";
 
 type Kind<K extends Command["kind"]> = Extract<Command, { kind: K }>;
 type Acknowledgement = Kind<"acknowledgements">["items"][number];
@@ -181,4 +182,6 @@ export const commandCodec: Codec<Command> = oneOf<Command>("an entry", {
   take: nested(11, take),
   forget: nested(12, forget),
   rules: nested(13, rules),
+  piece: nested(14, uploadPiece),
+  dropUpload: nested(15, dropUpload),
 });

@@ -91,6 +91,7 @@ export const refusal: Codec<Refusal> = oneOf<Refusal>("a refusal", {
   "timestamp-limit": empty(4, "timestamp-limit"),
   unmergeable: nested(5, unmergeable),
   moved: empty(6, "moved"),
+  "upload-missing": empty(7, "upload-missing"),
 });
 
 const no = { participant: uint32(1), reason: nested(2, refusal) };

@@ -43,6 +43,7 @@ import {
 } from "./fields.ts";
 import { rowsRead, some } from "./row-codec.ts";
 import { pointRead, range, transactionId } from "./transaction-codec.ts";
+import { uploadRequest } from "./upload-codec.ts";
 
 type Kind<K extends ShardRequest["kind"]> = Extract<ShardRequest, { kind: K }>;
 
@@ -101,6 +102,8 @@ const commit: Field<CommitRequest> = {
       case "take":
       case "forget":
       case "rules":
+      case "piece":
+      case "dropUpload":
         throw malformed(`a request for ${command.kind}`);
       default:
         return command;
@@ -114,6 +117,7 @@ const rangeRequest: Codec<RangeRequest> = checked(
     isReverse: bool(2),
     limit: uint32(3),
     bytesMax: uint(4),
+    summariesFrom: optional(presentUint(5)),
   }),
   (value) => {
     if (value.limit < 1) throw malformed("a range is limited to no keys");
@@ -253,4 +257,5 @@ const shardRequest: Codec<ShardRequest> = oneOf<ShardRequest>("a request", {
   reach: nested(10, reach),
   shift: nested(11, shift),
   rules: nested(12, rules),
+  upload: nested(20, uploadRequest),
 });

@@ -15,6 +15,7 @@ import {
   type RowsRead,
   type ShardTransaction,
   TABLES_VERSION,
+  type UploadReference,
   usesTables,
   versionOf,
   type Write,
@@ -32,6 +33,7 @@ import {
   writeTexts,
 } from "./fields.ts";
 import { rowsRead } from "./row-codec.ts";
+import { uploadReference } from "./upload-codec.ts";
 import { write } from "./write-codec.ts";
 
 /** By the number of the enumeration's value. */
@@ -126,6 +128,7 @@ export const transaction: Codec<ShardTransaction> = {
     writer.uint(9, versionOf(request));
     writer.uint(10, edition ?? 0);
     for (const each of rows ?? []) writeNested(writer, 11, rowsRead, each);
+    for (const each of request.uploads ?? NO_ITEMS) writeNested(writer, 12, uploadReference, each);
   },
   read: (reader) => {
     let seen = 0;
@@ -139,6 +142,7 @@ export const transaction: Codec<ShardTransaction> = {
     let ranges: readonly KeyRange[] = NO_ITEMS;
     let rows: readonly RowsRead[] = NO_ITEMS;
     let writes: readonly Write[] = NO_ITEMS;
+    let uploads: readonly UploadReference[] = NO_ITEMS;
     let readBack: readonly string[] = NO_ITEMS;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field === 5) reads = append(reads, reader.nested(pointRead.read));
@@ -146,6 +150,7 @@ export const transaction: Codec<ShardTransaction> = {
       else if (field === 7) writes = append(writes, reader.nested(write.read));
       else if (field === 8) readBack = append(readBack, checkKey(reader.string()));
       else if (field === 11) rows = append(rows, reader.nested(rowsRead.read));
+      else if (field === 12) uploads = append(uploads, reader.nested(uploadReference.read));
       else {
         seen = once(reader, seen, field, "a transaction");
         if (field === 1) isolation = reader.uint();
@@ -172,6 +177,7 @@ export const transaction: Codec<ShardTransaction> = {
     };
     if (edition !== 0) request.edition = edition;
     if (rows.length > 0) request.rows = rows;
+    if (uploads.length > 0) request.uploads = uploads;
     if (mergeVersion === TABLES_VERSION) request.knowsTables = true;
     else if (usesTables(request)) throw malformed(`a transaction has version ${mergeVersion}`);
     checkTransaction(request);
@@ -196,6 +202,10 @@ function checkTransaction(transaction: ShardTransaction): void {
   }
   if (isolation === "read-committed" && writes.some(isSinceSnapshot)) {
     throw malformed("a baseline at a snapshot under read-committed");
+  }
+  const { uploads = NO_ITEMS } = transaction;
+  if (uploads.length > 1 && new Set(uploads.map(({ id }) => id)).size < uploads.length) {
+    throw malformed("a transaction refers to an upload twice");
   }
   rising(reads, keyOf, "reads");
   rising(writes, keyOf, "writes");

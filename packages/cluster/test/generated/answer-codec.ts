@@ -14,6 +14,7 @@ import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
 import { fromOutcome, fromRefusal } from "./outcome-codec.ts";
 import { fromLayout, fromShiftingState } from "./shift-codec.ts";
 import { fromCommitment, fromRange, fromRead, fromRowsChange } from "./transaction-codec.ts";
+import { fromUploadAnswer } from "./upload-codec.ts";
 
 type Kind<K extends ShardAnswer["kind"]> = Extract<ShardAnswer, { kind: K }>;
 
@@ -64,6 +65,8 @@ export function fromAnswer(answer: ShardAnswer): pb.ShardAnswer["answer"] {
       if (answer.digest !== undefined) message.digest = answer.digest;
       return { case: "shifting", value: message };
     }
+    case "upload":
+      return { case: "upload", value: fromUploadAnswer(answer) };
     case "rules":
       return {
         case: "rules",

@@ -8,6 +8,7 @@ import * as pb from "../gen/khonsu/shard/v1/entry_pb.ts";
 import { fromOutcome } from "./outcome-codec.ts";
 import { fromShiftCommand } from "./shift-codec.ts";
 import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
+import { fromDrop, fromPiece } from "./upload-codec.ts";
 
 type Acknowledgement = Extract<Command, { kind: "acknowledgements" }>["items"][number];
 
@@ -46,6 +47,10 @@ export function fromCommand(command: Command): pb.Entry["command"] {
       const fields = { gcFloor: BigInt(command.gcFloor), idFloor: BigInt(command.idFloor) };
       return { case: "floors", value: create(pb.FloorsSchema, fields) };
     }
+    case "piece":
+      return { case: "piece", value: fromPiece(command) };
+    case "dropUpload":
+      return { case: "dropUpload", value: fromDrop(command.upload) };
     case "rules":
       return {
         case: "rules",

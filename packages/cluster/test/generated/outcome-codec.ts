@@ -81,6 +81,8 @@ function refusalCase(refusal: Refusal): pb.Refusal["reason"] {
       return { case: "snapshotTooOld", value: BigInt(refusal.floor) };
     case "timestamp-limit":
       return { case: "timestampLimit", value: create(pb.TimestampLimitSchema) };
+    case "upload-missing":
+      return { case: "uploadMissing", value: create(pb.UploadMissingSchema) };
     case "moved":
       return { case: "moved", value: create(pb.MovedSchema) };
     case "unmergeable":

@@ -12,6 +12,7 @@ import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
 import { fromAnswer } from "./answer-codec.ts";
 import { fromCommand } from "./command-codec.ts";
 import { fromId, fromRange, fromRead, fromRowsRead } from "./transaction-codec.ts";
+import { fromUploadRequest } from "./upload-codec.ts";
 
 const TIME: Readonly<Record<ReadTime["kind"], pb.ReadTime>> = {
   exact: pb.ReadTime.EXACT,
@@ -79,6 +80,8 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       if (digest !== undefined) message.digest = create(pb.DigestRequestSchema, digest);
       return { case: "shift", value: message };
     }
+    case "upload":
+      return { case: "upload", value: fromUploadRequest(request) };
     case "rules": {
       const value = create(pb.RulesRequestSchema, { ofNode: request.isOfNode });
       if (request.edition !== undefined) value.edition = BigInt(request.edition);

@@ -235,7 +235,8 @@ export class ScenarioWorld {
       case "timestamp-limit":
         return "timestamp limit";
       case "moved":
-        return "moved";
+      case "upload-missing":
+        return refusal.kind;
     }
   }
 

@@ -17,10 +17,7 @@ import { RowsOperation } from "./rows-operation.ts";
  */
 export function changeDefinition(state: TransactionState, key: string, change: TableChange): void {
   const { host } = state;
-  if (!host.takesDefinitions) {
-    const why = "the storage does not set takesDefinitions";
-    throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
-  }
+  requireDefinitions(state, key);
   const former = state.entry(key);
   const own = former?.operation;
   const isMerged = own instanceof MergeOperation || own instanceof RowsOperation;
@@ -53,4 +50,12 @@ export function changeDefinition(state: TransactionState, key: string, change: T
   entry.isReadBack = former?.isReadBack === true;
   entry.ownsDefinition = true;
   state.writes.set(entry);
+}
+
+/** @throws KhonsuError `KHONSU_STORAGE_FORMAT` if the storage keeps no definitions */
+export function requireDefinitions({ host }: TransactionState, key: string): void {
+  if (!host.takesDefinitions) {
+    const why = "the storage does not set takesDefinitions";
+    throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
+  }
 }

@@ -7,7 +7,7 @@ import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
-import { changeDefinition } from "../row-api/definition-writes.ts";
+import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { definingValue } from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
@@ -16,8 +16,11 @@ import { describeTable, headOf, rowTypeOf } from "../row-api/table-head.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
+import type { TableDefinition } from "../table/definition.ts";
 import { toBatch, toTable } from "../table/stored-value.ts";
 import { type AlterOptions, alterOf, defineOf, type TableOptions } from "../table-rules/table-change.ts";
+import type { ListOptions, TableSummary } from "../table-rules/table-transfer.ts";
+import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { readCommitted, readOwn, readValue } from "./reads.ts";
@@ -236,6 +239,33 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   override describeTable(key: string): TableDescription | undefined {
     const value = readValue(this.#state, this.#scope, key);
     return value && describeTable(headOf(value)!, value.numRows);
+  }
+
+  /** @internal */
+  replaceTable(
+    key: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options?: WriteOptions,
+  ): void {
+    const state = this.#state;
+    if (definition !== undefined) requireDefinitions(state, key);
+    const value = definition === undefined ? rows : declaredTable(rows, definition, key);
+    this.delete(key, options);
+    if (definition !== undefined) state.host.hasTables = state.host.hasDefinitions = true;
+    put(state, key, { kind: "put", value }, options);
+  }
+
+  /** @internal */
+  listTables({ prefix, bytesMin = 0 }: ListOptions = {}): TableSummary[] {
+    const tables: TableSummary[] = [];
+    for (const [key, { data, numRows, schema }] of this.scan(prefix === undefined ? {} : { prefix })) {
+      const definition = definitionOf(readValue(this.#state, this.#scope, key));
+      const bytes = data.byteLength;
+      if (definition !== undefined || bytes >= bytesMin)
+        tables.push({ key, rows: numRows, bytes, schema, definition });
+    }
+    return tables;
   }
 
   update(

@@ -13,6 +13,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   shifts: async () => (await import("../../mutants/shifts.ts")).shiftsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
+  uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,
   values: async () => (await import("../../mutants/values.ts")).valuesMutants,
 };
 

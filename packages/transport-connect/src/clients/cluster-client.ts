@@ -159,6 +159,11 @@ export class ClusterClient {
     return this.#session.begin(options);
   }
 
+  /** `upload` of the client's own session. */
+  upload(...args: Parameters<ClusterSession["upload"]>): ReturnType<ClusterSession["upload"]> {
+    return this.#session.upload(...args);
+  }
+
   /** `watch` of the client's own session. */
   watch(options?: ClusterWatchOptions): ClusterWatch {
     return this.#session.watch(options);

@@ -23,6 +23,7 @@ import {
   type ShardAccess,
   type ShardRequest,
   type ShardTransaction,
+  uploadedBytes,
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "../errors.ts";
@@ -73,6 +74,8 @@ const UNTOUCHED: ReadonlySet<string> = new Set([
 ]);
 
 const NO_ANSWER = "The cluster did not answer in time";
+/** A low estimate of how fast a shard combines and indexes uploaded rows. */
+const APPLIED_BYTES_PER_MS = 2000;
 const SLOW_MS = 2000;
 const PAUSE_MIN_MS = 5;
 const PAUSE_MAX_MS = 200;
@@ -151,23 +154,27 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   }
 
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult> {
-    return this.#watched(this.#coordinate({ kind: "commit", id, requests }));
+    let bytes = 0;
+    for (const request of requests.values()) bytes += uploadedBytes(request);
+    const result = this.#coordinate({ kind: "commit", id, requests }, bytes / APPLIED_BYTES_PER_MS);
+    return bytes === 0 ? this.#watched(result) : result;
   }
 
   recover(id: TransactionId, participants: readonly number[]): Promise<CommitResult> {
     return this.#coordinate({ kind: "recover", id, participants: [...participants].sort((a, b) => a - b) });
   }
 
-  async #coordinate(request: CoordinatorRequest): Promise<CommitResult> {
+  /** @param extraMs the time that the shards may need for uploaded rows */
+  async #coordinate(request: CoordinatorRequest, extraMs = 0): Promise<CommitResult> {
     const body = encodeCoordinatorRequest(request);
     const asked: ClientQuestion = { shard: undefined, body, patienceMs: 0, isWait: false, isSent: false };
-    const deadline = this.#runtime.now() + this.#patience.totalMs;
+    const deadline = this.#runtime.now() + this.#patience.totalMs + extraMs;
     for (let attempt = 0; ; attempt++) {
       const wasSent = asked.isSent;
       let link: ClientLink | undefined;
       try {
         link = this.#connections.linkTo(request.id.home) ?? (await this.#connections.link(deadline));
-        const limitMs = this.#limitWithin(this.#patience.commitMs, deadline);
+        const limitMs = this.#limitWithin(this.#patience.commitMs + Math.ceil(extraMs), deadline);
         const result = decodeCommitResult(await link.ask(asked, limitMs));
         if (result.kind !== "inDoubt" || this.#runtime.now() >= deadline) return result;
         this.#connections.leave(link);

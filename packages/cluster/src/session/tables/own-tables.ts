@@ -82,10 +82,7 @@ export async function prepareDefinition(
   key: string,
   change: TableChange,
 ): Promise<() => void> {
-  if (!(await state.tables.keepsDefinitions(key))) {
-    const why = "all nodes of the cluster have to run a release with declared tables, and be reachable once";
-    throw new ClusterError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
-  }
+  await requireDefinitions(state, key);
   const head = await ownHead(state, key);
   const before = head && emptyTableOf(head, key);
   if (applyTableChange(before, change, key) === before) {
@@ -102,6 +99,13 @@ export async function prepareDefinition(
     const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
     state.setWrite(key, withDefinitionChange(own, change, key), policy, undefined, true);
   };
+}
+
+/** @throws ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has nodes of earlier releases */
+export async function requireDefinitions(state: ClusterState, key: string): Promise<void> {
+  if (await state.tables.keepsDefinitions(key)) return;
+  const why = "all nodes of the cluster have to run a release with declared tables, and be reachable once";
+  throw new ClusterError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
 }
 
 /** Rows that the transaction writes whole, under the definition that the key is known to have for it. */

@@ -41,8 +41,13 @@ export function replaced(
   return aboutRows(() => {
     const rows = toBatch(decodeRows(bytes));
     const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
-    const table = declaredTable(fitting, definitionOf(before) ?? decodeDefinition(definition!), key);
-    return ShardValue.declared(fitting === rows ? given : ShardValue.of(encodeBatches([fitting])), table);
+    // The rows of the table are views of the stored bytes, so that the replica holds them once (UP-7).
+    const stored = fitting === rows ? given : ShardValue.of(encodeBatches([fitting]));
+    const own = fitting === rows ? rows : stored.decode();
+    return ShardValue.declared(
+      stored,
+      declaredTable(own, definitionOf(before) ?? decodeDefinition(definition!), key),
+    );
   });
 }
 

@@ -5,6 +5,7 @@ import {
   type ClusterLayout,
   ClusterMember,
   type ClusterNode,
+  type ClusterNodeOptions,
   DIRECTORY_GROUP,
   type Directory,
   decodeShardAnswer,
@@ -69,6 +70,7 @@ export interface TestClusterOptions {
   readonly checkpointEntries?: number;
   /** The largest entry of a log, in bytes. The run fails if a node proposes a larger one. Default 1 MiB. */
   readonly messageBytes?: number;
+  readonly uploads?: ClusterNodeOptions["uploads"];
   /** How many of the last lines of the trace are kept. Default 0. */
   readonly traceLinesMax?: number;
 }
@@ -282,6 +284,7 @@ export class TestCluster {
       askNode: (to, question) => this.#questions.ask(id, process, to, { channel: "directory" }, question),
       runtime: process,
       pieceBytes: this.#messageBytes / 4,
+      uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
       ...(retention === undefined ? {} : { retention }),
       ...(rulesOf === undefined ? {} : { rules: rulesOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),

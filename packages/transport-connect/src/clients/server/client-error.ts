@@ -20,6 +20,7 @@ const STATUS: Readonly<Record<string, Code>> = {
   KHONSU_SERIALIZATION_FAILURE: Code.Aborted,
   KHONSU_RETRIES_EXHAUSTED: Code.Aborted,
   KHONSU_SNAPSHOT_TOO_OLD: Code.Aborted,
+  KHONSU_UPLOAD_LOST: Code.Aborted,
   KHONSU_VERSION_MISMATCH: Code.FailedPrecondition,
   KHONSU_DATA_TOO_OLD: Code.FailedPrecondition,
   KHONSU_UNAVAILABLE: Code.Unavailable,

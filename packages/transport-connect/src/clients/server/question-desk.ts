@@ -132,6 +132,7 @@ export class QuestionDesk {
     const { gate, shards } = this.#options;
     const asked = decodeShardRequest(body);
     gate.checkShardRequest(shard, asked);
+    if (mine.principal !== undefined && asked.kind === "upload") assertMayWrite(mine.principal());
     const kind = isWait(asked) ? "waits" : "questions";
     this.#enter(kind, body.length, mine);
     const { patienceMs } = question;

@@ -77,6 +77,9 @@ export class QuestionGate {
         // A turn names keys of any shard, and reads none of them.
         atMost("keys", asked.request.written.length + asked.request.read.length, TURN_KEYS_MAX);
         return;
+      case "upload":
+        // Pieces name no keys. The commit that refers to them does.
+        return;
       case "changes":
         this.#checkKeys(shard, asked.edition, [], [asked.range]);
         return;

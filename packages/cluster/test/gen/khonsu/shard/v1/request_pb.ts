@@ -13,13 +13,15 @@ import type { KeyLayout, ShiftingState } from "./shift_pb.ts";
 import { file_khonsu_shard_v1_shift } from "./shift_pb.ts";
 import type { Commitment, KeyRange, Outcome, PointRead, Refusal, RowsChange, RowsRead, TransactionId } from "./transaction_pb.ts";
 import { file_khonsu_shard_v1_transaction } from "./transaction_pb.ts";
+import type { UploadAnswer, UploadRequest } from "./upload_pb.ts";
+import { file_khonsu_shard_v1_upload } from "./upload_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
 /**
  * Describes the file khonsu/shard/v1/request.proto.
  */
 export const file_khonsu_shard_v1_request: GenFile = /*@__PURE__*/
-  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIucECgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHVyblJlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABIuCgVzaGlmdBgLIAEoCzIdLmtob25zdS5zaGFyZC52MS5TaGlmdFJlcXVlc3RIABIuCgVydWxlcxgMIAEoCzIdLmtob25zdS5zaGFyZC52MS5SdWxlc1JlcXVlc3RIAEIJCgdyZXF1ZXN0ImUKDFJ1bGVzUmVxdWVzdBIPCgdvZl9ub2RlGAEgASgIEhQKB2VkaXRpb24YAiABKARIAIgBARIVCghhdF9sZWFzdBgDIAEoBEgBiAEBQgoKCF9lZGl0aW9uQgsKCV9hdF9sZWFzdCJnCgxTaGlmdFJlcXVlc3QSJwoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeRIuCgZkaWdlc3QYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuRGlnZXN0UmVxdWVzdCIeCg1EaWdlc3RSZXF1ZXN0Eg0KBXNoaWZ0GAEgASgNIiwKDFBpZWNlUmVxdWVzdBIOCgZhbnN3ZXIYASABKAQSDAoEZnJvbRgCIAEoBCLPAQoLUmVhZFJlcXVlc3QSJwoEdGltZRgBIAEoDjIZLmtob25zdS5zaGFyZC52MS5SZWFkVGltZRIRCgl0aW1lc3RhbXAYAiABKAQSDQoFZnJlc2gYAyABKAgSDAoEa2V5cxgEIAMoDBItCgZyYW5nZXMYBSADKAsyHS5raG9uc3Uuc2hhcmQudjEuUmFuZ2VSZXF1ZXN0Eg8KB2VkaXRpb24YBiABKA0SJwoEcm93cxgHIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCJrCgxSYW5nZVJlcXVlc3QSKAoFcmFuZ2UYASABKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USDwoHcmV2ZXJzZRgCIAEoCBINCgVsaW1pdBgDIAEoDRIRCglieXRlc19tYXgYBCABKAQiOwoMUmVhY2hSZXF1ZXN0Eg0KBXNpbmNlGAEgASgEEgsKA2N1dBgCIAMoBBIPCgdlZGl0aW9uGAMgASgNIjIKEUlkZW50aXRpZXNSZXF1ZXN0EgwKBGtleXMYASADKAwSDwoHZWRpdGlvbhgCIAEoDSKuAQoKVmFsaWRhdGlvbhIQCghzbmFwc2hvdBgBIAEoBBIpCgVyZWFkcxgCIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQSKQoGcmFuZ2VzGAMgAygLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB2VkaXRpb24YBCABKA0SJwoEcm93cxgFIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCKPAQoOQ2hhbmdlc1JlcXVlc3QSEgoFYWZ0ZXIYASABKARIAIgBARIoCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRIPCgdlZGl0aW9uGAMgASgNEhYKCXRvbGRfZnJvbRgEIAEoBEgBiAEBQggKBl9hZnRlckIMCgpfdG9sZF9mcm9tIkoKC1R1cm5SZXF1ZXN0Eg0KBXRva2VuGAEgASgEEg0KBXNpbmNlGAIgASgEEg8KB3dyaXR0ZW4YAyADKAwSDAoEcmVhZBgEIAMoDCKSBQoLU2hhcmRBbnN3ZXISLwoGc3RhdHVzGAEgASgLMh0ua2hvbnN1LnNoYXJkLnYxLlN0YXR1c0Fuc3dlckgAEisKBHJlYWQYAiABKAsyGy5raG9uc3Uuc2hhcmQudjEuUmVhZEFuc3dlckgAEhoKEHNuYXBzaG90X3Rvb19vbGQYAyABKARIABIxCgdjaGFuZ2VzGAQgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkNoYW5nZXNBbnN3ZXJIABI3CgppZGVudGl0aWVzGAUgASgLMiEua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNBbnN3ZXJIABInCgV2YWxpZBgGIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWxpZEgAEhIKCG91dGRhdGVkGAcgASgESAASFQoLdW5hdmFpbGFibGUYCCABKAlIABIUCgpjbG9ja19za2V3GAkgASgESAASKwoEdHVybhgKIAEoCzIbLmtob25zdS5zaGFyZC52MS5UdXJuQW5zd2VySAASKwoEaGVsZBgLIAEoCzIbLmtob25zdS5zaGFyZC52MS5IZWxkQW5zd2VySAASDwoFcGllY2UYDCABKAxIABItCgVyZWFjaBgNIAEoCzIcLmtob25zdS5zaGFyZC52MS5SZWFjaEFuc3dlckgAEisKBW1vdmVkGA4gASgLMhoua2hvbnN1LnNoYXJkLnYxLktleUxheW91dEgAEjMKCHNoaWZ0aW5nGA8gASgLMh8ua2hvbnN1LnNoYXJkLnYxLlNoaWZ0aW5nQW5zd2VySAASLQoFcnVsZXMYECABKAsyHC5raG9uc3Uuc2hhcmQudjEuUnVsZXNBbnN3ZXJIAEIICgZhbnN3ZXIiHgoLUnVsZXNBbnN3ZXISDwoHdmVyc2lvbhgBIAEoBCJwCg5TaGlmdGluZ0Fuc3dlchIPCgdlZGl0aW9uGAEgASgNEi0KBXN0YXRlGAIgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlNoaWZ0aW5nU3RhdGUSEwoGZGlnZXN0GAMgASgNSACIAQFCCQoHX2RpZ2VzdCIrCgpIZWxkQW5zd2VyEg4KBm51bWJlchgBIAEoBBINCgVieXRlcxgCIAEoBCLfAQoMU3RhdHVzQW5zd2VyEg0KBWNsb2NrGAEgASgEEisKB3Vua25vd24YAiABKAsyGC5raG9uc3Uuc2hhcmQudjEuVW5rbm93bkgAEi8KCHByZXBhcmVkGAMgASgLMhsua2hvbnN1LnNoYXJkLnYxLkNvbW1pdG1lbnRIABIrCgdvdXRjb21lGAQgASgLMhgua2hvbnN1LnNoYXJkLnYxLk91dGNvbWVIABIrCgdyZWZ1c2VkGAUgASgLMhgua2hvbnN1LnNoYXJkLnYxLlJlZnVzYWxIAEIICgZzdGF0dXMiQQoLUmVhY2hBbnN3ZXISDQoFdXBfdG8YASABKAQSDgoGYWdlX21zGAIgASgEEhMKC3Rha2VuX3VwX3RvGAMgASgEIh0KClR1cm5BbnN3ZXISDwoHZ3JhbnRlZBgBIAEoCCIJCgdVbmtub3duIiUKBVZhbGlkEhIKBWNsb2NrGAEgASgESACIAQFCCAoGX2Nsb2NrIq0BCgpSZWFkQW5zd2VyEgoKAmF0GAEgASgEEg4KBm5ld2VzdBgCIAEoCBIrCgdlbnRyaWVzGAMgAygLMhoua2hvbnN1LnNoYXJkLnYxLlJlYWRFbnRyeRIsCgZyYW5nZXMYBCADKAsyHC5raG9uc3Uuc2hhcmQudjEuUmFuZ2VSZXN1bHQSKAoEcm93cxgFIAMoCzIaLmtob25zdS5zaGFyZC52MS5Gb3VuZFJvd3MixAEKCUZvdW5kUm93cxILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBBINCgVzaW5jZRgDIAEoBBISCgVmb3VuZBgEIAEoDEgAiAEBEhcKCmRlZmluaXRpb24YBSABKAxIAYgBARIXCgprZXlfY29sdW1uGAYgASgMSAKIAQESEgoFY291bnQYByABKARIA4gBAUIICgZfZm91bmRCDQoLX2RlZmluaXRpb25CDQoLX2tleV9jb2x1bW5CCAoGX2NvdW50IlAKCVJlYWRFbnRyeRILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBBIlCgV2YWx1ZRgDIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZSIXCgVWYWx1ZRIOCgZjaHVua3MYASADKAwicwoLUmFuZ2VSZXN1bHQSKwoHZW50cmllcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5SZWFkRW50cnkSKgoHY292ZXJlZBgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRILCgNjdXQYAyABKAgiQgoQSWRlbnRpdGllc0Fuc3dlchIuCgppZGVudGl0aWVzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLlBvaW50UmVhZCJLCg1DaGFuZ2VzQW5zd2VyEisKB2NvbW1pdHMYASADKAsyGi5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlU2V0Eg0KBXVwX3RvGAIgASgEIkwKCUNoYW5nZVNldBIRCgl0aW1lc3RhbXAYASABKAQSLAoHY2hhbmdlcxgCIAMoCzIbLmtob25zdS5zaGFyZC52MS5DaGFuZ2VkS2V5ImsKCkNoYW5nZWRLZXkSCwoDa2V5GAEgASgMEiUKBXZhbHVlGAIgASgLMhYua2hvbnN1LnNoYXJkLnYxLlZhbHVlEikKBHJvd3MYAyADKAsyGy5raG9uc3Uuc2hhcmQudjEuUm93c0NoYW5nZSpoCghSZWFkVGltZRIZChVSRUFEX1RJTUVfVU5TUEVDSUZJRUQQABITCg9SRUFEX1RJTUVfRVhBQ1QQARIWChJSRUFEX1RJTUVfQVRfTEVBU1QQAhIUChBSRUFEX1RJTUVfTkVXRVNUEANiBnByb3RvMw", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction]);
+  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIpkFCgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHVyblJlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABIuCgVzaGlmdBgLIAEoCzIdLmtob25zdS5zaGFyZC52MS5TaGlmdFJlcXVlc3RIABIuCgVydWxlcxgMIAEoCzIdLmtob25zdS5zaGFyZC52MS5SdWxlc1JlcXVlc3RIABIwCgZ1cGxvYWQYFCABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVxdWVzdEgAQgkKB3JlcXVlc3QiZQoMUnVsZXNSZXF1ZXN0Eg8KB29mX25vZGUYASABKAgSFAoHZWRpdGlvbhgCIAEoBEgAiAEBEhUKCGF0X2xlYXN0GAMgASgESAGIAQFCCgoIX2VkaXRpb25CCwoJX2F0X2xlYXN0ImcKDFNoaWZ0UmVxdWVzdBInCgdjb21tYW5kGAEgASgLMhYua2hvbnN1LnNoYXJkLnYxLkVudHJ5Ei4KBmRpZ2VzdBgCIAEoCzIeLmtob25zdS5zaGFyZC52MS5EaWdlc3RSZXF1ZXN0Ih4KDURpZ2VzdFJlcXVlc3QSDQoFc2hpZnQYASABKA0iLAoMUGllY2VSZXF1ZXN0Eg4KBmFuc3dlchgBIAEoBBIMCgRmcm9tGAIgASgEIs8BCgtSZWFkUmVxdWVzdBInCgR0aW1lGAEgASgOMhkua2hvbnN1LnNoYXJkLnYxLlJlYWRUaW1lEhEKCXRpbWVzdGFtcBgCIAEoBBINCgVmcmVzaBgDIAEoCBIMCgRrZXlzGAQgAygMEi0KBnJhbmdlcxgFIAMoCzIdLmtob25zdS5zaGFyZC52MS5SYW5nZVJlcXVlc3QSDwoHZWRpdGlvbhgGIAEoDRInCgRyb3dzGAcgAygLMhkua2hvbnN1LnNoYXJkLnYxLlJvd3NSZWFkIpsBCgxSYW5nZVJlcXVlc3QSKAoFcmFuZ2UYASABKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USDwoHcmV2ZXJzZRgCIAEoCBINCgVsaW1pdBgDIAEoDRIRCglieXRlc19tYXgYBCABKAQSGwoOc3VtbWFyaWVzX2Zyb20YBSABKARIAIgBAUIRCg9fc3VtbWFyaWVzX2Zyb20iOwoMUmVhY2hSZXF1ZXN0Eg0KBXNpbmNlGAEgASgEEgsKA2N1dBgCIAMoBBIPCgdlZGl0aW9uGAMgASgNIjIKEUlkZW50aXRpZXNSZXF1ZXN0EgwKBGtleXMYASADKAwSDwoHZWRpdGlvbhgCIAEoDSKuAQoKVmFsaWRhdGlvbhIQCghzbmFwc2hvdBgBIAEoBBIpCgVyZWFkcxgCIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQSKQoGcmFuZ2VzGAMgAygLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB2VkaXRpb24YBCABKA0SJwoEcm93cxgFIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCKPAQoOQ2hhbmdlc1JlcXVlc3QSEgoFYWZ0ZXIYASABKARIAIgBARIoCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRIPCgdlZGl0aW9uGAMgASgNEhYKCXRvbGRfZnJvbRgEIAEoBEgBiAEBQggKBl9hZnRlckIMCgpfdG9sZF9mcm9tIkoKC1R1cm5SZXF1ZXN0Eg0KBXRva2VuGAEgASgEEg0KBXNpbmNlGAIgASgEEg8KB3dyaXR0ZW4YAyADKAwSDAoEcmVhZBgEIAMoDCLDBQoLU2hhcmRBbnN3ZXISLwoGc3RhdHVzGAEgASgLMh0ua2hvbnN1LnNoYXJkLnYxLlN0YXR1c0Fuc3dlckgAEisKBHJlYWQYAiABKAsyGy5raG9uc3Uuc2hhcmQudjEuUmVhZEFuc3dlckgAEhoKEHNuYXBzaG90X3Rvb19vbGQYAyABKARIABIxCgdjaGFuZ2VzGAQgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkNoYW5nZXNBbnN3ZXJIABI3CgppZGVudGl0aWVzGAUgASgLMiEua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNBbnN3ZXJIABInCgV2YWxpZBgGIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWxpZEgAEhIKCG91dGRhdGVkGAcgASgESAASFQoLdW5hdmFpbGFibGUYCCABKAlIABIUCgpjbG9ja19za2V3GAkgASgESAASKwoEdHVybhgKIAEoCzIbLmtob25zdS5zaGFyZC52MS5UdXJuQW5zd2VySAASKwoEaGVsZBgLIAEoCzIbLmtob25zdS5zaGFyZC52MS5IZWxkQW5zd2VySAASDwoFcGllY2UYDCABKAxIABItCgVyZWFjaBgNIAEoCzIcLmtob25zdS5zaGFyZC52MS5SZWFjaEFuc3dlckgAEisKBW1vdmVkGA4gASgLMhoua2hvbnN1LnNoYXJkLnYxLktleUxheW91dEgAEjMKCHNoaWZ0aW5nGA8gASgLMh8ua2hvbnN1LnNoYXJkLnYxLlNoaWZ0aW5nQW5zd2VySAASLQoFcnVsZXMYECABKAsyHC5raG9uc3Uuc2hhcmQudjEuUnVsZXNBbnN3ZXJIABIvCgZ1cGxvYWQYFCABKAsyHS5raG9uc3Uuc2hhcmQudjEuVXBsb2FkQW5zd2VySABCCAoGYW5zd2VyIh4KC1J1bGVzQW5zd2VyEg8KB3ZlcnNpb24YASABKAQicAoOU2hpZnRpbmdBbnN3ZXISDwoHZWRpdGlvbhgBIAEoDRItCgVzdGF0ZRgCIAEoCzIeLmtob25zdS5zaGFyZC52MS5TaGlmdGluZ1N0YXRlEhMKBmRpZ2VzdBgDIAEoDUgAiAEBQgkKB19kaWdlc3QiKwoKSGVsZEFuc3dlchIOCgZudW1iZXIYASABKAQSDQoFYnl0ZXMYAiABKAQi3wEKDFN0YXR1c0Fuc3dlchINCgVjbG9jaxgBIAEoBBIrCgd1bmtub3duGAIgASgLMhgua2hvbnN1LnNoYXJkLnYxLlVua25vd25IABIvCghwcmVwYXJlZBgDIAEoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRtZW50SAASKwoHb3V0Y29tZRgEIAEoCzIYLmtob25zdS5zaGFyZC52MS5PdXRjb21lSAASKwoHcmVmdXNlZBgFIAEoCzIYLmtob25zdS5zaGFyZC52MS5SZWZ1c2FsSABCCAoGc3RhdHVzIkEKC1JlYWNoQW5zd2VyEg0KBXVwX3RvGAEgASgEEg4KBmFnZV9tcxgCIAEoBBITCgt0YWtlbl91cF90bxgDIAEoBCIdCgpUdXJuQW5zd2VyEg8KB2dyYW50ZWQYASABKAgiCQoHVW5rbm93biIlCgVWYWxpZBISCgVjbG9jaxgBIAEoBEgAiAEBQggKBl9jbG9jayKtAQoKUmVhZEFuc3dlchIKCgJhdBgBIAEoBBIOCgZuZXdlc3QYAiABKAgSKwoHZW50cmllcxgDIAMoCzIaLmtob25zdS5zaGFyZC52MS5SZWFkRW50cnkSLAoGcmFuZ2VzGAQgAygLMhwua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVzdWx0EigKBHJvd3MYBSADKAsyGi5raG9uc3Uuc2hhcmQudjEuRm91bmRSb3dzIsQBCglGb3VuZFJvd3MSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSDQoFc2luY2UYAyABKAQSEgoFZm91bmQYBCABKAxIAIgBARIXCgpkZWZpbml0aW9uGAUgASgMSAGIAQESFwoKa2V5X2NvbHVtbhgGIAEoDEgCiAEBEhIKBWNvdW50GAcgASgESAOIAQFCCAoGX2ZvdW5kQg0KC19kZWZpbml0aW9uQg0KC19rZXlfY29sdW1uQggKBl9jb3VudCJQCglSZWFkRW50cnkSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSJQoFdmFsdWUYAyABKAsyFi5raG9uc3Uuc2hhcmQudjEuVmFsdWUiFwoFVmFsdWUSDgoGY2h1bmtzGAEgAygMIrwBCgtSYW5nZVJlc3VsdBIrCgdlbnRyaWVzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLlJlYWRFbnRyeRIqCgdjb3ZlcmVkGAIgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEgsKA2N1dBgDIAEoCBIVCg1oYXNfc3VtbWFyaWVzGAQgASgIEjAKCXN1bW1hcmllcxgFIAMoCzIdLmtob25zdS5zaGFyZC52MS5WYWx1ZVN1bW1hcnkicQoMVmFsdWVTdW1tYXJ5EgsKA2tleRgBIAEoDBIMCgRyb3dzGAIgASgEEg0KBWJ5dGVzGAMgASgEEhcKCmRlZmluaXRpb24YBCABKAxIAIgBARIPCgdjb2x1bW5zGAUgASgMQg0KC19kZWZpbml0aW9uIkIKEElkZW50aXRpZXNBbnN3ZXISLgoKaWRlbnRpdGllcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQiSwoNQ2hhbmdlc0Fuc3dlchIrCgdjb21taXRzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLkNoYW5nZVNldBINCgV1cF90bxgCIAEoBCJMCglDaGFuZ2VTZXQSEQoJdGltZXN0YW1wGAEgASgEEiwKB2NoYW5nZXMYAiADKAsyGy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlZEtleSJrCgpDaGFuZ2VkS2V5EgsKA2tleRgBIAEoDBIlCgV2YWx1ZRgCIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZRIpCgRyb3dzGAMgAygLMhsua2hvbnN1LnNoYXJkLnYxLlJvd3NDaGFuZ2UqaAoIUmVhZFRpbWUSGQoVUkVBRF9USU1FX1VOU1BFQ0lGSUVEEAASEwoPUkVBRF9USU1FX0VYQUNUEAESFgoSUkVBRF9USU1FX0FUX0xFQVNUEAISFAoQUkVBRF9USU1FX05FV0VTVBADYgZwcm90bzM", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.ShardRequest
@@ -108,6 +110,12 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
      */
     value: RulesRequest;
     case: "rules";
+  } | {
+    /**
+     * @generated from field: khonsu.shard.v1.UploadRequest upload = 20;
+     */
+    value: UploadRequest;
+    case: "upload";
   } | { case: undefined; value?: undefined };
 };
 
@@ -300,6 +308,13 @@ export type RangeRequest = Message<"khonsu.shard.v1.RangeRequest"> & {
    * @generated from field: uint64 bytes_max = 4;
    */
   bytesMax: bigint;
+
+  /**
+   * Asks for summaries in place of entries: of declared tables, and of other values with at least this size.
+   *
+   * @generated from field: optional uint64 summaries_from = 5;
+   */
+  summariesFrom?: bigint | undefined;
 };
 
 /**
@@ -596,6 +611,12 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
      */
     value: RulesAnswer;
     case: "rules";
+  } | {
+    /**
+     * @generated from field: khonsu.shard.v1.UploadAnswer upload = 20;
+     */
+    value: UploadAnswer;
+    case: "upload";
   } | { case: undefined; value?: undefined };
 };
 
@@ -969,6 +990,18 @@ export type RangeResult = Message<"khonsu.shard.v1.RangeResult"> & {
    * @generated from field: bool cut = 3;
    */
   cut: boolean;
+
+  /**
+   * Whether summaries were asked for.
+   *
+   * @generated from field: bool has_summaries = 4;
+   */
+  hasSummaries: boolean;
+
+  /**
+   * @generated from field: repeated khonsu.shard.v1.ValueSummary summaries = 5;
+   */
+  summaries: ValueSummary[];
 };
 
 /**
@@ -977,6 +1010,45 @@ export type RangeResult = Message<"khonsu.shard.v1.RangeResult"> & {
  */
 export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 25);
+
+/**
+ * @generated from message khonsu.shard.v1.ValueSummary
+ */
+export type ValueSummary = Message<"khonsu.shard.v1.ValueSummary"> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: uint64 rows = 2;
+   */
+  rows: bigint;
+
+  /**
+   * @generated from field: uint64 bytes = 3;
+   */
+  bytes: bigint;
+
+  /**
+   * @generated from field: optional bytes definition = 4;
+   */
+  definition?: Uint8Array | undefined;
+
+  /**
+   * Arrow IPC without rows.
+   *
+   * @generated from field: bytes columns = 5;
+   */
+  columns: Uint8Array;
+};
+
+/**
+ * Describes the message khonsu.shard.v1.ValueSummary.
+ * Use `create(ValueSummarySchema)` to create a new message.
+ */
+export const ValueSummarySchema: GenMessage<ValueSummary> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 26);
 
 /**
  * @generated from message khonsu.shard.v1.IdentitiesAnswer
@@ -993,7 +1065,7 @@ export type IdentitiesAnswer = Message<"khonsu.shard.v1.IdentitiesAnswer"> & {
  * Use `create(IdentitiesAnswerSchema)` to create a new message.
  */
 export const IdentitiesAnswerSchema: GenMessage<IdentitiesAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 26);
+  messageDesc(file_khonsu_shard_v1_request, 27);
 
 /**
  * @generated from message khonsu.shard.v1.ChangesAnswer
@@ -1015,7 +1087,7 @@ export type ChangesAnswer = Message<"khonsu.shard.v1.ChangesAnswer"> & {
  * Use `create(ChangesAnswerSchema)` to create a new message.
  */
 export const ChangesAnswerSchema: GenMessage<ChangesAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 27);
+  messageDesc(file_khonsu_shard_v1_request, 28);
 
 /**
  * @generated from message khonsu.shard.v1.ChangeSet
@@ -1037,7 +1109,7 @@ export type ChangeSet = Message<"khonsu.shard.v1.ChangeSet"> & {
  * Use `create(ChangeSetSchema)` to create a new message.
  */
 export const ChangeSetSchema: GenMessage<ChangeSet> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 28);
+  messageDesc(file_khonsu_shard_v1_request, 29);
 
 /**
  * @generated from message khonsu.shard.v1.ChangedKey
@@ -1066,7 +1138,7 @@ export type ChangedKey = Message<"khonsu.shard.v1.ChangedKey"> & {
  * Use `create(ChangedKeySchema)` to create a new message.
  */
 export const ChangedKeySchema: GenMessage<ChangedKey> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 29);
+  messageDesc(file_khonsu_shard_v1_request, 30);
 
 /**
  * @generated from enum khonsu.shard.v1.ReadTime

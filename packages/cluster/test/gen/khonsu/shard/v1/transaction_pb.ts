@@ -9,13 +9,15 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { UploadReference } from "./upload_pb.ts";
+import { file_khonsu_shard_v1_upload } from "./upload_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
 /**
  * Describes the file khonsu/shard/v1/transaction.proto.
  */
 export const file_khonsu_shard_v1_transaction: GenFile = /*@__PURE__*/
-  fileDesc("CiFraG9uc3Uvc2hhcmQvdjEvdHJhbnNhY3Rpb24ucHJvdG8SD2tob25zdS5zaGFyZC52MSI8Cg1UcmFuc2FjdGlvbklkEg0KBWJpcnRoGAEgASgEEg4KBnJhbmRvbRgCIAEoBBIMCgRob21lGAMgASgNItQCCgtUcmFuc2FjdGlvbhItCglpc29sYXRpb24YASABKA4yGi5raG9uc3Uuc2hhcmQudjEuSXNvbGF0aW9uEhAKCHNuYXBzaG90GAIgASgEEhAKCHByb3Bvc2VkGAMgASgEEhAKCG9ic2VydmVkGAQgASgEEikKBXJlYWRzGAUgAygLMhoua2hvbnN1LnNoYXJkLnYxLlBvaW50UmVhZBIpCgZyYW5nZXMYBiADKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USJgoGd3JpdGVzGAcgAygLMhYua2hvbnN1LnNoYXJkLnYxLldyaXRlEhEKCXJlYWRfYmFjaxgIIAMoDBIVCg1tZXJnZV92ZXJzaW9uGAkgASgNEg8KB2VkaXRpb24YCiABKA0SJwoEcm93cxgLIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCKYAQoIUm93c1JlYWQSCwoDa2V5GAEgASgMEhcKCmtleV9jb2x1bW4YAiABKAxIAIgBARIlCgRyb3dzGAMgAygLMhcua2hvbnN1LnNoYXJkLnYxLlJvd0tleRISCgVxdWVyeRgEIAEoDEgBiAEBEhIKCmNvdW50X29ubHkYBSABKAhCDQoLX2tleV9jb2x1bW5CCAoGX3F1ZXJ5InwKBlJvd0tleRIOCgR0ZXh0GAEgASgMSAASEgoIcG9zaXRpdmUYAiABKARIABISCghuZWdhdGl2ZRgDIAEoBEgAEg8KBWZsb2F0GAQgASgMSAASEAoGZGlnaXRzGAUgASgMSAASDgoEZmxhZxgGIAEoCEgAQgcKBXZhbHVlIikKCVBvaW50UmVhZBILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBCJKCghLZXlSYW5nZRILCgNsb3cYASABKAwSEQoEaGlnaBgCIAEoDEgAiAEBEhUKDWhpZ2hfaW5jbHVkZWQYAyABKAhCBwoFX2hpZ2giswMKBVdyaXRlEgsKA2tleRgBIAEoDBINCgNwdXQYAiABKAxIABIpCgZkZWxldGUYAyABKAsyFy5raG9uc3Uuc2hhcmQudjEuRGVsZXRlSAASJwoFbWVyZ2UYBCABKAsyFi5raG9uc3Uuc2hhcmQudjEuTWVyZ2VIABIpCgZlbnN1cmUYBSABKAsyFy5raG9uc3Uuc2hhcmQudjEuRW5zdXJlSAASKwoEcm93cxgLIAEoCzIbLmtob25zdS5zaGFyZC52MS5DaGFuZ2VSb3dzSAASMAoLb25fY29uZmxpY3QYBiABKA4yGy5raG9uc3Uuc2hhcmQudjEuUmVzb2x1dGlvbhIVCghiYXNlbGluZRgHIAEoBEgBiAEBEioKCG1lcmdlX2J5GAggASgLMhgua2hvbnN1LnNoYXJkLnYxLk1lcmdlQnkSEwoLY29uZGl0aW9uYWwYCSABKAgSFgoOc2luY2Vfc25hcHNob3QYCiABKAgSFwoKZGVmaW5pdGlvbhgMIAEoDEgCiAEBQgsKCW9wZXJhdGlvbkILCglfYmFzZWxpbmVCDQoLX2RlZmluaXRpb24iCAoGRGVsZXRlIggKBkVuc3VyZSIyCgVNZXJnZRIpCgVzdGVwcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5NZXJnZVN0ZXAicgoJTWVyZ2VTdGVwEgwKBHJvd3MYASABKAwSFwoKa2V5X2NvbHVtbhgCIAEoDEgAiAEBEhMKBmNoYW5nZRgDIAEoDEgBiAEBEg8KB3BhcnRpYWwYBCABKAhCDQoLX2tleV9jb2x1bW5CCQoHX2NoYW5nZSJeCgpDaGFuZ2VSb3dzEhcKCmtleV9jb2x1bW4YASABKAxIAIgBARIoCgVzdGVwcxgCIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzU3RlcEINCgtfa2V5X2NvbHVtbiLnAQoIUm93c1N0ZXASEAoDcHV0GAEgASgMSACIAQESFAoHZGVsZXRlZBgCIAEoDEgBiAEBEjAKC29uX2NvbmZsaWN0GAMgASgOMhsua2hvbnN1LnNoYXJkLnYxLlJlc29sdXRpb24SFQoIYmFzZWxpbmUYBCABKARIAogBARIWCg5zaW5jZV9zbmFwc2hvdBgFIAEoCBIRCglyZWFkX2JhY2sYBiABKAgSDwoHcGFydGlhbBgHIAEoCBINCgVmcmVzaBgIIAEoCEIGCgRfcHV0QgoKCF9kZWxldGVkQgsKCV9iYXNlbGluZSJwCgpSb3dzQ2hhbmdlEhcKCmtleV9jb2x1bW4YASABKAxIAIgBARIQCgNwdXQYAiABKAxIAYgBARIUCgdkZWxldGVkGAMgASgMSAKIAQFCDQoLX2tleV9jb2x1bW5CBgoEX3B1dEIKCghfZGVsZXRlZCIvCgdNZXJnZUJ5EhIKCmtleV9jb2x1bW4YASABKAwSEAoIcmVxdWlyZWQYAiABKAgiMAoKQ29tbWl0bWVudBIRCgl0aW1lc3RhbXAYASABKAQSDwoHaWdub3JlZBgCIAMoDCKfAgoHUmVmdXNhbBItCghjb25mbGljdBgBIAEoCzIZLmtob25zdS5zaGFyZC52MS5Db25mbGljdEgAEiUKBGJ1c3kYAiABKAsyFS5raG9uc3Uuc2hhcmQudjEuQnVzeUgAEhoKEHNuYXBzaG90X3Rvb19vbGQYAyABKARIABI6Cg90aW1lc3RhbXBfbGltaXQYBCABKAsyHy5raG9uc3Uuc2hhcmQudjEuVGltZXN0YW1wTGltaXRIABIzCgt1bm1lcmdlYWJsZRgFIAEoCzIcLmtob25zdS5zaGFyZC52MS5Vbm1lcmdlYWJsZUgAEicKBW1vdmVkGAYgASgLMhYua2hvbnN1LnNoYXJkLnYxLk1vdmVkSABCCAoGcmVhc29uIgcKBU1vdmVkImkKCENvbmZsaWN0EisKBGtpbmQYASABKA4yHS5raG9uc3Uuc2hhcmQudjEuQ29uZmxpY3RLaW5kEgsKA2tleRgCIAEoDBIUCgxjb21taXR0ZWRfYXQYAyABKAQSDQoFY2xvY2sYBCABKAQieQoEQnVzeRINCgNrZXkYASABKAxIABIqCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZUgAEi4KBmhvbGRlchgDIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkQgYKBGhlbGQiEAoOVGltZXN0YW1wTGltaXQiZAoLVW5tZXJnZWFibGUSCwoDa2V5GAEgASgMEgwKBGNvZGUYAiABKAkSEgoFaW5kZXgYAyABKAxIAIgBARISCgV2YWx1ZRgEIAEoDEgBiAEBQggKBl9pbmRleEIICgZfdmFsdWUiVAoSUGFydGljaXBhbnRSZWZ1c2FsEhMKC3BhcnRpY2lwYW50GAEgASgNEikKB3JlZnVzYWwYAiABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVmdXNhbCKkAgoLQWJvcnRSZWFzb24SMwoEdm90ZRgBIAEoCzIjLmtob25zdS5zaGFyZC52MS5QYXJ0aWNpcGFudFJlZnVzYWxIABI2CgdyZWZ1c2VkGAIgASgLMiMua2hvbnN1LnNoYXJkLnYxLlBhcnRpY2lwYW50UmVmdXNhbEgAEhEKB2V4cGlyZWQYAyABKA1IABIrCgd0aW1lb3V0GAQgASgLMhgua2hvbnN1LnNoYXJkLnYxLlRpbWVvdXRIABIvCgljYW5jZWxsZWQYBSABKAsyGi5raG9uc3Uuc2hhcmQudjEuQ2FuY2VsbGVkSAASLQoIcmVjb3ZlcnkYBiABKAsyGS5raG9uc3Uuc2hhcmQudjEuUmVjb3ZlcnlIAEIICgZyZWFzb24iCQoHVGltZW91dCILCglDYW5jZWxsZWQiCgoIUmVjb3ZlcnkipAEKB091dGNvbWUSMAoJY29tbWl0dGVkGAEgASgLMhsua2hvbnN1LnNoYXJkLnYxLkNvbW1pdG1lbnRIABIvCgdhYm9ydGVkGAIgASgLMhwua2hvbnN1LnNoYXJkLnYxLkFib3J0UmVhc29uSAASKwoHZXhwaXJlZBgDIAEoCzIYLmtob25zdS5zaGFyZC52MS5FeHBpcmVkSABCCQoHb3V0Y29tZSIJCgdFeHBpcmVkKn8KCUlzb2xhdGlvbhIZChVJU09MQVRJT05fVU5TUEVDSUZJRUQQABIcChhJU09MQVRJT05fUkVBRF9DT01NSVRURUQQARIdChlJU09MQVRJT05fUkVQRUFUQUJMRV9SRUFEEAISGgoWSVNPTEFUSU9OX1NFUklBTElaQUJMRRADKoMBCgpSZXNvbHV0aW9uEhoKFlJFU09MVVRJT05fVU5TUEVDSUZJRUQQABITCg9SRVNPTFVUSU9OX0ZBSUwQARIVChFSRVNPTFVUSU9OX0lHTk9SRRACEhYKElJFU09MVVRJT05fUkVQTEFDRRADEhUKEVJFU09MVVRJT05fQVBQRU5EEAQqoAEKDENvbmZsaWN0S2luZBIdChlDT05GTElDVF9LSU5EX1VOU1BFQ0lGSUVEEAASHQoZQ09ORkxJQ1RfS0lORF9XUklURV9XUklURRABEhwKGENPTkZMSUNUX0tJTkRfUkVBRF9XUklURRACEhkKFUNPTkZMSUNUX0tJTkRfUEhBTlRPTRADEhkKFUNPTkZMSUNUX0tJTkRfVkVSU0lPThAEYgZwcm90bzM");
+  fileDesc("CiFraG9uc3Uvc2hhcmQvdjEvdHJhbnNhY3Rpb24ucHJvdG8SD2tob25zdS5zaGFyZC52MSI8Cg1UcmFuc2FjdGlvbklkEg0KBWJpcnRoGAEgASgEEg4KBnJhbmRvbRgCIAEoBBIMCgRob21lGAMgASgNIocDCgtUcmFuc2FjdGlvbhItCglpc29sYXRpb24YASABKA4yGi5raG9uc3Uuc2hhcmQudjEuSXNvbGF0aW9uEhAKCHNuYXBzaG90GAIgASgEEhAKCHByb3Bvc2VkGAMgASgEEhAKCG9ic2VydmVkGAQgASgEEikKBXJlYWRzGAUgAygLMhoua2hvbnN1LnNoYXJkLnYxLlBvaW50UmVhZBIpCgZyYW5nZXMYBiADKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USJgoGd3JpdGVzGAcgAygLMhYua2hvbnN1LnNoYXJkLnYxLldyaXRlEhEKCXJlYWRfYmFjaxgIIAMoDBIVCg1tZXJnZV92ZXJzaW9uGAkgASgNEg8KB2VkaXRpb24YCiABKA0SJwoEcm93cxgLIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZBIxCgd1cGxvYWRzGAwgAygLMiAua2hvbnN1LnNoYXJkLnYxLlVwbG9hZFJlZmVyZW5jZSKYAQoIUm93c1JlYWQSCwoDa2V5GAEgASgMEhcKCmtleV9jb2x1bW4YAiABKAxIAIgBARIlCgRyb3dzGAMgAygLMhcua2hvbnN1LnNoYXJkLnYxLlJvd0tleRISCgVxdWVyeRgEIAEoDEgBiAEBEhIKCmNvdW50X29ubHkYBSABKAhCDQoLX2tleV9jb2x1bW5CCAoGX3F1ZXJ5InwKBlJvd0tleRIOCgR0ZXh0GAEgASgMSAASEgoIcG9zaXRpdmUYAiABKARIABISCghuZWdhdGl2ZRgDIAEoBEgAEg8KBWZsb2F0GAQgASgMSAASEAoGZGlnaXRzGAUgASgMSAASDgoEZmxhZxgGIAEoCEgAQgcKBXZhbHVlIikKCVBvaW50UmVhZBILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBCJKCghLZXlSYW5nZRILCgNsb3cYASABKAwSEQoEaGlnaBgCIAEoDEgAiAEBEhUKDWhpZ2hfaW5jbHVkZWQYAyABKAhCBwoFX2hpZ2giswMKBVdyaXRlEgsKA2tleRgBIAEoDBINCgNwdXQYAiABKAxIABIpCgZkZWxldGUYAyABKAsyFy5raG9uc3Uuc2hhcmQudjEuRGVsZXRlSAASJwoFbWVyZ2UYBCABKAsyFi5raG9uc3Uuc2hhcmQudjEuTWVyZ2VIABIpCgZlbnN1cmUYBSABKAsyFy5raG9uc3Uuc2hhcmQudjEuRW5zdXJlSAASKwoEcm93cxgLIAEoCzIbLmtob25zdS5zaGFyZC52MS5DaGFuZ2VSb3dzSAASMAoLb25fY29uZmxpY3QYBiABKA4yGy5raG9uc3Uuc2hhcmQudjEuUmVzb2x1dGlvbhIVCghiYXNlbGluZRgHIAEoBEgBiAEBEioKCG1lcmdlX2J5GAggASgLMhgua2hvbnN1LnNoYXJkLnYxLk1lcmdlQnkSEwoLY29uZGl0aW9uYWwYCSABKAgSFgoOc2luY2Vfc25hcHNob3QYCiABKAgSFwoKZGVmaW5pdGlvbhgMIAEoDEgCiAEBQgsKCW9wZXJhdGlvbkILCglfYmFzZWxpbmVCDQoLX2RlZmluaXRpb24iCAoGRGVsZXRlIggKBkVuc3VyZSIyCgVNZXJnZRIpCgVzdGVwcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5NZXJnZVN0ZXAicgoJTWVyZ2VTdGVwEgwKBHJvd3MYASABKAwSFwoKa2V5X2NvbHVtbhgCIAEoDEgAiAEBEhMKBmNoYW5nZRgDIAEoDEgBiAEBEg8KB3BhcnRpYWwYBCABKAhCDQoLX2tleV9jb2x1bW5CCQoHX2NoYW5nZSJeCgpDaGFuZ2VSb3dzEhcKCmtleV9jb2x1bW4YASABKAxIAIgBARIoCgVzdGVwcxgCIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzU3RlcEINCgtfa2V5X2NvbHVtbiLnAQoIUm93c1N0ZXASEAoDcHV0GAEgASgMSACIAQESFAoHZGVsZXRlZBgCIAEoDEgBiAEBEjAKC29uX2NvbmZsaWN0GAMgASgOMhsua2hvbnN1LnNoYXJkLnYxLlJlc29sdXRpb24SFQoIYmFzZWxpbmUYBCABKARIAogBARIWCg5zaW5jZV9zbmFwc2hvdBgFIAEoCBIRCglyZWFkX2JhY2sYBiABKAgSDwoHcGFydGlhbBgHIAEoCBINCgVmcmVzaBgIIAEoCEIGCgRfcHV0QgoKCF9kZWxldGVkQgsKCV9iYXNlbGluZSJwCgpSb3dzQ2hhbmdlEhcKCmtleV9jb2x1bW4YASABKAxIAIgBARIQCgNwdXQYAiABKAxIAYgBARIUCgdkZWxldGVkGAMgASgMSAKIAQFCDQoLX2tleV9jb2x1bW5CBgoEX3B1dEIKCghfZGVsZXRlZCIvCgdNZXJnZUJ5EhIKCmtleV9jb2x1bW4YASABKAwSEAoIcmVxdWlyZWQYAiABKAgiMAoKQ29tbWl0bWVudBIRCgl0aW1lc3RhbXAYASABKAQSDwoHaWdub3JlZBgCIAMoDCLZAgoHUmVmdXNhbBItCghjb25mbGljdBgBIAEoCzIZLmtob25zdS5zaGFyZC52MS5Db25mbGljdEgAEiUKBGJ1c3kYAiABKAsyFS5raG9uc3Uuc2hhcmQudjEuQnVzeUgAEhoKEHNuYXBzaG90X3Rvb19vbGQYAyABKARIABI6Cg90aW1lc3RhbXBfbGltaXQYBCABKAsyHy5raG9uc3Uuc2hhcmQudjEuVGltZXN0YW1wTGltaXRIABIzCgt1bm1lcmdlYWJsZRgFIAEoCzIcLmtob25zdS5zaGFyZC52MS5Vbm1lcmdlYWJsZUgAEicKBW1vdmVkGAYgASgLMhYua2hvbnN1LnNoYXJkLnYxLk1vdmVkSAASOAoOdXBsb2FkX21pc3NpbmcYByABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkTWlzc2luZ0gAQggKBnJlYXNvbiIHCgVNb3ZlZCIPCg1VcGxvYWRNaXNzaW5nImkKCENvbmZsaWN0EisKBGtpbmQYASABKA4yHS5raG9uc3Uuc2hhcmQudjEuQ29uZmxpY3RLaW5kEgsKA2tleRgCIAEoDBIUCgxjb21taXR0ZWRfYXQYAyABKAQSDQoFY2xvY2sYBCABKAQieQoEQnVzeRINCgNrZXkYASABKAxIABIqCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZUgAEi4KBmhvbGRlchgDIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkQgYKBGhlbGQiEAoOVGltZXN0YW1wTGltaXQiZAoLVW5tZXJnZWFibGUSCwoDa2V5GAEgASgMEgwKBGNvZGUYAiABKAkSEgoFaW5kZXgYAyABKAxIAIgBARISCgV2YWx1ZRgEIAEoDEgBiAEBQggKBl9pbmRleEIICgZfdmFsdWUiVAoSUGFydGljaXBhbnRSZWZ1c2FsEhMKC3BhcnRpY2lwYW50GAEgASgNEikKB3JlZnVzYWwYAiABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVmdXNhbCKkAgoLQWJvcnRSZWFzb24SMwoEdm90ZRgBIAEoCzIjLmtob25zdS5zaGFyZC52MS5QYXJ0aWNpcGFudFJlZnVzYWxIABI2CgdyZWZ1c2VkGAIgASgLMiMua2hvbnN1LnNoYXJkLnYxLlBhcnRpY2lwYW50UmVmdXNhbEgAEhEKB2V4cGlyZWQYAyABKA1IABIrCgd0aW1lb3V0GAQgASgLMhgua2hvbnN1LnNoYXJkLnYxLlRpbWVvdXRIABIvCgljYW5jZWxsZWQYBSABKAsyGi5raG9uc3Uuc2hhcmQudjEuQ2FuY2VsbGVkSAASLQoIcmVjb3ZlcnkYBiABKAsyGS5raG9uc3Uuc2hhcmQudjEuUmVjb3ZlcnlIAEIICgZyZWFzb24iCQoHVGltZW91dCILCglDYW5jZWxsZWQiCgoIUmVjb3ZlcnkipAEKB091dGNvbWUSMAoJY29tbWl0dGVkGAEgASgLMhsua2hvbnN1LnNoYXJkLnYxLkNvbW1pdG1lbnRIABIvCgdhYm9ydGVkGAIgASgLMhwua2hvbnN1LnNoYXJkLnYxLkFib3J0UmVhc29uSAASKwoHZXhwaXJlZBgDIAEoCzIYLmtob25zdS5zaGFyZC52MS5FeHBpcmVkSABCCQoHb3V0Y29tZSIJCgdFeHBpcmVkKn8KCUlzb2xhdGlvbhIZChVJU09MQVRJT05fVU5TUEVDSUZJRUQQABIcChhJU09MQVRJT05fUkVBRF9DT01NSVRURUQQARIdChlJU09MQVRJT05fUkVQRUFUQUJMRV9SRUFEEAISGgoWSVNPTEFUSU9OX1NFUklBTElaQUJMRRADKoMBCgpSZXNvbHV0aW9uEhoKFlJFU09MVVRJT05fVU5TUEVDSUZJRUQQABITCg9SRVNPTFVUSU9OX0ZBSUwQARIVChFSRVNPTFVUSU9OX0lHTk9SRRACEhYKElJFU09MVVRJT05fUkVQTEFDRRADEhUKEVJFU09MVVRJT05fQVBQRU5EEAQqoAEKDENvbmZsaWN0S2luZBIdChlDT05GTElDVF9LSU5EX1VOU1BFQ0lGSUVEEAASHQoZQ09ORkxJQ1RfS0lORF9XUklURV9XUklURRABEhwKGENPTkZMSUNUX0tJTkRfUkVBRF9XUklURRACEhkKFUNPTkZMSUNUX0tJTkRfUEhBTlRPTRADEhkKFUNPTkZMSUNUX0tJTkRfVkVSU0lPThAEYgZwcm90bzM", [file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.TransactionId
@@ -116,6 +118,13 @@ export type Transaction = Message<"khonsu.shard.v1.Transaction"> & {
    * @generated from field: repeated khonsu.shard.v1.RowsRead rows = 11;
    */
   rows: RowsRead[];
+
+  /**
+   * The payloads that they carry are empty in the writes.
+   *
+   * @generated from field: repeated khonsu.shard.v1.UploadReference uploads = 12;
+   */
+  uploads: UploadReference[];
 };
 
 /**
@@ -682,6 +691,12 @@ export type Refusal = Message<"khonsu.shard.v1.Refusal"> & {
      */
     value: Moved;
     case: "moved";
+  } | {
+    /**
+     * @generated from field: khonsu.shard.v1.UploadMissing upload_missing = 7;
+     */
+    value: UploadMissing;
+    case: "uploadMissing";
   } | { case: undefined; value?: undefined };
 };
 
@@ -704,6 +719,19 @@ export type Moved = Message<"khonsu.shard.v1.Moved"> & {
  */
 export const MovedSchema: GenMessage<Moved> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_transaction, 17);
+
+/**
+ * @generated from message khonsu.shard.v1.UploadMissing
+ */
+export type UploadMissing = Message<"khonsu.shard.v1.UploadMissing"> & {
+};
+
+/**
+ * Describes the message khonsu.shard.v1.UploadMissing.
+ * Use `create(UploadMissingSchema)` to create a new message.
+ */
+export const UploadMissingSchema: GenMessage<UploadMissing> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_transaction, 18);
 
 /**
  * @generated from message khonsu.shard.v1.Conflict
@@ -735,7 +763,7 @@ export type Conflict = Message<"khonsu.shard.v1.Conflict"> & {
  * Use `create(ConflictSchema)` to create a new message.
  */
 export const ConflictSchema: GenMessage<Conflict> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 18);
+  messageDesc(file_khonsu_shard_v1_transaction, 19);
 
 /**
  * @generated from message khonsu.shard.v1.Busy
@@ -769,7 +797,7 @@ export type Busy = Message<"khonsu.shard.v1.Busy"> & {
  * Use `create(BusySchema)` to create a new message.
  */
 export const BusySchema: GenMessage<Busy> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 19);
+  messageDesc(file_khonsu_shard_v1_transaction, 20);
 
 /**
  * @generated from message khonsu.shard.v1.TimestampLimit
@@ -782,7 +810,7 @@ export type TimestampLimit = Message<"khonsu.shard.v1.TimestampLimit"> & {
  * Use `create(TimestampLimitSchema)` to create a new message.
  */
 export const TimestampLimitSchema: GenMessage<TimestampLimit> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 20);
+  messageDesc(file_khonsu_shard_v1_transaction, 21);
 
 /**
  * @generated from message khonsu.shard.v1.Unmergeable
@@ -818,7 +846,7 @@ export type Unmergeable = Message<"khonsu.shard.v1.Unmergeable"> & {
  * Use `create(UnmergeableSchema)` to create a new message.
  */
 export const UnmergeableSchema: GenMessage<Unmergeable> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 21);
+  messageDesc(file_khonsu_shard_v1_transaction, 22);
 
 /**
  * @generated from message khonsu.shard.v1.ParticipantRefusal
@@ -840,7 +868,7 @@ export type ParticipantRefusal = Message<"khonsu.shard.v1.ParticipantRefusal"> &
  * Use `create(ParticipantRefusalSchema)` to create a new message.
  */
 export const ParticipantRefusalSchema: GenMessage<ParticipantRefusal> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 22);
+  messageDesc(file_khonsu_shard_v1_transaction, 23);
 
 /**
  * @generated from message khonsu.shard.v1.AbortReason
@@ -895,7 +923,7 @@ export type AbortReason = Message<"khonsu.shard.v1.AbortReason"> & {
  * Use `create(AbortReasonSchema)` to create a new message.
  */
 export const AbortReasonSchema: GenMessage<AbortReason> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 23);
+  messageDesc(file_khonsu_shard_v1_transaction, 24);
 
 /**
  * @generated from message khonsu.shard.v1.Timeout
@@ -908,7 +936,7 @@ export type Timeout = Message<"khonsu.shard.v1.Timeout"> & {
  * Use `create(TimeoutSchema)` to create a new message.
  */
 export const TimeoutSchema: GenMessage<Timeout> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 24);
+  messageDesc(file_khonsu_shard_v1_transaction, 25);
 
 /**
  * @generated from message khonsu.shard.v1.Cancelled
@@ -921,7 +949,7 @@ export type Cancelled = Message<"khonsu.shard.v1.Cancelled"> & {
  * Use `create(CancelledSchema)` to create a new message.
  */
 export const CancelledSchema: GenMessage<Cancelled> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 25);
+  messageDesc(file_khonsu_shard_v1_transaction, 26);
 
 /**
  * @generated from message khonsu.shard.v1.Recovery
@@ -934,7 +962,7 @@ export type Recovery = Message<"khonsu.shard.v1.Recovery"> & {
  * Use `create(RecoverySchema)` to create a new message.
  */
 export const RecoverySchema: GenMessage<Recovery> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 26);
+  messageDesc(file_khonsu_shard_v1_transaction, 27);
 
 /**
  * @generated from message khonsu.shard.v1.Outcome
@@ -969,7 +997,7 @@ export type Outcome = Message<"khonsu.shard.v1.Outcome"> & {
  * Use `create(OutcomeSchema)` to create a new message.
  */
 export const OutcomeSchema: GenMessage<Outcome> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 27);
+  messageDesc(file_khonsu_shard_v1_transaction, 28);
 
 /**
  * @generated from message khonsu.shard.v1.Expired
@@ -982,7 +1010,7 @@ export type Expired = Message<"khonsu.shard.v1.Expired"> & {
  * Use `create(ExpiredSchema)` to create a new message.
  */
 export const ExpiredSchema: GenMessage<Expired> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_transaction, 28);
+  messageDesc(file_khonsu_shard_v1_transaction, 29);
 
 /**
  * @generated from enum khonsu.shard.v1.Isolation

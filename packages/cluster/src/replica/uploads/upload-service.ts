@@ -1,0 +1,101 @@
+/**
+ * The leader's side of uploads: it admits pieces to the log, and drops uploads whose client has gone
+ * (docs/spec/uploads.md). The times of renewals are not replicated, so a new leader starts them again.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { Consensus } from "../../ports/consensus.ts";
+import type { ShardAnswer, ShardRequest } from "../../ports/messages.ts";
+import type { Command } from "../../shard/command.ts";
+import { UPLOADS_VERSION } from "../../shard/transaction.ts";
+import { encodeCommand } from "../../wire/command-codec.ts";
+import type { ShardLog } from "../shard-log.ts";
+
+export interface UploadLimits {
+  /** The largest total size of the parts of a piece. It must fit into a log entry. Default 960 KiB. */
+  readonly pieceBytesMax: number;
+  /** The time after which an upload without renewals is dropped, in milliseconds. Default 60,000. */
+  readonly timeoutMs: number;
+  /**
+   * Why the node cannot take an upload. Default: it always can.
+   *
+   * @param addedBytes the size of the pieces that are still to be stored, as far as it is known
+   * @param totalBytes the size of the upload with them
+   */
+  readonly refusal: (addedBytes: number, totalBytes: number) => string | undefined;
+}
+
+const DEFAULT_LIMITS: UploadLimits = {
+  pieceBytesMax: 960 * 1024,
+  timeoutMs: 60_000,
+  refusal: () => undefined,
+};
+
+export interface UploadServiceOptions {
+  readonly log: ShardLog;
+  readonly consensus: Consensus;
+  readonly runtime: Runtime;
+  readonly uploads?: Partial<UploadLimits> | undefined;
+}
+
+export class UploadService {
+  readonly #options: UploadServiceOptions;
+  readonly #limits: UploadLimits;
+  readonly #renewedAt = new Map<number, number>();
+
+  constructor(options: UploadServiceOptions) {
+    this.#options = options;
+    this.#limits = { ...DEFAULT_LIMITS, ...options.uploads };
+  }
+
+  /** Rejects if this replica does not lead, or if the outcome of a proposal is not known. */
+  async serve(request: Extract<ShardRequest, { kind: "upload" }>): Promise<ShardAnswer> {
+    const { consensus, log, runtime } = this.#options;
+    const { pieceBytesMax, timeoutMs } = this.#limits;
+    const { upload, step, piece, parts, expectedBytes } = request;
+    if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
+    // A new leader may not have applied all entries yet.
+    if (step === "fetch" || log.machine.rules < UPLOADS_VERSION) await consensus.readBarrier();
+    // UP-6: nodes of earlier releases stop at an entry that they do not know.
+    if (log.machine.rules < UPLOADS_VERSION) throw new Error("Not all nodes are known to take uploads");
+    this.#renewedAt.set(upload, runtime.now());
+    const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+    const held = log.machine.uploads.bytesOf(upload);
+    const total = Math.max(held + bytes, expectedBytes);
+    let refusal: string | undefined;
+    if (bytes > pieceBytesMax)
+      refusal = `Cannot upload a piece of ${bytes} bytes: the limit is ${pieceBytesMax}`;
+    // UP-5: an entry that is in the log is never refused.
+    else if (total > held) refusal = this.#limits.refusal(total - held, total);
+    if (step === "add" && refusal === undefined) await this.#propose({ kind: "piece", upload, piece, parts });
+    if (step === "drop") await this.#propose({ kind: "dropUpload", upload });
+    const { uploads } = log.machine;
+    const fetched = (step === "fetch" ? uploads.partsOf(upload, piece) : undefined) ?? [];
+    return {
+      kind: "upload",
+      pieces: uploads.countOf(upload),
+      pieceBytesMax,
+      timeoutMs,
+      parts: fetched,
+      refusal,
+    };
+  }
+
+  /** UP-4: called regularly on every replica. */
+  dropAbandoned(): void {
+    const { consensus, log, runtime } = this.#options;
+    const ids = consensus.status().isLeader ? log.machine.uploads.ids() : [];
+    const now = runtime.now();
+    for (const id of this.#renewedAt.keys()) if (!ids.includes(id)) this.#renewedAt.delete(id);
+    for (const upload of ids) {
+      const renewedAt = log.machine.isUploadHeld(upload) ? now : (this.#renewedAt.get(upload) ?? now);
+      this.#renewedAt.set(upload, renewedAt);
+      // If this fails, the next round drops the upload.
+      if (now - renewedAt > this.#limits.timeoutMs)
+        this.#propose({ kind: "dropUpload", upload }).catch(() => {});
+    }
+  }
+
+  #propose(command: Command): Promise<unknown> {
+    return this.#options.consensus.propose(encodeCommand(command));
+  }
+}

@@ -1,0 +1,74 @@
+/** Lists the committed tables of a cluster at the transaction's snapshot, without fetching their rows. */
+import type { KeyRange } from "@khonsu/core/isolation";
+import { decodeDefinition, type ListOptions, type TableSummary } from "@khonsu/core/tables";
+import { scanPlan } from "@khonsu/core/transactions";
+import { decodeBatches } from "@khonsu/core/values";
+import { Schema } from "apache-arrow";
+import type { RangeResult } from "../../shard/read.ts";
+import { summaryOf } from "../../shard/tables/table-summary.ts";
+import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
+import { type ClusterState, KeysMoved } from "../cluster-state.ts";
+import { dividedBy, holds, type Part, partsOf } from "../parts.ts";
+import { versionOfShard } from "../row-rules.ts";
+
+const PAGE_KEYS = 4096;
+const PAGE_BYTES = 2 ** 20;
+
+export async function listTables(
+  state: ClusterState,
+  { prefix, bytesMin = 0 }: ListOptions,
+): Promise<TableSummary[]> {
+  const { range } = scanPlan(prefix === undefined ? {} : { prefix });
+  const { placement } = state.host.shards;
+  const tables: TableSummary[] = [];
+  const pending = partsOf(placement, range).map((part) => ({ part, range }));
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    const { part, range } = next;
+    try {
+      const page = await fetchPage(state, part, range, bytesMin);
+      if (page === undefined) continue;
+      const { covered, entries, isCut, summaries } = page;
+      state.followKeys();
+      state.reads.addRange(part, covered);
+      if (isCut) pending.push({ part, range: { ...range, low: `${covered.high}\u0000` } });
+      const found = summaries ?? entries.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
+      for (const { key, rows, bytes, definition, columns } of found.filter(({ key }) => holds(part, key))) {
+        const schema = columns.length === 0 ? new Schema([]) : decodeBatches(columns)[0]!.schema;
+        tables.push({
+          key,
+          rows,
+          bytes,
+          schema,
+          definition: definition === undefined ? undefined : decodeDefinition(definition),
+        });
+      }
+    } catch (error) {
+      if (!(error instanceof KeysMoved)) throw error;
+      for (const heir of dividedBy(placement, part)) pending.push({ part: heir, range });
+    }
+  }
+  return tables.sort((a, b) => byCodeUnits(a.key, b.key));
+}
+
+/**
+ * A shard of an earlier feature version has no declared tables and makes no summaries. It sends its values if
+ * all are wanted, and is left out otherwise.
+ */
+async function fetchPage(
+  state: ClusterState,
+  part: Part,
+  range: KeyRange,
+  bytesMin: number,
+): Promise<RangeResult | undefined> {
+  const page = { range, isReverse: false, limit: PAGE_KEYS, bytesMax: PAGE_BYTES };
+  const version = await versionOfShard(state.host.shards, state.host.runtime, part.shard, {
+    wanted: TABLES_VERSION,
+    mayAsk: true,
+    isExact: true,
+  });
+  const hasSummaries = (version ?? TABLES_VERSION) >= TABLES_VERSION;
+  if (!hasSummaries && bytesMin > 0) return undefined;
+  const summariesFrom = hasSummaries ? Math.min(bytesMin, Number.MAX_SAFE_INTEGER) : undefined;
+  const { ranges } = await state.fetch(part, { keys: [], ranges: [{ ...page, summariesFrom }] });
+  return ranges[0];
+}

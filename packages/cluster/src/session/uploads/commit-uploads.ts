@@ -1,0 +1,158 @@
+/**
+ * Moves the rows of a commit into uploads, so that its message stays small. The uploads serve all rounds of
+ * the commit in which the rows are the same.
+ */
+import { codeOf } from "@khonsu/core/errors";
+import { toBatch } from "@khonsu/core/values";
+import { ClusterError, type ClusterErrorCode } from "../../errors.ts";
+import { decodeRows } from "../../shard/rows-change.ts";
+import type { ShardTransaction, UploadReference } from "../../shard/transaction.ts";
+import { mapPayloads } from "../../shard/uploads/payloads.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { type SentRows, takesUploads } from "./upload.ts";
+import { Uploader, type UploadHost } from "./uploader.ts";
+
+type Requests = ReadonlyMap<number, ShardTransaction>;
+
+interface Payload {
+  readonly key: string;
+  readonly position: number;
+  readonly bytes: Uint8Array;
+}
+
+interface Uploaded {
+  readonly uploader: Uploader;
+  readonly payloads: readonly Payload[];
+  /** The number of parts of each payload. */
+  readonly parts: number[];
+}
+
+/** No node takes a larger message. */
+const MESSAGE_BYTES_MAX = 2 ** 26;
+const NO_BYTES = new Uint8Array(0);
+
+export class CommitUploads {
+  readonly #tx: ClusterState;
+  readonly #host: UploadHost;
+  readonly #own: Uploaded[] = [];
+  #isTooLarge = false;
+
+  constructor(tx: ClusterState, host: UploadHost) {
+    this.#tx = tx;
+    this.#host = host;
+  }
+
+  /** Whether a commit of these requests needs an upload, as far as that is known before it is sent. */
+  static isNeeded(tx: ClusterState, requests: Requests): boolean {
+    if (tx.hasUploads) return true;
+    let bytes = 0;
+    for (const { writes } of requests.values()) {
+      for (const { operation } of writes) if (operation.kind === "put") bytes += operation.value.length;
+    }
+    return bytes > MESSAGE_BYTES_MAX;
+  }
+
+  /** Whether the commit was refused for its size before it was sent. */
+  static isRefusal(error: unknown): boolean {
+    const code = codeOf(error);
+    return code === "KHONSU_FRAME_TOO_LARGE" || code === "KHONSU_TRANSACTION_TOO_LARGE";
+  }
+
+  /** From now on all rows are uploaded. @throws the refusal if that cannot help */
+  async afterRefusal(refusal: ClusterError): Promise<void> {
+    if (this.#isTooLarge) throw refusal;
+    this.#isTooLarge = true;
+    for (const { key } of this.#tx.writes.values()) {
+      if (await takesUploads(this.#host, key)) continue;
+      const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads`;
+      throw new ClusterError(refusal.code as ClusterErrorCode, message, { cause: refusal });
+    }
+  }
+
+  /** The requests with references in place of rows, and with the time after the uploads. */
+  async apply(requests: Requests): Promise<Requests> {
+    const tx = this.#tx;
+    if (!this.#isTooLarge && !tx.hasUploads) {
+      const message = "Cannot commit: the transaction is larger than limits.messageBytes can be";
+      await this.afterRefusal(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
+    }
+    const applied: [number, ShardTransaction][] = [];
+    for (const [shard, request] of requests) applied.push([shard, await this.#applyTo(shard, request)]);
+    const proposed = tx.host.clock.next();
+    // A transaction that has read nothing takes its snapshot at the commit.
+    const timed = (request: ShardTransaction): ShardTransaction => ({
+      ...request,
+      proposed,
+      snapshot:
+        tx.snapshot === undefined && request.snapshot === request.proposed ? proposed : request.snapshot,
+    });
+    return new Map(applied.map(([shard, request]) => [shard, timed(request)]));
+  }
+
+  /** Called when the shards have consumed the uploads, or have lost one of them. */
+  end(): void {
+    for (const { uploader } of this.#own) uploader.end();
+    for (const { uploaded } of this.#tx.writes.values()) uploaded?.uploader.end();
+  }
+
+  /** Drops the uploads that this commit has made. Never rejects. */
+  async drop(): Promise<void> {
+    await Promise.all(this.#own.map(({ uploader }) => uploader.drop()));
+  }
+
+  async #applyTo(shard: number, request: ShardTransaction): Promise<ShardTransaction> {
+    const payloads: Payload[] = [];
+    /** The rows of `load` are the last payload of their key. */
+    const loaded = new Map<SentRows, number>();
+    mapPayloads(request.writes, (bytes, position, key) => {
+      const uploaded = this.#tx.writes.get(key)?.uploaded;
+      if (uploaded !== undefined) loaded.set(uploaded, position);
+      else if (this.#isTooLarge && bytes.length > 0) payloads.push({ key, position, bytes });
+      return bytes;
+    });
+    const uploads: UploadReference[] = [];
+    for (const [{ uploader, parts }, position] of loaded) {
+      const reference = uploader.referenceIn(shard, [{ position, parts }]).catch((error: unknown) => {
+        if (codeOf(error) === "KHONSU_UPLOAD_LOST") uploader.end();
+        throw error;
+      });
+      uploads.push(await reference);
+    }
+    if (payloads.length > 0) {
+      const known = this.#own.find((each) => areSame(each.payloads, payloads));
+      const { uploader, parts } = known ?? (await this.#upload(shard, payloads));
+      const placed = payloads.map(({ position }, i) => ({ position, parts: parts[i]! }));
+      uploads.push(await uploader.referenceIn(shard, placed));
+    }
+    if (uploads.length === 0) return request;
+    const positions = new Set(uploads.flatMap((each) => each.payloads.map(({ position }) => position)));
+    const writes = mapPayloads(request.writes, (bytes, position) =>
+      positions.has(position) ? NO_BYTES : bytes,
+    );
+    return { ...request, writes, uploads, knowsTables: true };
+  }
+
+  async #upload(shard: number, payloads: readonly Payload[]): Promise<Uploaded> {
+    const total = payloads.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const uploader = await Uploader.begin(this.#host, shard, total, () => this.#tx.keepSnapshot());
+    const uploaded: Uploaded = { uploader, payloads, parts: [] };
+    this.#own.push(uploaded);
+    for (const { key, bytes } of payloads) {
+      const isSmall = bytes.length <= uploader.pieceBytes;
+      if (isSmall) await uploader.add(bytes);
+      uploaded.parts.push(isSmall ? 1 : await uploader.addRows(key, toBatch(decodeRows(bytes)), 0));
+    }
+    await uploader.finish();
+    return uploaded;
+  }
+}
+
+function areSame(a: readonly Payload[], b: readonly Payload[]): boolean {
+  const isSame = ({ key, bytes }: Payload, i: number): boolean => {
+    const other = b[i]!.bytes;
+    if (key !== b[i]!.key || bytes.length !== other.length) return false;
+    for (let at = 0; at < bytes.length; at++) if (bytes[at] !== other[at]) return false;
+    return true;
+  };
+  return a.length === b.length && a.every(isSame);
+}

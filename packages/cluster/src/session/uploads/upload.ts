@@ -1,0 +1,106 @@
+/** The rows of one key, sent ahead of the transaction that commits them with `ClusterTransaction.load`. */
+import { type BatchInput, checkKey, KhonsuError } from "@khonsu/core";
+import { emptyBatchOf } from "@khonsu/core/tables";
+import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
+import type { RecordBatch, Schema } from "apache-arrow";
+import { UPLOADS_VERSION } from "../../shard/transaction.ts";
+import { versionOfOwner } from "../row-rules.ts";
+import { Uploader, type UploadHost } from "./uploader.ts";
+
+export interface UploadOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Rows up to this size stay in the client and go with the commit, in bytes. Default 4 MiB. */
+  readonly inlineBytes?: number | undefined;
+}
+
+/** @internal Rows that are in a shard. */
+export interface SentRows {
+  readonly uploader: Uploader;
+  readonly parts: number;
+}
+
+/** Dispose of it after the transaction, so that the shard frees rows that were not committed at once. */
+export class Upload implements AsyncDisposable {
+  readonly key: string;
+  readonly numRows: number;
+  /** @internal All rows, or none of them if they were sent. */
+  readonly batch: RecordBatch;
+  /** @internal */
+  readonly sent: SentRows | undefined;
+
+  /** @internal */
+  constructor(key: string, numRows: number, batch: RecordBatch, sent?: SentRows) {
+    this.key = key;
+    this.numRows = numRows;
+    this.batch = batch;
+    this.sent = sent;
+  }
+
+  get schema(): Schema {
+    return this.batch.schema;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.sent?.uploader.drop();
+  }
+}
+
+/** @throws as `ClusterSession.upload` */
+export async function uploadRows(
+  host: UploadHost,
+  key: string,
+  batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
+  { signal, inlineBytes = 2 ** 22 }: UploadOptions,
+): Promise<Upload> {
+  checkKey(key);
+  const waiting: RecordBatch[] = [];
+  let uploader: Uploader | undefined;
+  let schema: Schema | undefined;
+  let [bytes, rows, parts] = [0, 0, 0];
+  let mayUpload = true;
+  try {
+    for await (const input of batches) {
+      if (signal?.aborted)
+        throw new KhonsuError("KHONSU_ABORTED", "The upload was aborted", { cause: signal.reason });
+      const batch = toRecordBatch(input);
+      schema ??= batch.schema;
+      assertRowsFit(schema, batch.schema, key);
+      waiting.push(batch);
+      bytes += batch.data.byteLength + BATCH_BYTES;
+      if (uploader === undefined && mayUpload && bytes > inlineBytes) {
+        // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit says so.
+        mayUpload = await takesUploads(host, key);
+        if (mayUpload) uploader = await Uploader.begin(host, ownerOf(host, key), 0);
+      }
+      if (uploader === undefined) continue;
+      for (const each of waiting.splice(0)) {
+        parts += await uploader.addRows(key, each, rows);
+        rows += each.numRows;
+      }
+    }
+    if (schema === undefined)
+      throw new KhonsuError("KHONSU_INVALID_BATCH", "Cannot upload: there is no batch");
+    if (uploader === undefined) {
+      const batch = concatWidening(waiting);
+      return new Upload(key, batch.numRows, batch);
+    }
+    await uploader.finish();
+    return new Upload(key, rows, emptyBatchOf(schema), { uploader, parts });
+  } catch (error) {
+    await uploader?.drop();
+    throw error;
+  }
+}
+
+/** About the memory of a batch without its buffers. */
+const BATCH_BYTES = 1024;
+
+/** UP-6. A shard that cannot be asked is taken to know uploads, and the upload reports the outage. */
+export async function takesUploads({ runtime, shards }: UploadHost, key: string): Promise<boolean> {
+  const request = { wanted: UPLOADS_VERSION, mayAsk: true, isExact: true };
+  return ((await versionOfOwner(shards, runtime, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
+}
+
+function ownerOf({ shards: { placement } }: UploadHost, key: string): number {
+  return (placement.keys ?? placement).shardOf(key);
+}

@@ -1,0 +1,204 @@
+/**
+ * The client's side of one upload: it sends parts to a shard in pieces, and renews the upload until it is
+ * committed or dropped (docs/spec/uploads.md). It holds only the pieces that are not acknowledged yet.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { RecordBatch } from "apache-arrow";
+import { ClusterError } from "../../errors.ts";
+import type { ShardAnswer, ShardRequest } from "../../ports/messages.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import type { UploadReference } from "../../shard/transaction.ts";
+import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
+import { encodeParts } from "./parts.ts";
+
+type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
+type UploadAnswer = Extract<ShardAnswer, { kind: "upload" }>;
+
+export interface UploadHost {
+  readonly shards: ShardAccess;
+  readonly runtime: Runtime;
+  randomId(): number;
+}
+
+/** Larger pieces would delay the other entries of the log. */
+const PIECE_BYTES = 2 ** 20;
+const PIECES_IN_FLIGHT = 4;
+/** The most that a part adds to a piece beside its bytes. */
+const PART_OVERHEAD_BYTES = 8;
+/** How long a node may take for a piece, in milliseconds. The shard may be applying a large commit. */
+const REQUEST_TIMEOUT_MS = 10_000;
+/** A complete upload that is neither committed nor dropped is renewed for this time, in milliseconds. */
+const IDLE_MS = 600_000;
+
+export class Uploader {
+  readonly #host: UploadHost;
+  readonly #id: number;
+  readonly #onPiece: () => void;
+  readonly #hashes: number[] = [];
+  readonly #sending: Promise<void>[] = [];
+  #shard: number;
+  #pieceBytesMax = 0;
+  #parts: Uint8Array[] = [];
+  #partsBytes = 0;
+  #bytes = 0;
+  #acknowledged = 0;
+  #finishedAt = Number.POSITIVE_INFINITY;
+  #cancelRenewal: (() => void) | undefined;
+  #isEnded = false;
+
+  private constructor(host: UploadHost, shard: number, onPiece: () => void) {
+    this.#onPiece = onPiece;
+    this.#host = host;
+    this.#id = host.randomId();
+    this.#shard = shard;
+  }
+
+  /**
+   * @param expectedBytes 0 if the size is not known
+   * @param onPiece is called before each piece, and ends the upload by throwing
+   * @throws ClusterError `KHONSU_STORAGE_FULL`, `KHONSU_UNAVAILABLE`, `KHONSU_UPLOAD_LOST`
+   */
+  static async begin(
+    host: UploadHost,
+    shard: number,
+    expectedBytes: number,
+    onPiece: () => void = () => {},
+  ): Promise<Uploader> {
+    const uploader = new Uploader(host, shard, onPiece);
+    const { pieceBytesMax, timeoutMs } = await uploader.#ask(shard, "renew", { expectedBytes });
+    uploader.#pieceBytesMax = pieceBytesMax;
+    uploader.#renewEvery(Math.min(timeoutMs / 4, 5000));
+    return uploader;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the upload was committed, dropped or lost. */
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** The size up to which a payload is sent as it is. */
+  get pieceBytes(): number {
+    return Math.min(PIECE_BYTES, this.#pieceBytesMax - PART_OVERHEAD_BYTES);
+  }
+
+  /**
+   * @param firstRow the position of the batch among all rows of the key, for messages
+   * @returns the number of parts
+   * @throws ClusterError `KHONSU_TRANSACTION_TOO_LARGE` for a row that does not fit into a piece
+   */
+  async addRows(key: string, batch: RecordBatch, firstRow: number): Promise<number> {
+    const bytesMax = this.#pieceBytesMax - PART_OVERHEAD_BYTES;
+    let count = 0;
+    for (const { bytes, start } of encodeParts(batch, 0.875 * this.pieceBytes, this.pieceBytes)) {
+      if (bytes.length > bytesMax) {
+        const message = `Cannot write ${JSON.stringify(key)}: row ${firstRow + start + 1} alone takes ${bytes.length} bytes, and limits.messageBytes leaves ${bytesMax} for a row`;
+        throw new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message);
+      }
+      await this.add(bytes);
+      count++;
+    }
+    return count;
+  }
+
+  /** Resolves once more parts may be added. */
+  async add(part: Uint8Array): Promise<void> {
+    const bytes = part.length + PART_OVERHEAD_BYTES;
+    if (this.#partsBytes + bytes > this.pieceBytes) await this.#flush();
+    this.#parts.push(part);
+    this.#partsBytes += bytes;
+    this.#bytes += part.length;
+  }
+
+  /** Resolves once the shard has all pieces. */
+  async finish(): Promise<void> {
+    await this.#flush();
+    await Promise.all(this.#sending.splice(0));
+    this.#finishedAt = this.#host.runtime.now();
+  }
+
+  /** What a commit in `shard` says of the upload. The pieces follow their keys to another shard (UP-8). */
+  async referenceIn(shard: number, payloads: UploadReference["payloads"]): Promise<UploadReference> {
+    if (shard !== this.#shard) await this.#moveTo(shard);
+    const hash = hashOfUpload(this.#hashes);
+    return { id: this.#id, pieces: this.#hashes.length, hash, bytes: this.#bytes, payloads };
+  }
+
+  /** Stops the renewals. The shard has consumed or lost the pieces, or drops them after its timeout. */
+  end(): void {
+    this.#isEnded = true;
+    this.#cancelRenewal?.();
+  }
+
+  /** Never rejects: the leader's timeout drops what remains. */
+  async drop(): Promise<void> {
+    if (this.#isEnded) return;
+    this.end();
+    // A piece that arrives after the drop would start the upload again.
+    await Promise.allSettled(this.#sending.splice(0));
+    await this.#ask(this.#shard, "drop").catch(() => {});
+  }
+
+  async #flush(): Promise<void> {
+    const parts = this.#parts;
+    if (parts.length === 0) return;
+    this.#onPiece();
+    [this.#parts, this.#partsBytes] = [[], 0];
+    if (this.#sending.length >= PIECES_IN_FLIGHT) await this.#sending.shift();
+    const sent = this.#send(this.#hashes.push(hashOfPiece(parts)) - 1, parts);
+    // The error is reported when the piece is awaited.
+    sent.catch(() => {});
+    this.#sending.push(sent);
+  }
+
+  async #send(piece: number, parts: readonly Uint8Array[]): Promise<void> {
+    const before = this.#acknowledged;
+    const { pieces } = await this.#ask(this.#shard, "add", { piece, parts });
+    if (pieces <= before) throw uploadLost(true);
+    this.#acknowledged++;
+  }
+
+  async #moveTo(target: number): Promise<void> {
+    const source = this.#shard;
+    for (let piece = 0; piece < this.#hashes.length; piece++) {
+      const { parts } = await this.#ask(source, "fetch", { piece });
+      if (parts.length === 0) throw uploadLost(true);
+      await this.#ask(target, "add", { piece, parts });
+    }
+    this.#shard = target;
+    await this.#ask(source, "drop").catch(() => {});
+  }
+
+  #renewEvery(intervalMs: number): void {
+    const { runtime } = this.#host;
+    this.#cancelRenewal = runtime.schedule(intervalMs, () => {
+      if (runtime.now() - this.#finishedAt > IDLE_MS) return;
+      this.#renewEvery(intervalMs);
+      this.#ask(this.#shard, "renew").catch((error: unknown) => {
+        if (error instanceof ClusterError && error.code === "KHONSU_STORE_CLOSED") this.end();
+      });
+    });
+  }
+
+  async #ask(
+    shard: number,
+    step: UploadRequest["step"],
+    { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},
+  ): Promise<UploadAnswer> {
+    const { shards } = this.#host;
+    const request = { kind: "upload", upload: this.#id, step, piece, parts, expectedBytes } as const;
+    const answer = await shards.ask(shard, request, REQUEST_TIMEOUT_MS);
+    if (answer.kind === "moved") shards.placement.learn?.(answer.layout);
+    if (answer.kind !== "upload") throw uploadLost(true);
+    if (answer.refusal !== undefined) throw new ClusterError("KHONSU_STORAGE_FULL", answer.refusal);
+    return answer;
+  }
+}
+
+export function uploadLost(retryable: boolean): ClusterError {
+  const message = "The shard no longer has the uploaded rows, and nothing was changed. Send them again";
+  return new ClusterError("KHONSU_UPLOAD_LOST", message, { retryable });
+}

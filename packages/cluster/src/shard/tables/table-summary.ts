@@ -1,0 +1,29 @@
+/** Describes the values of a shard without their rows, for lists of tables. */
+import { emptyBatchOf } from "@khonsu/core/tables";
+import { encodeBatches } from "@khonsu/core/values";
+import { RowError, type ShardValue } from "../shard-value.ts";
+
+export interface ValueSummary {
+  readonly rows: number;
+  /** The size of the stored chunks. */
+  readonly bytes: number;
+  readonly definition: string | undefined;
+  /** A result of `encodeBatches` without rows. Empty if the value cannot be decoded. */
+  readonly columns: Uint8Array;
+}
+
+export function summaryOf(value: ShardValue): ValueSummary {
+  const { byteLength: bytes, definition } = value;
+  try {
+    const { numRows, schema } = value.peek();
+    return { rows: numRows, bytes, definition, columns: encodeBatches([emptyBatchOf(schema)]) };
+  } catch (error) {
+    if (error instanceof RowError) return { rows: 0, bytes, definition, columns: new Uint8Array(0) };
+    throw error;
+  }
+}
+
+/** Whether a list shows the value: it is declared, or has at least `bytesMin`. */
+export function isListed(value: ShardValue, bytesMin: number): boolean {
+  return value.definition !== undefined || value.byteLength >= bytesMin;
+}

@@ -1,0 +1,38 @@
+/** The payloads of a transaction: the encoded rows in its writes, which an upload can carry for it. */
+import type { Operation, ShardTransaction, Write } from "../transaction.ts";
+
+/** Visits the payloads in a fixed order, and returns the writes with the results in their place. */
+export function mapPayloads(
+  writes: readonly Write[],
+  replace: (payload: Uint8Array, position: number, key: string) => Uint8Array,
+): Write[] {
+  let position = 0;
+  return writes.map((write) => ({
+    ...write,
+    operation: mapOperation(write.operation, (payload) => replace(payload, position++, write.key)),
+  }));
+}
+
+function mapOperation(operation: Operation, replace: (payload: Uint8Array) => Uint8Array): Operation {
+  switch (operation.kind) {
+    case "put":
+      return { kind: "put", value: replace(operation.value) };
+    case "merge":
+      return { kind: "merge", steps: operation.steps.map((step) => ({ ...step, rows: replace(step.rows) })) };
+    case "rows": {
+      const steps = operation.steps.map((step) => ({
+        ...step,
+        put: step.put && replace(step.put),
+        deleted: step.deleted && replace(step.deleted),
+      }));
+      return { ...operation, steps };
+    }
+    default:
+      return operation;
+  }
+}
+
+/** The size of the uploads that the transaction refers to. */
+export function uploadedBytes({ uploads = [] }: ShardTransaction): number {
+  return uploads.reduce((sum, { bytes }) => sum + bytes, 0);
+}

@@ -1,0 +1,162 @@
+/**
+ * The uploads of a shard: rows that arrive in several log entries before the commit that refers to them
+ * (docs/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
+ */
+import {
+  assertRowsFit,
+  checkRows,
+  concatWidening,
+  decodeBatches,
+  encodeBatches,
+  xxHash32,
+} from "@khonsu/core/values";
+import type { Refusal } from "../refusal.ts";
+import { aboutRows, RowError } from "../shard-value.ts";
+import type { ShardTransaction, UploadReference } from "../transaction.ts";
+import { mapPayloads } from "./payloads.ts";
+
+/** One log entry of an upload. */
+export interface UploadPiece {
+  readonly upload: number;
+  /** From 0. Pieces may arrive in any order. */
+  readonly piece: number;
+  /** Results of `encodeBatches`. */
+  readonly parts: readonly Uint8Array[];
+}
+
+interface StoredPiece extends UploadPiece {
+  readonly hash: number;
+}
+
+interface StoredUpload {
+  readonly pieces: Map<number, StoredPiece>;
+  bytes: number;
+}
+
+export function hashOfPiece(parts: readonly Uint8Array[]): number {
+  return parts.reduce((hash, part) => xxHash32(part, hash), parts.length) >>> 0;
+}
+
+/** @param hashes those of the pieces, in order */
+export function hashOfUpload(hashes: readonly number[]): number {
+  const view = new DataView(new ArrayBuffer(4 * hashes.length));
+  for (const [i, hash] of hashes.entries()) view.setUint32(4 * i, hash, true);
+  return xxHash32(new Uint8Array(view.buffer), 0) >>> 0;
+}
+
+export class Uploads {
+  readonly #uploads = new Map<number, StoredUpload>();
+  /** A transaction is certified and then locked, and its rows must be combined only once. */
+  readonly #resolved = new WeakMap<ShardTransaction, ShardTransaction>();
+
+  constructor(pieces: readonly UploadPiece[] = []) {
+    for (const piece of pieces) this.add(piece);
+  }
+
+  ids(): number[] {
+    return [...this.#uploads.keys()];
+  }
+
+  get byteLength(): number {
+    return this.ids().reduce((sum, id) => sum + this.bytesOf(id), 0);
+  }
+
+  bytesOf(id: number): number {
+    return this.#uploads.get(id)?.bytes ?? 0;
+  }
+
+  countOf(id: number): number {
+    return this.#uploads.get(id)?.pieces.size ?? 0;
+  }
+
+  partsOf(id: number, piece: number): readonly Uint8Array[] | undefined {
+    return this.#uploads.get(id)?.pieces.get(piece)?.parts;
+  }
+
+  /** All pieces, rising by upload and number. */
+  pieces(): UploadPiece[] {
+    return this.#sorted().map(({ upload, piece, parts }) => ({ upload, piece, parts }));
+  }
+
+  /** The numbers and hashes of all pieces, for the state hash. */
+  digest(): number[] {
+    return this.#sorted().flatMap(({ upload, piece, hash }) => [upload, piece, hash]);
+  }
+
+  #sorted(): StoredPiece[] {
+    return [...this.#uploads.values()]
+      .flatMap(({ pieces }) => [...pieces.values()])
+      .sort((a, b) => a.upload - b.upload || a.piece - b.piece);
+  }
+
+  /** UP-1: a piece that is sent again changes nothing. */
+  add({ upload: id, piece, parts }: UploadPiece): void {
+    const upload: StoredUpload = this.#uploads.get(id) ?? { pieces: new Map(), bytes: 0 };
+    this.#uploads.set(id, upload);
+    if (upload.pieces.has(piece)) return;
+    upload.pieces.set(piece, { upload: id, piece, parts, hash: hashOfPiece(parts) });
+    for (const { length } of parts) upload.bytes += length;
+  }
+
+  drop(id: number): void {
+    this.#uploads.delete(id);
+  }
+
+  /** UP-2: the transaction with the uploaded rows in its writes, or why it cannot commit. */
+  resolve(transaction: ShardTransaction): ShardTransaction | Refusal {
+    const { uploads } = transaction;
+    if (uploads === undefined) return transaction;
+    const known = this.#resolved.get(transaction);
+    if (known !== undefined) return known;
+    const partsAt = new Map<number, readonly Uint8Array[]>();
+    for (const reference of uploads) {
+      const parts = this.#completeParts(reference);
+      if (parts === undefined) return { kind: "upload-missing" };
+      let at = 0;
+      for (const { position, parts: count } of reference.payloads) {
+        partsAt.set(position, parts.slice(at, at + count));
+        at += count;
+      }
+      if (at !== parts.length) return { kind: "upload-missing" };
+    }
+    let current = "";
+    try {
+      const writes = mapPayloads(transaction.writes, (payload, position, key) => {
+        current = key;
+        const parts = partsAt.get(position);
+        return parts === undefined ? payload : aboutRows(() => combine(parts, key));
+      });
+      const resolved = { ...transaction, writes };
+      this.#resolved.set(transaction, resolved);
+      return resolved;
+    } catch (error) {
+      if (error instanceof RowError) return { kind: "unmergeable", key: current, code: error.cause.code };
+      throw error;
+    }
+  }
+
+  #completeParts({ id, pieces: count, hash }: UploadReference): Uint8Array[] | undefined {
+    const stored = this.#uploads.get(id)?.pieces;
+    if (stored === undefined || stored.size < count) return undefined;
+    const pieces = Array.from({ length: count }, (_, i) => stored.get(i)).filter(
+      (each) => each !== undefined,
+    );
+    const isComplete = pieces.length === count && hashOfUpload(pieces.map((each) => each.hash)) === hash;
+    return isComplete ? pieces.flatMap(({ parts }) => parts) : undefined;
+  }
+}
+
+/**
+ * UP-7: one stream with one batch. The decoded rows are then views of the stored bytes, so a replica holds
+ * the table once, and can send it without encoding it again.
+ */
+function combine(parts: readonly Uint8Array[], key: string): Uint8Array {
+  // Copied, so that a small value does not keep the whole log entry.
+  if (parts.length === 1) return new Uint8Array(parts[0]!);
+  const batches = parts.flatMap((part) => decodeBatches(part));
+  for (const batch of batches) {
+    assertRowsFit(batches[0]!.schema, batch.schema, key);
+    checkRows(batch);
+  }
+  return encodeBatches([concatWidening(batches)]);
+}
