@@ -18,6 +18,7 @@ overrides:
   khonsu>@khonsu/sql: '-'
   khonsu>@khonsu/storage-level: '-'
   khonsu>@khonsu/testkit: '-'
+  khonsu>@khonsu/threads: '-'
   khonsu>@khonsu/transport-connect: '-'
   khonsu>khonsu-workspace: '-'
 
@@ -696,6 +697,25 @@ importers:
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
+
+  packages/threads:
+    dependencies:
+      '@khonsu/core':
+        specifier: workspace:^
+        version: link:../core
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
+    devDependencies:
+      '@khonsu/sql':
+        specifier: workspace:^
+        version: link:../sql
+      '@khonsu/storage-level':
+        specifier: workspace:^
+        version: link:../storage-level
+      '@khonsu/testkit':
+        specifier: workspace:^
+        version: link:../testkit
 
   packages/transport-connect:
     dependencies:

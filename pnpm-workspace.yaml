@@ -34,5 +34,6 @@ overrides:
   "khonsu>@khonsu/sql": "-"
   "khonsu>@khonsu/storage-level": "-"
   "khonsu>@khonsu/testkit": "-"
+  "khonsu>@khonsu/threads": "-"
   "khonsu>@khonsu/transport-connect": "-"
   "khonsu>khonsu-workspace": "-"

@@ -490,8 +490,8 @@ const durabilityMutants: readonly Mutant[] = [
     name: "reader-does-not-wait-for-disk",
     description: "A read-only commit does not wait until what it read is on disk.",
     file: source("store/store-host.ts"),
-    search: "if (this.#publication.isDurable(timestamp)) return",
-    replace: "if (state.writes.entries.length === 0 || this.#publication.isDurable(timestamp)) return",
+    search: "if (this.publication.isDurable(timestamp)) return",
+    replace: "if (state.writes.entries.length === 0 || this.publication.isDurable(timestamp)) return",
   },
   {
     name: "history-keeps-old-keys",

@@ -21,7 +21,11 @@ const EMPTY = new Uint8Array(0);
  *
  * @returns undefined if apache-arrow has to write one of the batches, or if none has rows
  */
-export function writeFlatStream(batches: readonly RecordBatch[], spare: number): Uint8Array | undefined {
+export function writeFlatStream(
+  batches: readonly RecordBatch[],
+  spare: number,
+  allocate?: (bytes: number) => Uint8Array,
+): Uint8Array | undefined {
   const schema = batches[0]?.schema;
   const flat = schema && flatSchemaOf(schema);
   if (flat === undefined) return undefined;
@@ -36,7 +40,7 @@ export function writeFlatStream(batches: readonly RecordBatch[], spare: number):
     bytes += flat.metadata.bytes + part.bytes;
   }
   if (parts.length === 0) return undefined;
-  const stream = new Uint8Array(bytes + spare);
+  const stream = allocate?.(bytes + spare) ?? new Uint8Array(bytes + spare);
   const view = new DataView(stream.buffer);
   stream.set(flat.message);
   let at = flat.message.length;

@@ -31,16 +31,34 @@ const TRAILER_BYTES = 16;
  */
 export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
   const flat = writeFlatStream(batches, TRAILER_BYTES);
-  if (flat !== undefined) return sealInPlace(flat);
-  let stream: Uint8Array;
+  return flat === undefined ? seal(writeAnyStream(batches)) : sealInPlace(flat);
+}
+
+/**
+ * As `encodeBatches` without the trailer, for `decodeStream`.
+ *
+ * @param allocate returns zeros that fill a buffer of their own
+ */
+export function encodeStream(
+  batches: readonly RecordBatch[],
+  allocate: (bytes: number) => Uint8Array,
+): Uint8Array {
+  const flat = writeFlatStream(batches, 0, allocate);
+  if (flat !== undefined) return flat;
+  const written = writeAnyStream(batches);
+  const stream = allocate(written.length);
+  stream.set(written);
+  return stream;
+}
+
+function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
   try {
-    stream = RecordBatchStreamWriter.writeAll(batchesForIpc(batches)).toUint8Array(true);
+    return RecordBatchStreamWriter.writeAll(batchesForIpc(batches)).toUint8Array(true);
   } catch (cause) {
     throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
       cause,
     });
   }
-  return seal(stream);
 }
 
 /**

@@ -31,6 +31,8 @@ export class TransactionManager<V, P> {
   readonly transactions: OpenTransactions<V>;
   readonly reads: TrackedReads<V>;
   readonly ranges = new RangeTracker();
+  /** Called when a transaction starts to wait for a change. */
+  onPark: (() => void) | undefined = undefined;
   readonly #parking = new ParkingLot<V>();
   readonly #validation: WriteValidation<V, P>;
 
@@ -60,15 +62,17 @@ export class TransactionManager<V, P> {
     return isOnlyReader && snapshot.timestamp === this.lastCommit && this.#parking.size === 0;
   }
 
+  /** Whether an open or parked transaction has to learn of the names that a commit touches. */
+  get isObserved(): boolean {
+    return this.snapshots.newestCertified !== undefined || this.#parking.size > 0;
+  }
+
   /** Installs a value that the storage has loaded. Allowed only before the first transaction. */
   load(key: string, timestamp: CommitTimestamp, value: V): void {
     this.store.install(new Version(this.store.obtain(key), timestamp, value, undefined));
   }
 
-  /**
-   * Sets the timestamp of the last commit that the storage has loaded. Allowed only before the first
-   * transaction.
-   */
+  /** Sets the timestamp of the last commit that a storage or a checkpoint has brought. */
   startAfter(lastCommit: CommitTimestamp): void {
     this.transactions.lastCommit = lastCommit;
   }
@@ -85,7 +89,9 @@ export class TransactionManager<V, P> {
    */
   park(transaction: ActiveTransaction<V>): Parked | undefined {
     const isCurrent = firstOutdatedRead(transaction, this.ranges) === undefined;
-    return isCurrent ? this.#parking.park(transaction) : undefined;
+    const parked = isCurrent ? this.#parking.park(transaction) : undefined;
+    if (parked !== undefined) this.onPark?.();
+    return parked;
   }
 
   /**
@@ -143,21 +149,67 @@ export class TransactionManager<V, P> {
       if (finish !== undefined) writes = this.#withNames(writes, finish(writes));
       mark = this.#certifyReads(transaction, writes);
     } catch (error) {
-      // TB-6: a duplicate may come from outdated reads, and then a retry can help.
-      const isViolation = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED");
-      const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
-      this.#finish(transaction);
-      throw outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
+      throw this.#refuse(transaction, error);
     }
     this.transactions.lastCommit = mark.timestamp;
     if (mark.earliestOut !== 0) this.snapshots.markUnsafe(mark.earliestOut);
     this.#finish(transaction);
     if (transaction.level === "serializable") this.#leaveStamps(transaction, mark.timestamp);
+    this.#installAll(writes, mark);
+    return mark.timestamp;
+  }
+
+  /**
+   * The first half of `commit`, for one of several replicas. The reads on other replicas are unknown, so a
+   * serializable transaction that writes must find all its reads current. The transaction stays open.
+   *
+   * @throws as `commit`
+   */
+  certify(
+    transaction: ActiveTransaction<V>,
+    certified: readonly WriteEntry<V, P>[],
+    resolve: Resolver<V, P>,
+    finish?: (validated: readonly WriteEntry<V, P>[]) => void,
+  ): void {
+    try {
+      if (!this.#validation.validate(transaction, certified, resolve)) return;
+      finish?.(certified);
+      const stale = transaction.level === "serializable" && firstOutdatedRead(transaction, this.ranges);
+      if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);
+    } catch (error) {
+      throw this.#refuse(transaction, error);
+    }
+  }
+
+  /**
+   * The second half: installs writes that some replica has certified, and the names that they touch.
+   *
+   * @param timestamp undefined if the writes only protect keys
+   */
+  install(
+    writes: readonly WriteEntry<V, P>[],
+    names: readonly WriteEntry<V, P>[] | undefined,
+    timestamp: CommitTimestamp | undefined,
+  ): void {
+    if (timestamp !== undefined) this.transactions.lastCommit = timestamp;
+    const mark = { timestamp: timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), earliestOut: 0 };
+    this.#installAll(names === undefined ? writes : this.#withNames(writes, names), mark);
+  }
+
+  #installAll(writes: readonly WriteEntry<V, P>[], mark: CommitMark): void {
     for (const entry of writes) {
       if (entry.isDropped) this.#recordEnsure(entry, mark.timestamp);
       else this.#install(entry, mark);
     }
-    return mark.timestamp;
+  }
+
+  /** Rolls the transaction back, and returns the error for its caller. */
+  #refuse(transaction: ActiveTransaction<V>, error: unknown): unknown {
+    // TB-6: a duplicate may come from outdated reads, and then a retry can help.
+    const isViolation = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED");
+    const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
+    this.#finish(transaction);
+    return outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
   }
 
   /** The newest commit of `key` that `transaction` may replace without a conflict. */

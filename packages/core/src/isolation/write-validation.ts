@@ -170,7 +170,7 @@ export class WriteValidation<V, P> {
   }
 }
 
-function applyOperation<V, P>(entry: WriteEntry<V, P>): void {
+export function applyOperation<V, P>(entry: WriteEntry<V, P>): void {
   const { operation } = entry;
   entry.isDropped = operation.kind === "ensure" || operation.kind === "guard";
   entry.isDerived = operation.kind === "merge" || operation.kind === "rows";
@@ -213,7 +213,7 @@ export function versionMismatch<V>(
   );
 }
 
-function commitWithinResolver(): KhonsuError {
+export function commitWithinResolver(): KhonsuError {
   return new KhonsuError("KHONSU_TRANSACTION_BUSY", "Cannot commit from within a conflict resolver");
 }
 

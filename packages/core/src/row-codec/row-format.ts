@@ -7,7 +7,7 @@ import { type Data, DataType, type Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import type { KeptRow } from "./kept-rows.ts";
 import { codecsOf } from "./plain-columns.ts";
-import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
+import { compiledMakers, loopingMakers, type RowMakers, type ValueSource } from "./row-makers.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
 /** Compiling costs as much as some hundred rows, so a format that makes fewer does without. */
@@ -47,6 +47,11 @@ export class RowFormat {
    */
   keep(row: Readonly<Record<string, unknown>>): KeptRow {
     return this.#makersForRow().keep(row);
+  }
+
+  /** The row with values that were taken from a kept row. They are not checked again. */
+  fill(source: ValueSource): KeptRow {
+    return this.#makersForRow().fill(source);
   }
 
   /** Row `index` of the columns, which are those of a schema that was checked. */

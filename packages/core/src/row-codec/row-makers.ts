@@ -6,7 +6,13 @@ import type { Data } from "apache-arrow";
 import type { KeptRow } from "./kept-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
+/** Returns the kept values of a row one after the other, in the order of the columns. */
+export interface ValueSource {
+  value(): unknown;
+}
+
 export interface RowMakers {
+  fill(source: ValueSource): KeptRow;
   /** A copy of a caller's row, with the values that its columns would give back. */
   keep(row: KeptRow): KeptRow;
   read(columns: readonly Data[], index: number): Record<string, unknown>;
@@ -18,6 +24,11 @@ export function loopingMakers(names: readonly string[], codecs: readonly ColumnC
   // Copies of a row with all properties have one shape, which is faster than adding properties.
   const blank: KeptRow = Object.fromEntries(names.map((name) => [name, null]));
   return {
+    fill: (source) => {
+      const row = { ...blank };
+      for (let i = 0; i < names.length; i++) row[names[i]!] = source.value();
+      return row;
+    },
     keep: (row) => {
       const kept = { ...blank };
       for (let i = 0; i < names.length; i++) kept[names[i]!] = codecs[i]!.keep(row[names[i]!]);
@@ -60,6 +71,7 @@ export function compiledMakers(
     function Row(${each((i) => `value${i}`)}) { ${each((i) => `this[name${i}] = value${i}`)}; }
     Row.prototype = Object.prototype;
     return {
+      fill: (source) => new Row(${each(() => "source.value()")}),
       keep: (row) => new Row(${each((i) => `codec${i}.keep(row[name${i}])`)}),
       read: (columns, index) => new Row(${each((i) => `codec${i}.read(columns[${i}], index)`)}),
       copy: (row) => new Row(${each((i) => `row[name${i}]`)}),

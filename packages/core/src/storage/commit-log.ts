@@ -32,6 +32,13 @@ class Group {
   }
 }
 
+/** A rejection of `Storage.write` that reaches the waiting commits as it is. */
+export class StorageFailure extends KhonsuError {
+  constructor(message: string, cause?: unknown) {
+    super("KHONSU_STORAGE_FAILED", message, { cause });
+  }
+}
+
 export interface CommitLogListener {
   /** Called for each group, in commit order, before its commits are acknowledged. */
   onDurable(upTo: CommitTimestamp): void;
@@ -109,11 +116,8 @@ export class CommitLog {
   }
 
   #fail(cause: unknown): void {
-    this.#failure = new KhonsuError(
-      "KHONSU_STORAGE_FAILED",
-      "The storage failed and the store has stopped: what was not acknowledged may be lost",
-      { cause },
-    );
+    const message = "The storage failed and the store has stopped: what was not acknowledged may be lost";
+    this.#failure = cause instanceof StorageFailure ? cause : new StorageFailure(message, cause);
     const groups = [this.#writing, this.#gathering];
     this.#writing = undefined;
     this.#gathering = new Group();

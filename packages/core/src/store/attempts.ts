@@ -36,6 +36,30 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
     isTracked: boolean,
     abort: AbortScope | undefined,
   ): TransactionState | Promise<TransactionState> {
+    try {
+      return this.#begin(options, isTracked, abort);
+    } catch (error) {
+      const ready = this.#store.whenReady(error);
+      if (ready === undefined) throw error;
+      return this.#beginAfter(ready, options, isTracked, abort);
+    }
+  }
+
+  async #beginAfter(
+    ready: Promise<void>,
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): Promise<TransactionState> {
+    await (abort === undefined ? ready : abort.race(ready));
+    return this.begin(options, isTracked, abort);
+  }
+
+  #begin(
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): TransactionState | Promise<TransactionState> {
     if (options.deferrable !== true) return this.#store.begin(options, true, isTracked);
     const isWanted = () => abort?.error === undefined;
     const begun = this.#store.beginDeferrable(options, true, isTracked, isWanted);
@@ -91,11 +115,11 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
   }
 
   isConflict(error: unknown): boolean {
-    return error instanceof CommitConflict;
+    return error instanceof CommitConflict || this.#store.whenReady(error) !== undefined;
   }
 
   toConflict(error: unknown): Conflict {
-    return (error as CommitConflict).toError();
+    return error instanceof CommitConflict ? error.toError() : (error as Conflict);
   }
 
   /**

@@ -35,6 +35,16 @@ class TableBuild {
       isSameTable && definitionOf(base) === result.declaration ? placesSince(base, result) : undefined;
     if (changes === undefined) this.changed = undefined;
     for (const place of changes?.changed ?? []) if (place < this.table.places) this.changed?.add(place);
+    // A replica may replay further commits before its own reaches the log.
+    if (this.operation.prebuilt !== undefined) this.handOver();
+  }
+
+  handOver(): void {
+    const { table, changed } = this;
+    this.operation.prebuilt = changed && {
+      table,
+      changes: { changed: [...changed], addedFrom: table.places },
+    };
   }
 }
 
@@ -68,10 +78,7 @@ export class IndexBuilds {
         for (const { table, key } of builds) await this.#inSlices(table.verifying(key), isWanted);
       },
       handOver: () => {
-        for (const { operation, table, changed } of builds) {
-          if (changed !== undefined)
-            operation.prebuilt = { table, changes: { changed: [...changed], addedFrom: table.places } };
-        }
+        for (const build of builds) build.handOver();
       },
       end: () => {
         for (const build of builds) this.#running.delete(build);

@@ -65,8 +65,15 @@ export class Publication {
     this.#unpublished.push({ timestamp, entries });
   }
 
-  watch(options: WatchOptions): Watch {
-    return this.#hub.watch(options);
+  /** Continues after `lastCommit`, whose predecessors are unknown. All watches end with `error`. */
+  skipTo(lastCommit: CommitTimestamp, error: KhonsuError): void {
+    this.#unpublished = [];
+    this.#hub.skipTo(lastCommit, error);
+    this.#log?.append({ timestamp: lastCommit, mutations: [] });
+  }
+
+  watch(options: WatchOptions, after?: CommitTimestamp): Watch {
+    return this.#hub.watch(options, after);
   }
 
   /** Ends all watches with `error`. */

@@ -4,7 +4,7 @@
  */
 
 import { KhonsuError } from "../errors.ts";
-import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import type { ActiveTransaction, IsolationLevel } from "../isolation/active-transaction.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
@@ -38,6 +38,32 @@ import { Publication } from "./publication.ts";
 import { type Runtime, systemRuntime } from "./runtime.ts";
 import type { Stats } from "./stats.ts";
 
+/** The versions that a store starts with. */
+export interface LoadedStore {
+  readonly manager: Manager;
+  readonly hasTables: boolean;
+  readonly hasDefinitions: boolean;
+}
+
+/** Checks the options, and loads the storage. */
+export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
+  checkIsolation(options.isolation ?? "serializable");
+  checkTransactOptions(options);
+  mergePolicy(DEFAULT_POLICY, options);
+  checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
+  const store = options.versionStore ?? new MemoryVersionStore<StoredValue>();
+  const clock = (options.runtime ?? systemRuntime).now;
+  const manager: Manager = new TransactionManager(store, clock);
+  let [hasTables, hasDefinitions] = [false, false];
+  const place = (key: string, timestamp: CommitTimestamp, value: StoredValue) => {
+    hasTables ||= value instanceof Rows;
+    hasDefinitions ||= definitionOf(value) !== undefined;
+    manager.load(key, timestamp, value);
+  };
+  manager.startAfter(await loadStorage(options, place));
+  return { manager, hasTables, hasDefinitions };
+}
+
 export class StoreHost implements TransactionHost {
   readonly manager: Manager;
   readonly name: string;
@@ -47,50 +73,31 @@ export class StoreHost implements TransactionHost {
   readonly #isolation: IsolationLevel;
   readonly #policy: ConflictPolicy;
   readonly #storage: Storage | undefined;
-  readonly #publication: Publication;
+  protected readonly publication: Publication;
   hasTables: boolean;
-  hasDefinitions = false;
+  hasDefinitions: boolean;
   readonly takesDefinitions: boolean;
-  readonly #builds: IndexBuilds;
+  protected readonly builds: IndexBuilds;
   #closing: Promise<void> | undefined = undefined;
 
-  private constructor(options: OpenOptions, manager: Manager, hasTables: boolean) {
+  constructor(options: OpenOptions, { manager, hasTables, hasDefinitions }: LoadedStore) {
     const { isolation = "serializable", watchHistoryCommits = 1024 } = options;
     this.manager = manager;
     this.hasTables = hasTables;
+    this.hasDefinitions = hasDefinitions;
     this.runtime = options.runtime ?? systemRuntime;
     this.name = Math.floor(this.runtime.random() * 2 ** 48).toString(36);
     this.#isolation = isolation;
     this.#policy = mergePolicy(DEFAULT_POLICY, options);
     this.#storage = options.storage;
     this.takesDefinitions = options.storage === undefined || options.storage.takesDefinitions === true;
-    this.#builds = new IndexBuilds(manager, this.runtime);
-    this.#publication = new Publication({
+    this.builds = new IndexBuilds(manager, this.runtime);
+    this.publication = new Publication({
       storage: options.storage,
       historyCommits: watchHistoryCommits,
       lastCommit: manager.lastCommit,
-      onFailure: (error) => this.#stop(error),
+      onFailure: (error) => this.stop(error),
     });
-  }
-
-  static async open(options: OpenOptions): Promise<StoreHost> {
-    checkIsolation(options.isolation ?? "serializable");
-    checkTransactOptions(options);
-    mergePolicy(DEFAULT_POLICY, options);
-    checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
-    const store = options.versionStore ?? new MemoryVersionStore<StoredValue>();
-    const clock = (options.runtime ?? systemRuntime).now;
-    const manager: Manager = new TransactionManager(store, clock);
-    let [hasTables, hasDefinitions] = [false, false];
-    const place = (key: string, timestamp: CommitTimestamp, value: StoredValue) => {
-      hasTables ||= value instanceof Rows;
-      hasDefinitions ||= definitionOf(value) !== undefined;
-      manager.load(key, timestamp, value);
-    };
-    manager.startAfter(await loadStorage(options, place));
-    const host = new StoreHost(options, manager, hasTables);
-    host.hasDefinitions = hasDefinitions;
-    return host;
   }
 
   /** Set once the store is closed or its storage has failed: no transaction can go on then. */
@@ -109,6 +116,19 @@ export class StoreHost implements TransactionHost {
     if (options.isolation !== undefined) checkIsolation(level);
     const policy = mergePolicy(this.#policy, options);
     const active = this.manager.transactions.begin(level, options.readOnly === true, isTracked);
+    return this.stateOf(active, policy, isManaged);
+  }
+
+  /** A replica may be unable to begin or commit for a while. This tells when to try again after `error`. */
+  whenReady(_error: unknown): Promise<void> | undefined {
+    return undefined;
+  }
+
+  protected stateOf(
+    active: ActiveTransaction<StoredValue>,
+    policy: ConflictPolicy,
+    isManaged: boolean,
+  ): TransactionState {
     return new TransactionState(this, active, policy, isManaged);
   }
 
@@ -137,7 +157,7 @@ export class StoreHost implements TransactionHost {
 
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
     state.checkUsable(0);
-    const building = this.hasDefinitions ? this.#builds.start(state) : undefined;
+    const building = this.hasDefinitions ? this.builds.start(state) : undefined;
     return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state);
   }
 
@@ -163,17 +183,18 @@ export class StoreHost implements TransactionHost {
     const timestamp = this.#certify(state);
     // A commit without writes waits too: a crash must not undo a commit that an acknowledged transaction has
     // read.
-    if (this.#publication.isDurable(timestamp)) return committed(state, timestamp);
-    return this.#publication.whenDurable(timestamp).then(() => committed(state, timestamp));
+    if (this.publication.isDurable(timestamp)) return committed(state, timestamp);
+    return this.publication.whenDurable(timestamp).then(() => committed(state, timestamp));
   }
 
   rolledBack(_state: TransactionState): void {
     this.counters.rollbacks++;
   }
 
-  watch(options: WatchOptions): Watch {
+  /** @param after a watch without `fromTimestamp` leaves out the commits up to this one */
+  watch(options: WatchOptions, after?: CommitTimestamp): Watch {
     if (this.stopped !== undefined) throw this.stopped;
-    return this.#publication.watch(options);
+    return this.publication.watch(options, after);
   }
 
   stats(): Stats {
@@ -189,8 +210,8 @@ export class StoreHost implements TransactionHost {
       parkedTransactions: manager.parkedCount,
       oldestSnapshotAge: oldest === undefined ? 0 : this.runtime.now() - oldest.openedAt,
       lastCommit: manager.lastCommit,
-      durable: this.#publication.durable ?? manager.lastCommit,
-      watchers: this.#publication.watchers,
+      durable: this.publication.durable ?? manager.lastCommit,
+      watchers: this.publication.watchers,
       ...this.counters.read(),
     };
   }
@@ -201,8 +222,8 @@ export class StoreHost implements TransactionHost {
   }
 
   async #close(): Promise<void> {
-    this.#stop(new KhonsuError("KHONSU_STORE_CLOSED", "The store is closed"));
-    await this.#publication.close(this.manager.lastCommit);
+    this.stop(new KhonsuError("KHONSU_STORE_CLOSED", "The store is closed"));
+    await this.publication.close(this.manager.lastCommit);
     await this.#storage?.close?.();
   }
 
@@ -217,28 +238,47 @@ export class StoreHost implements TransactionHost {
     // This status keeps a conflict resolver, which is the caller's code, from changing the transaction.
     state.status = "committing";
     try {
-      const certified = certifiedEntries(state);
-      if (entries.length === 0) manager.commitReadOnly(active);
+      if (entries.length === 0) this.commitReads(state);
       else {
         this.#requireRoom(state);
-        written = manager.commit(active, certified, resolveConflict, this.#finisher(state));
+        written = this.commitWrites(state);
       }
     } catch (error) {
+      manager.rollback(active);
       this.counters.refused(error);
       state.status = "rolled back";
       state.runRollbackHooks(0);
       throw error instanceof CommitConflict && !state.isManaged ? error.toError() : error;
     }
     state.commitTimestamp = written ?? observed;
-    if (written === undefined) {
-      this.counters.readOnlyCommits++;
-    } else {
-      this.counters.commits++;
-      if (!this.hasTables && entries.some(isNewTable)) this.hasTables = true;
-      if (this.hasDefinitions) this.#builds.committed(entries);
-      this.#publication.committed(written, entries);
-    }
+    if (written === undefined) this.counters.readOnlyCommits++;
+    else this.counters.commits++;
     return state.commitTimestamp;
+  }
+
+  protected commitReads(state: TransactionState): void {
+    certifiedEntries(state);
+    this.manager.commitReadOnly(state.active);
+  }
+
+  /** The commit point. Returns undefined if no write was left to install. */
+  protected commitWrites(state: TransactionState): CommitTimestamp | undefined {
+    const { active, writes } = state;
+    const written = this.manager.commit(
+      active,
+      certifiedEntries(state),
+      resolveConflict,
+      this.#finisher(state),
+    );
+    if (written === undefined) return undefined;
+    if (!this.hasTables && writes.entries.some(isNewTable)) this.hasTables = true;
+    this.publish(written, writes.entries);
+    return written;
+  }
+
+  protected publish(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    if (this.hasDefinitions) this.builds.committed(entries);
+    this.publication.committed(timestamp, entries);
   }
 
   /** Names of index entries matter only to other transactions (RW-10). */
@@ -248,7 +288,7 @@ export class StoreHost implements TransactionHost {
   }
 
   /** Refuses a commit that adds data while the storage takes none. */
-  #requireRoom({ active, writes }: TransactionState): void {
+  #requireRoom({ writes }: TransactionState): void {
     if (this.#storage?.refusal === undefined) return;
     const addsData = ({ operation }: Entry) =>
       operation instanceof RowsOperation
@@ -256,15 +296,13 @@ export class StoreHost implements TransactionHost {
         : operation.kind === "put" || operation.kind === "merge";
     if (!writes.entries.some(addsData)) return;
     const refusal = this.#storage.refusal();
-    if (refusal === undefined) return;
-    this.manager.rollback(active);
-    throw refusal;
+    if (refusal !== undefined) throw refusal;
   }
 
-  #stop(error: KhonsuError): void {
+  protected stop(error: KhonsuError): void {
     if (this.stopped !== undefined) return;
     this.ending.end(error);
-    if (error.code !== "KHONSU_STORE_CLOSED") this.#publication.end(error);
+    if (error.code !== "KHONSU_STORE_CLOSED") this.publication.end(error);
   }
 }
 

@@ -10,7 +10,7 @@ import { Attempts } from "./attempts.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
 import type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./options.ts";
 import type { Stats } from "./stats.ts";
-import { StoreHost } from "./store-host.ts";
+import { loadStore, StoreHost } from "./store-host.ts";
 
 const NO_OPTIONS: TransactOptions = {};
 
@@ -19,10 +19,12 @@ export class Khonsu implements AsyncDisposable {
   readonly #attempts: Attempts;
   readonly #leaks: LeakDetector | undefined;
 
-  private constructor(host: StoreHost, maxRetries: number | undefined, leaks: LeakDetector | undefined) {
+  /** @internal */
+  protected constructor(host: StoreHost, options: OpenOptions) {
+    const detects = options.detectLeaks ?? isDevelopment();
     this.#host = host;
-    this.#attempts = new Attempts(host, maxRetries ?? 100);
-    this.#leaks = leaks;
+    this.#attempts = new Attempts(host, options.maxRetries ?? 100);
+    this.#leaks = detects ? new LeakDetector(options.onLeak ?? warnOfLeak) : undefined;
   }
 
   /**
@@ -37,10 +39,7 @@ export class Khonsu implements AsyncDisposable {
    *   `KHONSU_STORAGE_FAILED`.
    */
   static async open(options: OpenOptions = {}): Promise<Khonsu> {
-    const host = await StoreHost.open(options);
-    const detects = options.detectLeaks ?? isDevelopment();
-    const leaks = detects ? new LeakDetector(options.onLeak ?? warnOfLeak) : undefined;
-    return new Khonsu(host, options.maxRetries, leaks);
+    return new Khonsu(new StoreHost(options, await loadStore(options)), options);
   }
 
   /**

@@ -406,6 +406,18 @@ export class Rows implements KeyedPlaces, RowTable {
     return constraintViolated(name, PRIMARY_KEY, describeKey(this.schema, this.column, key));
   }
 
+  /**
+   * Whether `apply` cannot refuse plain rows that have keys and at most so many bytes.
+   *
+   * @internal
+   */
+  takesAnyRows(bytes: number): boolean {
+    const { definition, hasDictionaries } = this.#shape;
+    const { load, places } = this.#contents;
+    if (hasDictionaries || this.#indexed < places || load.plain + bytes > load.room) return false;
+    return definition === undefined || !definition.indexes.some(({ unique }) => unique);
+  }
+
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have one key */
   assertUniqueKeys(name: string): void {
     this.#indexUpToDate(name);

@@ -50,11 +50,18 @@ function resolveRow(operation: Entry["operation"], onConflict: ConflictResolutio
 }
 
 function appendTo(entry: Entry, committed: StoredValue | undefined, value: StoredValue): StoredValue {
-  const keyColumn =
-    definitionOf(committed) === undefined
-      ? keyColumnFor(entry.policy, committed, value)
-      : keyColumnOf(committed!);
-  return mergeRows(committed, toBatch(value), keyColumn, entry.key);
+  return mergeRows(committed, toBatch(value), appendKeyColumn(entry, committed, value), entry.key);
+}
+
+/** The column by which the resolution `append` merges a written value into the committed one. */
+export function appendKeyColumn(
+  { policy }: Entry,
+  committed: StoredValue | undefined,
+  value: StoredValue,
+): string | undefined {
+  return definitionOf(committed) === undefined
+    ? keyColumnFor(policy, committed, value)
+    : keyColumnOf(committed!);
 }
 
 /** The key column; undefined if it is only the default and one side lacks the column. */

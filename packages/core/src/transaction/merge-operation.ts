@@ -24,7 +24,7 @@ interface DefinitionStep {
   readonly change: TableChange;
 }
 
-type Step = AddedRows | RowsOperation | DefinitionStep;
+export type MergeStep = AddedRows | RowsOperation | DefinitionStep;
 
 /** A table whose indexes were built before the commit, and the places that commits have changed since. */
 export interface Prebuilt {
@@ -35,7 +35,7 @@ export interface Prebuilt {
 export class MergeOperation {
   readonly kind = "merge";
   readonly #key: string;
-  readonly #steps: readonly Step[];
+  readonly #steps: readonly MergeStep[];
   /** The steps before `lastChanges`; undefined if there are none. */
   readonly #beforeChanges: MergeOperation | undefined;
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
@@ -54,7 +54,7 @@ export class MergeOperation {
   /** @param former the operation that this one continues */
   private constructor(
     key: string,
-    steps: readonly Step[],
+    steps: readonly MergeStep[],
     former?: MergeOperation,
     beforeChanges?: MergeOperation,
     changes: readonly RowChange[] = [],
@@ -72,6 +72,17 @@ export class MergeOperation {
    */
   static of(key: string, rows: RecordBatch, keyColumn: string | undefined): MergeOperation {
     return new MergeOperation(key, [{ rows: appendRows(undefined, rows, keyColumn, key), keyColumn }]);
+  }
+
+  /** The operation with the `steps` of another one, for a replica that replays a commit. */
+  static ofSteps(key: string, steps: readonly MergeStep[]): MergeOperation {
+    const operation = new MergeOperation(key, steps);
+    if (steps.some((step) => "change" in step)) operation.#throughDefinition = operation;
+    return operation;
+  }
+
+  get steps(): readonly MergeStep[] {
+    return this.#steps;
   }
 
   /** The same changes of rows, as a write of the whole table. */
@@ -175,7 +186,7 @@ export class MergeOperation {
   }
 
   /** @param passed gets the values on the way to the result */
-  #apply(step: Step, base: StoredValue | undefined, passed: StoredValue[]): StoredValue | undefined {
+  #apply(step: MergeStep, base: StoredValue | undefined, passed: StoredValue[]): StoredValue | undefined {
     if (step instanceof RowsOperation) return step.merge(base);
     if ("change" in step) return applyTableChange(base, step.change, this.#key);
     if (base === undefined) return step.rows;

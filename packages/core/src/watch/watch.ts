@@ -20,11 +20,19 @@ export type WatchOptions = KeySelection & {
 
 export class WatchHub {
   readonly #watchers = new Set<Watcher>();
-  readonly #history: CommitHistory;
+  readonly #historyCommits: number;
+  #history: CommitHistory;
 
   /** @param historyCommits how many commits are kept for `fromTimestamp`. */
   constructor(historyCommits: number, lastCommit: CommitTimestamp) {
+    this.#historyCommits = historyCommits;
     this.#history = new CommitHistory(historyCommits, lastCommit);
+  }
+
+  /** Ends all watches with `error`, and forgets the commits up to `lastCommit`. */
+  skipTo(lastCommit: CommitTimestamp, error: KhonsuError): void {
+    this.close(error);
+    this.#history = new CommitHistory(this.#historyCommits, lastCommit);
   }
 
   get size(): number {
@@ -43,7 +51,7 @@ export class WatchHub {
    * @throws KhonsuError `KHONSU_WATCH_TOO_OLD` where the commits after `fromTimestamp` are not all kept any
    *   more; `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
-  watch(options: WatchOptions): Watch {
+  watch(options: WatchOptions, after = BEFORE_ANY): Watch {
     const { fromTimestamp, bufferCommits = 1024, signal } = options;
     if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1) {
       throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits is a number from 1: ${bufferCommits}`);
@@ -55,7 +63,7 @@ export class WatchHub {
       this.#watchers.delete(ended);
       signal?.removeEventListener("abort", abort);
     };
-    const watcher = new Watcher(toRange(options), fromTimestamp ?? BEFORE_ANY, bufferCommits, onEnd);
+    const watcher = new Watcher(toRange(options), fromTimestamp ?? after, bufferCommits, onEnd);
     this.#watchers.add(watcher);
     if (fromTimestamp !== undefined) this.#replay(watcher);
     if (signal?.aborted) abort();

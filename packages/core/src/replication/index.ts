@@ -1,0 +1,16 @@
+/**
+ * The entry point `@khonsu/core/replication`, for a store whose commit point is a log that several replicas
+ * share. Start at `replica-host.ts`. The entry point is not meant for applications, and may change in any
+ * release.
+ */
+export { batchOfColumns } from "../arrow/batch-of-columns.ts";
+export { encodeStream } from "../ipc/ipc.ts";
+export { formatOf } from "../row-codec/row-format.ts";
+export { StorageFailure } from "../storage/commit-log.ts";
+export { checkTransactOptions } from "../store/options.ts";
+export { type LoadedStore, loadStore } from "../store/store-host.ts";
+export type { Entry } from "../transaction/conflict-policy.ts";
+export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
+export type { Manager, TransactionState } from "../transaction/transaction-state.ts";
+export { effectOf, effectsOf, evaluate } from "./effects.ts";
+export { type KeyVersion, ReplicaHost } from "./replica-host.ts";

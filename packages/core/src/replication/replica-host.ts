@@ -1,0 +1,133 @@
+/**
+ * An embedded store as one of several replicas. A subclass owns the log: it certifies a transaction here,
+ * appends its effects, and replays the effects of all replicas in log order. docs/spec/threads.md has the
+ * invariants.
+ */
+import { KhonsuError } from "../errors.ts";
+import type { ActiveTransaction } from "../isolation/active-transaction.ts";
+import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
+import { commitWithinResolver } from "../isolation/write-validation.ts";
+import { keepDefinitions } from "../row-api/index-names.ts";
+import { certifiedEntries } from "../row-api/row-names.ts";
+import type { TransactionOptions } from "../store/options.ts";
+import { StoreHost } from "../store/store-host.ts";
+import { Rows } from "../table/rows.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
+import { resolveConflict } from "../transaction/conflict-resolution.ts";
+import { TransactionState } from "../transaction/transaction-state.ts";
+import { effectOf, evaluate, namesTouchedBy } from "./effects.ts";
+
+/** The newest version of a key. */
+export interface KeyVersion {
+  readonly key: string;
+  readonly timestamp: CommitTimestamp;
+  readonly value: StoredValue;
+}
+
+/** Each operation first replays the log, so that it reads the commits of all replicas. */
+class ReadCommittedState extends TransactionState {
+  override checkUsable(scope: number): void {
+    if (this.status === "open") (this.host as ReplicaHost).catchUp();
+    super.checkUsable(scope);
+  }
+}
+
+export abstract class ReplicaHost extends StoreHost {
+  /** Replays the log to its end. It may throw an error for which `whenReady` returns a promise. */
+  abstract catchUp(): void;
+
+  override begin(options: TransactionOptions, isManaged: boolean, isTracked?: boolean): TransactionState {
+    this.catchUp();
+    return super.begin(options, isManaged, isTracked);
+  }
+
+  override beginDeferrable(
+    ...parameters: Parameters<StoreHost["beginDeferrable"]>
+  ): Promise<TransactionState> {
+    this.catchUp();
+    return super.beginDeferrable(...parameters);
+  }
+
+  protected override stateOf(
+    active: ActiveTransaction<StoredValue>,
+    policy: ConflictPolicy,
+    isManaged: boolean,
+  ): TransactionState {
+    if (active.level !== "read-committed") return super.stateOf(active, policy, isManaged);
+    return new ReadCommittedState(this, active, policy, isManaged);
+  }
+
+  /** Writers read only current versions, so every snapshot is safe. */
+  protected override commitReads({ active }: TransactionState): void {
+    this.manager.rollback(active);
+  }
+
+  protected refuseNestedCommit(): never {
+    throw commitWithinResolver();
+  }
+
+  /** Runs all checks of a commit against the present state, and installs nothing. It may be repeated. */
+  protected certify(state: TransactionState): void {
+    const finish = this.hasDefinitions ? keepDefinitions : undefined;
+    this.manager.certify(state.active, certifiedEntries(state), resolveConflict, finish);
+  }
+
+  /**
+   * Installs the evaluated effects of the next entry of the log.
+   *
+   * @returns the commit timestamp; undefined for an entry that only protects keys
+   */
+  protected replay(effects: readonly Entry[]): CommitTimestamp | undefined {
+    if (effects.every(isProtection)) {
+      this.#install(effects, undefined);
+      return undefined;
+    }
+    const timestamp = next(this.manager.lastCommit);
+    this.#install(effects, timestamp);
+    this.publish(timestamp, effects);
+    return timestamp;
+  }
+
+  /**
+   * Skips to a later state. Open snapshots keep their versions. The commits in between are unknown, so
+   * watches end, and the caller must not certify a transaction that is open now.
+   */
+  protected restore(versions: readonly KeyVersion[], lastCommit: CommitTimestamp): void {
+    const { manager } = this;
+    if (lastCommit === manager.lastCommit) return;
+    const install = (key: string, operation: Entry["operation"], timestamp: CommitTimestamp) => {
+      const effects = evaluate([effectOf(key, operation)], manager);
+      this.#install(effects, timestamp);
+      this.builds.committed(effects);
+    };
+    const changed = versions.filter(({ timestamp }) => timestamp > manager.lastCommit);
+    for (const { key, timestamp, value } of changed.sort((a, b) => a.timestamp - b.timestamp)) {
+      install(key, { kind: "put", value }, timestamp);
+    }
+    const present = new Set(versions.map(({ key }) => key));
+    const cursor = manager.store.ascend("");
+    for (let chain = cursor.next(); chain !== undefined; chain = cursor.next()) {
+      if (chain.newest.value === undefined || present.has(chain.key)) continue;
+      install(chain.key, { kind: "delete" }, lastCommit);
+    }
+    manager.startAfter(lastCommit);
+    const message = `This replica has skipped the commits up to ${lastCommit}: read again, and start a new watch`;
+    this.publication.skipTo(lastCommit, new KhonsuError("KHONSU_WATCH_OVERFLOW", message));
+  }
+
+  #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined): void {
+    const { manager } = this;
+    for (let i = 0; i < effects.length; i++) {
+      const { result } = effects[i]!;
+      if (!(result instanceof Rows)) continue;
+      this.hasTables = true;
+      if (result.declaration !== undefined) this.hasDefinitions = true;
+    }
+    manager.install(effects, manager.isObserved ? namesTouchedBy(effects) : undefined, timestamp);
+  }
+}
+
+function isProtection({ operation }: Entry): boolean {
+  return operation.kind === "ensure";
+}

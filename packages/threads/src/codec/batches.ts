@@ -1,0 +1,108 @@
+/**
+ * Writes and reads Arrow data. Small batches are copied into the entry. Each large column goes into a shared
+ * buffer of its own, which all replicas use without a copy, also when a later value has the same column
+ * (TH-11).
+ */
+import { batchOfColumns, encodeStream } from "@khonsu/core/replication";
+import { emptyBatchOf } from "@khonsu/core/tables";
+import { decodeStream } from "@khonsu/core/values";
+import { type Data, type Field, type RecordBatch, Schema } from "apache-arrow";
+import { Reader, Writer } from "./bytes.ts";
+
+const SHARED_BYTES_MIN = 16_384;
+const INLINE = -1;
+
+/** The buffers that columns of this thread were copied to. */
+const copies = new WeakMap<Data, SharedArrayBuffer>();
+/** The columns that were read from shared buffers. */
+const views = new WeakMap<ArrayBufferLike, Data>();
+
+export function writeBatch(writer: Writer, batch: RecordBatch): void {
+  const isSplit = batch.data.byteLength >= SHARED_BYTES_MIN && batch.metadata.size === 0;
+  writer.byte(isSplit ? 1 : 0);
+  writeStream(writer, isSplit ? emptyBatchOf(batch.schema) : batch);
+  if (!isSplit) return;
+  for (const [i, field] of batch.schema.fields.entries()) writeColumn(writer, field, batch.data.children[i]!);
+}
+
+export function readBatch(reader: Reader): RecordBatch {
+  const isSplit = reader.byte() === 1;
+  const batch = decodeStream(readStream(reader))[0]!;
+  if (!isSplit) return batch;
+  return batchOfColumns(
+    batch.schema,
+    batch.schema.fields.map(() => readColumn(reader)),
+  );
+}
+
+/** The same rows, with their large columns in shared memory. */
+export function sharedBatch(batch: RecordBatch): RecordBatch {
+  if (batch.data.byteLength < SHARED_BYTES_MIN) return batch;
+  const writer = new Writer();
+  writeBatch(writer, batch);
+  return readBatch(new Reader(writer.payload));
+}
+
+function writeColumn(writer: Writer, field: Field, column: Data): void {
+  const known = copies.get(column) ?? sharedBufferOf(column);
+  if (known !== undefined) {
+    writer.integer(writer.buffers.push(known) - 1);
+    return;
+  }
+  const buffer = writeStream(writer, batchOfColumns(new Schema([field]), [column]));
+  if (buffer !== undefined) copies.set(column, buffer);
+}
+
+function readColumn(reader: Reader): Data {
+  const stream = readStream(reader);
+  const column = decodeStream(stream)[0]!.data.children[0]!;
+  if (stream.buffer instanceof SharedArrayBuffer) views.set(stream.buffer, column);
+  return column;
+}
+
+/** Returns the attachment, if the stream became one. */
+function writeStream(writer: Writer, batch: RecordBatch): SharedArrayBuffer | undefined {
+  const stream = encodeStream([batch], (size) =>
+    size < SHARED_BYTES_MIN ? new Uint8Array(size) : writer.allocate(size),
+  );
+  if (stream.buffer instanceof SharedArrayBuffer) {
+    writer.integer(writer.buffers.push(stream.buffer) - 1);
+    return stream.buffer;
+  }
+  writer.integer(INLINE);
+  writer.blob(stream);
+  return undefined;
+}
+
+function readStream(reader: Reader): Uint8Array {
+  const index = reader.integer();
+  return index === INLINE ? reader.blob() : new Uint8Array(reader.buffers[index]!);
+}
+
+/** The shared buffer that holds exactly this column. */
+function sharedBufferOf(column: Data): SharedArrayBuffer | undefined {
+  let leaf = column;
+  while (leaf.children.length > 0) leaf = leaf.children[0]!;
+  const buffer = (leaf.values as ArrayBufferView | undefined)?.buffer;
+  const view = buffer && views.get(buffer);
+  return view !== undefined && isSameColumn(view, column) ? (buffer as SharedArrayBuffer) : undefined;
+}
+
+function isSameColumn(a: Data, b: Data): boolean {
+  const haveSameShape = a.length === b.length && a.offset === b.offset && a.type.typeId === b.type.typeId;
+  const haveSameNulls = a.nullCount === b.nullCount && (a.nullCount === 0 || a.nullBitmap === b.nullBitmap);
+  return (
+    haveSameShape &&
+    haveSameNulls &&
+    a.values === b.values &&
+    a.valueOffsets === b.valueOffsets &&
+    a.typeIds === b.typeIds &&
+    areSame(a.variadicBuffers, b.variadicBuffers, Object.is) &&
+    areSame(a.children, b.children, isSameColumn) &&
+    areSame(a.dictionary?.data ?? [], b.dictionary?.data ?? [], isSameColumn)
+  );
+}
+
+function areSame<T>(a: readonly T[], b: readonly T[], isSame: (a: T, b: T) => boolean): boolean {
+  return a.length === b.length && a.every((each, i) => isSame(each, b[i]!));
+}

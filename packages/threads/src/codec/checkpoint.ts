@@ -1,0 +1,37 @@
+/** Writes and reads the contents of a replica, for a member that joins or was evicted. */
+import type { CommitTimestamp } from "@khonsu/core";
+import type { KeyVersion, Manager } from "@khonsu/core/replication";
+import type { Payload } from "../log/mailbox.ts";
+import { type Reader, Writer } from "./bytes.ts";
+import { readValue, writeValue } from "./values.ts";
+
+export interface Contents {
+  readonly lastCommit: CommitTimestamp;
+  readonly versions: readonly KeyVersion[];
+}
+
+export function writeCheckpoint({ store, lastCommit }: Manager): Payload {
+  const writer = new Writer();
+  writer.number(lastCommit);
+  const cursor = store.ascend("");
+  for (let chain = cursor.next(); chain !== undefined; chain = cursor.next()) {
+    const { key, timestamp, value } = chain.newest;
+    if (value === undefined) continue;
+    writer.byte(1);
+    writer.text(key);
+    writer.number(timestamp);
+    writeValue(writer, value);
+  }
+  writer.byte(0);
+  return writer.payload;
+}
+
+export function readCheckpoint(reader: Reader): Contents {
+  const lastCommit = reader.number() as CommitTimestamp;
+  const versions: KeyVersion[] = [];
+  while (reader.byte() === 1) {
+    const key = reader.text();
+    versions.push({ key, timestamp: reader.number() as CommitTimestamp, value: readValue(reader, key) });
+  }
+  return { lastCommit, versions };
+}

@@ -1,0 +1,228 @@
+/**
+ * One member's view of the commit log. A position of the log is a slot of a ring, which holds the address of
+ * an entry in its writer's entry space. One compare-and-swap of the slot appends the entry (TH-1).
+ *
+ * Slots and entry spaces are reused once the horizon has passed them. A writer that moves the horizon first
+ * sends the entries to the members that have not read them (TH-6). The invariants are in
+ * docs/spec/threads.md.
+ */
+import { type Mailbox, type Message, type Spill, weigh } from "./mailbox.ts";
+import { Control, Field, OPENER, SEGMENTS, type SharedMemory, Status } from "./shared-memory.ts";
+
+/** A slot is `lap * ADDRESSES + address`. An address counts pairs of words, and the first lap is 1. */
+const ADDRESSES = 2 ** 28;
+const LAPS = 2 ** 25;
+const SPILLED_ENTRIES_MAX = 4096;
+/** Idle members are woken this often, so that they rarely need spilled entries. */
+const NOTIFIED_ENTRIES_MAX = 1024;
+
+export type ReadResult = "entry" | "end" | "missing";
+
+export class Ring {
+  /** The next position to read. All entries before it have been handed to the caller. */
+  position = 0;
+  /** The entry that `read` has copied last, and its writer. */
+  readonly entry: Int32Array;
+  writer = 0;
+  readonly #memory: SharedMemory;
+  readonly #mailbox: Mailbox;
+  readonly #member: number;
+  readonly #record: Int32Array;
+  readonly #segmentEnds: Float64Array;
+  readonly #isOpenerNeeded: boolean;
+  readonly #slotCount: number;
+  readonly #spaceWords: number;
+  readonly #segmentWords: number;
+  readonly #notifiedEntries: number;
+  #segment: number;
+  /** Where the next entry goes, and the end of its segment, as indexes of `memory.entries`. */
+  #free = 0;
+  #limit = 0;
+  #stagedWords = 0;
+  /** A lower bound of the horizon. */
+  #horizon = 0;
+  #spill: Spill | undefined = undefined;
+  #spillPosition = 0;
+  #spillAt = 0;
+
+  /** @param isOpenerNeeded whether the opener owns a storage, and so must never be evicted */
+  constructor(memory: SharedMemory, mailbox: Mailbox, member: number, isOpenerNeeded: boolean) {
+    this.#memory = memory;
+    this.#mailbox = mailbox;
+    this.#member = member;
+    this.#record = memory.records[member]!;
+    this.#segmentEnds = memory.segmentEnds[member]!;
+    this.#isOpenerNeeded = isOpenerNeeded;
+    this.#slotCount = memory.slots.length;
+    this.#spaceWords = memory.layout.logBytes / 4;
+    this.#segmentWords = this.#spaceWords / SEGMENTS;
+    this.#notifiedEntries = Math.min(NOTIFIED_ENTRIES_MAX, this.#slotCount / SEGMENTS);
+    // An earlier member with this number may have entries in the current segment. The first entry leaves it.
+    this.#segment = Atomics.load(this.#record, Field.segment);
+    this.entry = new Int32Array(Math.min(this.#segmentWords / 2, 16_384));
+  }
+
+  /** Copies the entry at `position` to `entry`. It stays the next one until `advance`. */
+  read(): ReadResult {
+    const { position } = this;
+    const slot = Number(Atomics.load(this.#memory.slots, position % this.#slotCount));
+    const lap = Math.floor(slot / ADDRESSES);
+    if (lap === this.#lapBefore(position)) return "end";
+    if (lap === this.#lapBefore(position + this.#slotCount)) {
+      const { entries } = this.#memory;
+      const at = 2 * (slot - lap * ADDRESSES);
+      this.#copy(entries, at + 1, entries[at]!);
+      this.writer = Math.floor(at / this.#spaceWords);
+      // TH-5: the copy is whole only if the horizon has not passed it meanwhile.
+      if (this.#loadHorizon() <= position) return "entry";
+    }
+    return this.#readSpilled();
+  }
+
+  advance(): void {
+    Atomics.store(this.#record, Field.position, ++this.position);
+  }
+
+  moveTo(position: number): void {
+    this.position = position;
+    Atomics.store(this.#record, Field.position, position);
+  }
+
+  /** Whether the slot of `position` is still free. */
+  isAtEnd(): boolean {
+    const slot = Number(Atomics.load(this.#memory.slots, this.position % this.#slotCount));
+    return Math.floor(slot / ADDRESSES) === this.#lapBefore(this.position);
+  }
+
+  /** Copies an entry of at most `entry.length` words to this member's entry space. */
+  stage(words: Int32Array, count: number): void {
+    if (this.#free + count + 2 > this.#limit) this.#nextSegment();
+    const { entries } = this.#memory;
+    const at = this.#free;
+    entries[at] = count;
+    if (count > 64) entries.set(words.subarray(0, count), at + 1);
+    else for (let i = 0; i < count; i++) entries[at + 1 + i] = words[i]!;
+    this.#stagedWords = (count + 2) & ~1;
+  }
+
+  /** Tries to append the staged entry at `position`. This is the commit point. */
+  claim(): boolean {
+    const { position } = this;
+    const { slots, control } = this.#memory;
+    const index = position % this.#slotCount;
+    if (position - this.#slotCount >= this.#horizon) this.#raiseHorizon(position - this.#slotCount + 1);
+    const before = Atomics.load(slots, index);
+    // TH-2: a writer that was paused for a whole lap must not replace a later entry.
+    if (Math.floor(Number(before) / ADDRESSES) !== this.#lapBefore(position)) return false;
+    this.#segmentEnds[this.#segment] = position + 1;
+    const slot = this.#lapBefore(position + this.#slotCount) * ADDRESSES + this.#free / 2;
+    if (Atomics.compareExchange(slots, index, before, BigInt(slot)) !== before) return false;
+    this.#free += this.#stagedWords;
+    this.advance();
+    const isAwaited = Atomics.load(control, Control.armed) === 1;
+    if (isAwaited || position % this.#notifiedEntries === 0) this.#memory.notify();
+    return true;
+  }
+
+  /** Sends a message to the other active members whose position is below `before`. */
+  send(message: Message, bytes: number, before = Number.POSITIVE_INFINITY): void {
+    for (const member of this.#membersBefore(before)) {
+      const isEvicted = this.isOverBudget(member) && !(member === OPENER && this.#isOpenerNeeded);
+      const record = this.#memory.records[member]!;
+      if (isEvicted) Atomics.compareExchange(record, Field.status, Status.active, Status.evicted);
+      else this.#mailbox.post(member, message, bytes);
+    }
+  }
+
+  isOverBudget(member: number): boolean {
+    const { records, layout } = this.#memory;
+    return 1024 * Atomics.load(records[member]!, Field.backlog) > layout.maxLagBytes;
+  }
+
+  #membersBefore(position: number): number[] {
+    return this.#memory.records.flatMap((record, member) => {
+      const isActive = member !== this.#member && Atomics.load(record, Field.status) === Status.active;
+      return isActive && this.#widen(Atomics.load(record, Field.position)) < position ? [member] : [];
+    });
+  }
+
+  #lapBefore(position: number): number {
+    return Math.floor(position / this.#slotCount) % LAPS;
+  }
+
+  /** The position near this member's own that has these low 32 bits. */
+  #widen(low: number): number {
+    return this.position + ((low - this.position) | 0);
+  }
+
+  #loadHorizon(): number {
+    return this.#widen(Atomics.load(this.#memory.control, Control.horizon));
+  }
+
+  /** `count` may be garbage if the entry is being overwritten. */
+  #copy(source: Int32Array, at: number, count: number): void {
+    const { entry } = this;
+    if (count > 64) entry.set(source.subarray(at, at + Math.min(count, entry.length)));
+    else for (let i = 0; i < count; i++) entry[i] = source[at + i]!;
+  }
+
+  #readSpilled(): ReadResult {
+    const { position } = this;
+    if (this.#spill === undefined || position >= this.#spill.to) {
+      this.#spill = this.#mailbox.spillWith(position);
+      if (this.#spill === undefined) return "missing";
+      this.#spillPosition = this.#spill.from;
+      this.#spillAt = 0;
+    }
+    const { words } = this.#spill;
+    for (; this.#spillPosition < position; this.#spillPosition++)
+      this.#spillAt += 2 + words[this.#spillAt + 1]!;
+    this.writer = words[this.#spillAt]!;
+    this.#copy(words, this.#spillAt + 2, words[this.#spillAt + 1]!);
+    return "entry";
+  }
+
+  #nextSegment(): void {
+    const segment = (this.#segment + 1) % SEGMENTS;
+    // An earlier member with this number may have died before its swap, at the position that is free now.
+    this.#raiseHorizon(Math.min(this.#segmentEnds[segment]!, this.position));
+    this.#segment = segment;
+    Atomics.store(this.#record, Field.segment, segment);
+    this.#free = this.#member * this.#spaceWords + segment * this.#segmentWords;
+    this.#limit = this.#free + this.#segmentWords;
+    this.#memory.notify();
+  }
+
+  /** @param needed at most `position` */
+  #raiseHorizon(needed: number): void {
+    const step = Math.min(SPILLED_ENTRIES_MAX, this.#slotCount / SEGMENTS);
+    for (this.#horizon = this.#loadHorizon(); this.#horizon < needed; this.#horizon = this.#loadHorizon()) {
+      const from = this.#horizon;
+      const to = Math.min(from + step, this.position);
+      if (this.#membersBefore(to).length > 0) {
+        const words = this.#copyEntries(from, to);
+        if (this.#loadHorizon() !== from) continue;
+        this.send({ kind: "spill", from, to, words }, words.byteLength, to);
+      }
+      Atomics.compareExchange(this.#memory.control, Control.horizon, from, to);
+    }
+  }
+
+  #copyEntries(from: number, to: number): Int32Array {
+    const { slots, entries } = this.#memory;
+    const starts = Array.from(
+      { length: to - from },
+      (_, i) => 2 * (Number(Atomics.load(slots, (from + i) % this.#slotCount)) % ADDRESSES),
+    );
+    const counts = starts.map((at) => Math.max(0, Math.min(entries[at]!, this.entry.length)));
+    const size = counts.reduce((sum, count) => sum + count + 2, 0);
+    const words = new Int32Array(weigh(new SharedArrayBuffer(4 * size)));
+    let next = 0;
+    for (const [i, at] of starts.entries()) {
+      words[next++] = Math.floor(at / this.#spaceWords);
+      words[next++] = counts[i]!;
+      for (let word = 1; word <= counts[i]!; word++) words[next++] = entries[at + word]!;
+    }
+    return words;
+  }
+}

@@ -1,0 +1,356 @@
+/**
+ * The embedded store as one thread's replica. It replays the log before it begins a transaction, and commits
+ * by appending to the log (node replication, Calciu et al., ASPLOS 2017).
+ */
+import { isMainThread } from "node:worker_threads";
+import type { CommitTimestamp, KhonsuError, OpenOptions, Stats, Watch, WatchOptions } from "@khonsu/core";
+import {
+  type Entry,
+  effectsOf,
+  evaluate,
+  type LoadedStore,
+  ReplicaHost,
+  type TransactionState,
+} from "@khonsu/core/replication";
+import type { Reader } from "../codec/bytes.ts";
+import { readCheckpoint, writeCheckpoint } from "../codec/checkpoint.ts";
+import { readCommit, writeCommit } from "../codec/commit.ts";
+import { replicaBehind, storeClosed, ThreadsError } from "../errors.ts";
+import type { Membership } from "../log/membership.ts";
+import { Priority } from "../log/priority.ts";
+import { SharedLog } from "../log/shared-log.ts";
+import { Control, OPENER } from "../log/shared-memory.ts";
+import { Wakeups } from "../log/wakeups.ts";
+import { isIndependent, isRowCommit, PASSED_COMMITS_MAX } from "./row-commit.ts";
+import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
+
+const LOSSES_BEFORE_PRIORITY = 3;
+/** A request for a checkpoint is repeated after this many polls, and then ever less often. */
+const POLLS_BEFORE_REPEAT = 8;
+
+export class Replica extends ReplicaHost {
+  readonly #log: SharedLog;
+  readonly #priority: Priority;
+  readonly #wakeups: Wakeups;
+  readonly #storage: OpenOptions["storage"];
+  readonly #remote: RemoteStorage | undefined;
+  readonly #isOpener: boolean;
+  /** Set while the replica waits for a checkpoint. */
+  #reloading: (PromiseWithResolvers<void> & { polls: number }) | undefined = undefined;
+  /** Set during certification and replay, which must not nest, not even if a resolver calls `begin`. */
+  #isBusy = false;
+  /** Transactions up to this sequence number began before a reload, and cannot be certified. */
+  #reloadedAfter = 0;
+  #leaving: Promise<void> | undefined = undefined;
+
+  constructor(options: OpenOptions, loaded: LoadedStore, membership: Membership) {
+    super(options, loaded);
+    const { storage } = options;
+    this.#storage = storage;
+    this.#remote = storage instanceof RemoteStorage ? storage : undefined;
+    this.#isOpener = membership.member === OPENER;
+    this.#priority = new Priority(membership.memory.control);
+    const ownsStorage = this.#isOpener && storage !== undefined;
+    this.#wakeups = new Wakeups(membership.memory, {
+      isListening: () => ownsStorage || this.#isWaiting(),
+      // The main thread stays alive as long as its workers do. A worker has nothing else to keep it alive.
+      isAwaited: () => (ownsStorage && !isMainThread && this.stopped === undefined) || this.#isWaiting(),
+      wake: () => this.#wake(),
+      poll: () => void this.#poll(),
+    });
+    const listen = () => this.#wakeups.schedule();
+    this.#log = new SharedLog(membership, storage !== undefined, listen);
+    this.manager.onPark = listen;
+    if (this.#remote !== undefined) this.#remote.onWait = listen;
+    if (this.#isOpener) {
+      membership.activate(OPENER, 0);
+      membership.noteReplica();
+    } else {
+      this.#requestCheckpoint();
+    }
+    this.ending.listen(() => this.#reloading?.resolve());
+    listen();
+  }
+
+  override catchUp(): void {
+    if (!this.#replayLog() && this.stopped === undefined) throw replicaBehind();
+  }
+
+  override whenReady(error: unknown): Promise<void> | undefined {
+    const isBehind = error instanceof ThreadsError && error.code === "KHONSU_REPLICA_BEHIND";
+    return isBehind ? this.whenLoaded() : undefined;
+  }
+
+  /** Also resolves if the store stops first. */
+  whenLoaded(): Promise<void> {
+    return this.#reloading?.promise ?? Promise.resolve();
+  }
+
+  override watch(options: WatchOptions): Watch {
+    this.catchUp();
+    this.#wakeups.schedule();
+    // This thread may not have published all commits that were already acknowledged elsewhere.
+    return super.watch(options, this.#log.memory.durable as CommitTimestamp);
+  }
+
+  override stats(): Stats {
+    this.#replayLog();
+    return super.stats();
+  }
+
+  /** The opener closes the store for all members. Any other member only leaves it. */
+  override close(): Promise<void> {
+    this.#leaving ??= Promise.resolve().then(() => this.#leave());
+    if (this.#isOpener && this.stopped === undefined) {
+      this.#appendMarker("final");
+      Atomics.store(this.#log.memory.control, Control.closed, 1);
+      this.#log.memory.callAttention();
+    }
+    this.#replayLog();
+    this.stop(storeClosed("The store is closed"));
+    return this.#leaving;
+  }
+
+  protected override commitWrites(state: TransactionState): CommitTimestamp | undefined {
+    if (this.#isBusy) return this.refuseNestedCommit();
+    try {
+      this.#priority.giveWay();
+      const isCertifiable = state.active.sequence > this.#reloadedAfter && this.#reloading === undefined;
+      if (isCertifiable && isRowCommit(state, this.manager) && this.#appendRows(state)) {
+        return this.#install(state, state.writes.entries, true);
+      }
+      return this.#certifyAndAppend(state);
+    } finally {
+      this.#isBusy = false;
+      this.#priority.release();
+    }
+  }
+
+  #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
+    const log = this.#log;
+    for (let losses = 0; ; losses++) {
+      const start = losses < LOSSES_BEFORE_PRIORITY - 1 ? undefined : performance.now();
+      this.catchUp();
+      if (this.stopped !== undefined) throw this.stopped;
+      if (state.active.sequence <= this.#reloadedAfter) throw replicaBehind();
+      this.#isBusy = true;
+      this.certify(state);
+      const effects = effectsOf(state.writes.entries);
+      if (effects.length === 0) {
+        this.manager.rollback(state.active);
+        return undefined;
+      }
+      writeCommit(log.compose(), effects);
+      log.stage();
+      if (log.claim()) return this.#install(state, effects, false);
+      this.#isBusy = false;
+      if (start !== undefined) this.#priority.take(performance.now() - start);
+      this.#priority.giveWay();
+    }
+  }
+
+  /** Returns whether the commit is in the log. Either way, all commits before it have been replayed. */
+  #appendRows(state: TransactionState): boolean {
+    const log = this.#log;
+    writeCommit(log.compose(), state.writes.entries);
+    if (!log.isInline()) return false;
+    log.stage();
+    if (log.claim()) return true;
+    const passed: Entry[][] = [];
+    let isAppended = false;
+    try {
+      while (!isAppended && passed.length < PASSED_COMMITS_MAX) {
+        const next = log.next();
+        if (typeof next !== "string") {
+          const effects = readCommit(next, this.manager);
+          passed.push(effects);
+          if (next.buffers.length > 0 || !isIndependent(effects, state, this.manager)) break;
+        } else if (next !== "end") break;
+        isAppended = log.claim();
+      }
+      // Without an open transaction the replay needs no conflict keys.
+      if (isAppended) this.manager.rollback(state.active);
+      for (const effects of passed) this.replay(evaluate(effects, this.manager));
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+    return isAppended;
+  }
+
+  /** Installs this thread's own commit, which is in the log. */
+  #install(
+    state: TransactionState,
+    effects: readonly Entry[],
+    isMerging: boolean,
+  ): CommitTimestamp | undefined {
+    this.manager.rollback(state.active);
+    try {
+      // With attachments, this replica too must use the shared buffers and not the caller's.
+      const attached = this.#log.ownAttached();
+      if (attached !== undefined) return this.#replayCommit(attached);
+      return this.replay(isMerging ? evaluate(effects, this.manager) : effects);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+  }
+
+  #replayCommit(reader: Reader): CommitTimestamp | undefined {
+    return this.replay(evaluate(readCommit(reader, this.manager), this.manager));
+  }
+
+  /** Replays the log to its end, and serves other members. Returns false while it lacks a checkpoint. */
+  #replayLog(): boolean {
+    if (this.#reloading === undefined && this.#log.isQuiet()) return true;
+    if (this.#isBusy || this.stopped !== undefined) return true;
+    const { memory, membership } = this.#log;
+    const isCalled = Atomics.load(memory.control, Control.attention) === 1;
+    if (this.#replayEntries() && isCalled && !this.#hasEnded()) {
+      this.#admit(membership.takeRequests());
+      // Taking the requests may have cleared a call that announced the end.
+      if (this.#hasEnded()) memory.callAttention();
+    }
+    if (isCalled) this.#followEnd();
+    return this.#reloading === undefined;
+  }
+
+  /** Returns whether it has reached the end of the log. */
+  #replayEntries(): boolean {
+    const log = this.#log;
+    this.#isBusy = true;
+    try {
+      if (this.#reloading !== undefined && !this.#reload()) return false;
+      for (let next = log.next(); next !== "end"; next = log.next()) {
+        if (typeof next !== "string") this.#replayCommit(next);
+        else if (next === "final") return this.#end(storeClosed("The store is closed"));
+        else if (!this.#reload()) return this.#requestCheckpoint();
+      }
+      log.tidy();
+      return true;
+    } catch (cause) {
+      this.#fail(cause);
+      return false;
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  #appendMarker(kind: "fence" | "final"): boolean {
+    while (this.#replayEntries()) if (this.#log.claimMarker(kind)) return true;
+    return false;
+  }
+
+  /** TH-7: the members are active before the fence, and the checkpoint is made after it. */
+  #admit(members: readonly number[]): void {
+    if (members.length === 0) return;
+    const log = this.#log;
+    for (const member of members) log.membership.activate(member, log.position);
+    if (this.#appendMarker("fence")) log.sendCheckpoint(members, writeCheckpoint(this.manager));
+  }
+
+  #requestCheckpoint(): false {
+    this.#reloading ??= { ...Promise.withResolvers<void>(), polls: 0 };
+    this.#log.membership.requestCheckpoint();
+    this.#wakeups.schedule();
+    return false;
+  }
+
+  #reload(): boolean {
+    const reader = this.#log.skipToCheckpoint();
+    if (reader === undefined) return false;
+    const { versions, lastCommit } = readCheckpoint(reader);
+    this.restore(versions, lastCommit);
+    this.#reloadedAfter = this.manager.transactions.lastSequence;
+    this.#log.membership.noteReplica();
+    this.#reloading?.resolve();
+    this.#reloading = undefined;
+    return true;
+  }
+
+  #isWaiting(): boolean {
+    if (this.#remote?.isWaiting === true) return true;
+    if (this.stopped !== undefined) return false;
+    return this.#reloading !== undefined || this.manager.parkedCount > 0 || this.publication.watchers > 0;
+  }
+
+  #wake(): void {
+    this.#replayLog();
+    if (this.stopped === undefined && this.#reloading === undefined) this.#log.tidy();
+    if (this.#isOpener && this.stopped === undefined) this.#storage?.refusal?.();
+    this.#remote?.settle();
+  }
+
+  /** Recovers from the death of the member that this one waits for. */
+  async #poll(): Promise<void> {
+    const { membership, memory } = this.#log;
+    const remote = this.#remote;
+    if (remote?.isWaiting === true) memory.notify();
+    if (remote !== undefined && !(await membership.isOpenerAlive())) {
+      remote.settle();
+      if (remote.isWaiting || !memory.isClosed)
+        publishFailure(memory, "the thread that owned its storage died");
+      return;
+    }
+    const reloading = this.#reloading;
+    if (reloading === undefined) return;
+    const isHeld = await membership.isReplicaElsewhere();
+    if (this.#replayLog() || this.stopped !== undefined) return;
+    if (!isHeld) this.#end(storeClosed("The store is gone: every thread that held its data has ended"));
+    else if (Number.isInteger(Math.log2(++reloading.polls / POLLS_BEFORE_REPEAT))) {
+      if (reloading.polls >= POLLS_BEFORE_REPEAT) this.#requestCheckpoint();
+    }
+  }
+
+  #hasEnded(): boolean {
+    const { memory } = this.#log;
+    return memory.isClosed || failureIn(memory) !== undefined;
+  }
+
+  #followEnd(): void {
+    const { memory } = this.#log;
+    const failure = failureIn(memory);
+    if (failure !== undefined) {
+      // The opener reports the failure of its own storage, with the original cause.
+      if (!this.#isOpener) this.#end(failure);
+    } else if (memory.isClosed) this.#end(storeClosed("The store is closed"));
+  }
+
+  /** TH-14: a replica that cannot apply an entry stops. It never skips one. */
+  #fail(cause: unknown): KhonsuError {
+    const message = "This thread could not apply a commit from the log, and has left the store";
+    const error = new ThreadsError("KHONSU_REPLICA_FAILED", message, { cause }) as unknown as KhonsuError;
+    if (this.#isOpener && this.#storage !== undefined) {
+      publishFailure(this.#log.memory, "the thread that owned its storage could not apply a commit");
+    }
+    this.#end(error);
+    return error;
+  }
+
+  #end(error: KhonsuError): false {
+    this.stop(error);
+    this.#leaving ??= Promise.resolve().then(() => this.#leave());
+    // A caller of `close` still gets the rejection.
+    this.#leaving.catch(() => {});
+    return false;
+  }
+
+  async #leave(): Promise<void> {
+    try {
+      await super.close();
+      await this.#handOver();
+    } finally {
+      this.#wakeups.stop();
+      await this.#log.close();
+    }
+  }
+
+  /** This may be the last replica, so evicted members get a checkpoint before it goes. */
+  async #handOver(): Promise<void> {
+    const isWhole = this.#reloading === undefined && this.stopped?.code === "KHONSU_STORE_CLOSED";
+    if (!isWhole || this.#hasEnded()) return;
+    const log = this.#log;
+    const members = await log.membership.livingEvicted();
+    if (members.length === 0) return;
+    for (const member of members) log.membership.activate(member, log.position);
+    log.sendCheckpoint(members, writeCheckpoint(this.manager));
+  }
+}

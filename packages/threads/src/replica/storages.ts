@@ -1,0 +1,122 @@
+/**
+ * Durability across threads (TH-12). The opener writes every commit to the real storage, and publishes how
+ * far it has come. For the other members, writing a commit means waiting until the opener has written it.
+ */
+import {
+  BEFORE_ANY,
+  type CommitRecord,
+  type ErrorCode,
+  KhonsuError,
+  type Storage,
+  type StoredEntry,
+} from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
+import { StorageFailure } from "@khonsu/core/replication";
+import { tableOf } from "@khonsu/core/values";
+import { sharedBatch } from "../codec/batches.ts";
+import { Control, type SharedMemory } from "../log/shared-memory.ts";
+
+/** Stops all members. */
+export function publishFailure(memory: SharedMemory, why: string): void {
+  memory.writeMessage(Control.failure, why);
+  memory.callAttention();
+}
+
+export function failureIn(memory: SharedMemory): StorageFailure | undefined {
+  const why = memory.readMessage(Control.failure);
+  if (why === undefined) return undefined;
+  return new StorageFailure(`The store has stopped, and unacknowledged commits may be lost: ${why}`);
+}
+
+/** The opener's storage. */
+export function publishingStorage(storage: Storage, memory: SharedMemory): Storage {
+  const refusal = () => {
+    const error = storage.refusal?.();
+    memory.writeMessage(Control.refusal, error && `${error.code} ${error.message}`);
+    return error;
+  };
+  return {
+    takesRows: storage.takesRows,
+    takesDefinitions: storage.takesDefinitions,
+    ...(storage.refusal === undefined ? {} : { refusal }),
+    load: async (visit, options) => {
+      const lastCommit = (await storage.load?.((entry) => visit(sharedEntry(entry)), options)) ?? BEFORE_ANY;
+      memory.durable = lastCommit;
+      return lastCommit;
+    },
+    write: async (commits) => {
+      try {
+        await storage.write(commits);
+      } catch (error) {
+        publishFailure(memory, `its storage failed (${messageOf(error)})`);
+        throw error;
+      }
+      refusal();
+      memory.durable = commits.at(-1)!.timestamp;
+      memory.notify();
+    },
+    close: () => storage.close?.(),
+  };
+}
+
+/** The storage refers to rows by their ids, so a table with gaps between them stays as it was loaded. */
+function sharedEntry(entry: StoredEntry): StoredEntry {
+  const { key, table } = entry;
+  if (table !== undefined && (table.places !== table.numRows || table.numRows === 0)) return entry;
+  const chunks = entry.chunks.map(sharedBatch);
+  if (table === undefined) return { ...entry, chunks };
+  const segments: { first: number; rows: (typeof chunks)[number] }[] = [];
+  let first = 0;
+  for (const rows of chunks) {
+    segments.push({ first, rows });
+    first += rows.numRows;
+  }
+  const { keyColumn, definition, chunkPlaces, places } = table;
+  const records = { keyColumn, definition, chunkPlaces, places, segments, chunks: [], rows: [] };
+  return { ...entry, chunks, table: tableOf(records, key) };
+}
+
+/** The storage of a member that has joined. */
+export class RemoteStorage implements Storage {
+  readonly takesRows = true;
+  readonly takesDefinitions: boolean;
+  /** Called when a write starts to wait. */
+  onWait: () => void = () => {};
+  readonly #memory: SharedMemory;
+  #waiting: ({ readonly timestamp: number } & PromiseWithResolvers<void>) | undefined = undefined;
+
+  constructor(memory: SharedMemory, takesDefinitions: boolean) {
+    this.#memory = memory;
+    this.takesDefinitions = takesDefinitions;
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting !== undefined;
+  }
+
+  write(commits: readonly CommitRecord[]): Promise<void> | undefined {
+    const { timestamp } = commits.at(-1)!;
+    if (timestamp <= this.#memory.durable) return undefined;
+    this.#waiting = { timestamp, ...Promise.withResolvers<void>() };
+    this.onWait();
+    return this.#waiting.promise;
+  }
+
+  refusal(): KhonsuError | undefined {
+    const text = this.#memory.readMessage(Control.refusal);
+    if (text === undefined) return undefined;
+    const end = text.indexOf(" ");
+    return new KhonsuError(text.slice(0, end) as ErrorCode, text.slice(end + 1));
+  }
+
+  /** Ends the write if the opener has completed it, or never will. */
+  settle(): void {
+    const waiting = this.#waiting;
+    if (waiting === undefined) return;
+    const failure = failureIn(this.#memory);
+    if (waiting.timestamp <= this.#memory.durable) waiting.resolve();
+    else if (failure !== undefined) waiting.reject(failure);
+    else return;
+    this.#waiting = undefined;
+  }
+}
