@@ -418,6 +418,15 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
 
+  examples/order-service:
+    dependencies:
+      '@khonsu/core':
+        specifier: workspace:^
+        version: link:../../packages/core
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
+
   examples/other-transport:
     dependencies:
       '@khonsu/cluster':

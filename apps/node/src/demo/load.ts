@@ -9,6 +9,7 @@ import { tableFromArrays, tableFromIPC } from "apache-arrow";
 import { CommandError } from "../failure.ts";
 import {
   addFlights,
+  Flight,
   type FlightColumns,
   flightBatch,
   flightColumns,
@@ -56,7 +57,10 @@ async function writeFlights(
   for (let first = 0; first < SLOT_COUNT; first += SLOTS_PER_COMMIT) {
     const batches = slots.slice(first, first + SLOTS_PER_COMMIT).map(flightBatch);
     await db.transact((tx) => {
-      for (const [i, batch] of batches.entries()) tx.write(slotKey(first + i), batch);
+      for (const [i, batch] of batches.entries()) {
+        tx.write(slotKey(first + i), batch);
+        tx.defineTable(slotKey(first + i), Flight);
+      }
     });
     totals = batches.reduce(addFlights, totals);
     onProgress(totals.flights);

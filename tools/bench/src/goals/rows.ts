@@ -3,6 +3,7 @@ import type { MeasuredRow } from "../report/row.ts";
 import { type Goal, type GoalsOf, ratioGoal, rowOf } from "./goal.ts";
 
 const TWO_ROWS = 5;
+const INDEXES = 2;
 const OPEN_AT_A_TIME = 1.5;
 const WHOLE_READ = 1.1;
 const MEMORY = 1.5;
@@ -21,6 +22,9 @@ function besidePeers({ case: name, subject, ratio_to_khonsu: ratio }: MeasuredRo
   const isSqlite = subject.startsWith("node:sqlite");
   if (name.startsWith("read and change a row of") && isSqlite) {
     return [ratioGoal(`${name}: faster than node:sqlite in memory`, ratio, { atLeast: 1 })];
+  }
+  if (isSqlite && /^(get by|insert|update with)/.test(name)) {
+    return [ratioGoal(`${name}: at least ${INDEXES} × as fast as node:sqlite`, ratio, { atLeast: INDEXES })];
   }
   if (!name.startsWith("read and change two rows of") || !(isSqlite || subject.startsWith("lmdb"))) return [];
   const peer = isSqlite ? "node:sqlite" : "lmdb";

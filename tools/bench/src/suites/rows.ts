@@ -16,6 +16,7 @@ import {
 } from "../peers/flights.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import { pickRows } from "../workload.ts";
+import { indexBuilds, indexCases } from "./indexes.ts";
 import { garbageCollector } from "./memory.ts";
 import type { SuiteOptions } from "./suite.ts";
 
@@ -200,17 +201,18 @@ export function rowsCases(sizes: readonly number[], scale: number): BenchCase[] 
   ];
 }
 
+async function used(): Promise<number> {
+  const collectGarbage = garbageCollector();
+  for (let i = 0; i < 3; i++) {
+    collectGarbage();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
 /** What a table takes beside its plain columns. */
 export async function memoryOfRows(rows: number): Promise<Detail[]> {
-  const collectGarbage = garbageCollector();
-  const used = async () => {
-    for (let i = 0; i < 3; i++) {
-      collectGarbage();
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return heapUsed + arrayBuffers;
-  };
   const empty = await used();
   const batches = [batchOf(rows)];
   const plain = (await used()) - empty;
@@ -233,8 +235,10 @@ export async function rows({ quick, progress }: SuiteOptions): Promise<SuiteResu
   const sizes = [1_000, 100_000, 1_000_000];
   const rounds = quick ? 3 : 7;
   // The garbage of the other cases would count as memory of the table.
-  const details = await memoryOfRows(1_000_000);
-  const measured = await compare(rowsCases(sizes, quick ? 0.4 : 1), { suite: "rows", rounds, progress });
+  const memory = await memoryOfRows(1_000_000);
+  const details = [...(await indexBuilds(1_000_000, used)), ...memory];
+  const cases = [...rowsCases(sizes, quick ? 0.4 : 1), ...indexCases(sizes.slice(1), quick ? 10_000 : 30_000)];
+  const measured = await compare(cases, { suite: "rows", rounds, progress });
   return {
     rows: measured,
     details,

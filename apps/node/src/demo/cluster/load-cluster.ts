@@ -1,7 +1,7 @@
 /** Loads the flights into the cluster, one batch a slot. The keys spread the slots over the shards. */
 import type { ClusterSession } from "@khonsu/cluster";
 import type { TransactionContext } from "@khonsu/core";
-import { addFlights, flightBatch, NO_FLIGHTS, SLOT_COUNT, slotKey, type Totals } from "../flights.ts";
+import { addFlights, Flight, flightBatch, NO_FLIGHTS, SLOT_COUNT, slotKey, type Totals } from "../flights.ts";
 import { readFlights } from "../load.ts";
 import { persistently } from "./persistently.ts";
 
@@ -24,8 +24,11 @@ export async function loadCluster(
   let totals = NO_FLIGHTS;
   for (let first = 0; first < SLOT_COUNT; first += SLOTS_PER_COMMIT) {
     const batches = slots.slice(first, first + SLOTS_PER_COMMIT);
-    const write = (tx: TransactionContext) => {
-      for (const [i, batch] of batches.entries()) tx.write(slotKey(first + i), batch);
+    const write = async (tx: TransactionContext) => {
+      for (const [i, batch] of batches.entries()) {
+        tx.write(slotKey(first + i), batch);
+        await tx.defineTable(slotKey(first + i), Flight);
+      }
     };
     await persistently(() => session.transact(write));
     totals = batches.reduce(addFlights, totals);
