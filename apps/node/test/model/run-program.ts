@@ -139,7 +139,11 @@ class Run {
         ? table.toArray().map((row) => row.toJSON())
         : Number(table.getChild("count")!.get(0)),
     );
-    assert.deepEqual(await this.#subject.settle(running, true).catch(violation), this.#model.statement(text));
+    const result = await this.#subject.settle(running, true).catch((error) => {
+      // SQL refuses by name to write the few types that DuckDB lacks, and then changes nothing.
+      return /^SQL cannot write the \w+ column/.test(error.message) ? undefined : violation(error);
+    });
+    if (result !== undefined) assert.deepEqual(result, this.#model.statement(text));
   }
 
   async #load(step: BatchStep): Promise<void> {

@@ -95,7 +95,9 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
   return subject;
 }
 
-/** A client of one node. With `hasOutside`, tables are also written and read by Flight and the command line. */
+/**
+ * A client of one node. With `hasOutside`, tables are also written and read by Flight and the command line.
+ */
 export async function oneNode(hasOutside: boolean): Promise<Subject> {
   const cluster = await LocalCluster.open(1, CALM);
   const directory = new TemporaryDirectory("khonsu-model-");

@@ -92,8 +92,15 @@ export function integerKey(value: bigint): KeyValue {
 }
 
 const CHARACTERS_A_CALL_MAX = 8192;
+/** An array for each short length. Passing it as arguments is much faster than passing a view of bytes. */
+const shortCodes = Array.from({ length: 65 }, (_, length) => Array.from({ length }, () => 0));
 
 export function bytesKey(bytes: Uint8Array, from: number, to: number): string {
+  if (to - from < shortCodes.length) {
+    const codes = shortCodes[to - from]!;
+    for (let i = 0; i < codes.length; i++) codes[i] = bytes[from + i]!;
+    return String.fromCharCode.apply(null, codes);
+  }
   if (to - from <= CHARACTERS_A_CALL_MAX) return fromCharCodes(bytes.subarray(from, to));
   let key = "";
   for (let at = from; at < to; at += CHARACTERS_A_CALL_MAX) {

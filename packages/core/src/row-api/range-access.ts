@@ -14,8 +14,6 @@ import { definingValue, visibleValue } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
 import { headOf, type TableHead } from "./table-head.ts";
 
-const NO_KEYS: readonly string[] = [];
-
 export class EmbeddedRanges implements RangeAccess {
   readonly #state: TransactionState;
   readonly #name: string;
@@ -42,9 +40,10 @@ export class EmbeddedRanges implements RangeAccess {
     const places = indexes.select(query, this.#name);
     if (query.limit === 0 || !this.#isTrackedByRange()) return { table, places };
     const last = places.length === query.limit ? places.at(-1) : undefined;
-    const end =
-      last === undefined ? undefined : indexes.entryAt(indexes.numberOf(query.index, this.#name), last);
-    this.#track(rangeRead(query, end));
+    this.#track(() => {
+      const number = indexes.numberOf(query.index, this.#name);
+      return rangeRead(query, last === undefined ? undefined : indexes.entryAt(number, last));
+    });
     const own = this.#state.entry(this.#name)?.operation;
     const isReadCommitted = this.#state.active.level === "read-committed";
     if (!(own instanceof RowsOperation) && !isReadCommitted) return { table, places };
@@ -59,7 +58,7 @@ export class EmbeddedRanges implements RangeAccess {
 
   count(range: IndexRange): number {
     const count = this.#table()?.indexes.count(range, this.#name) ?? 0;
-    if (this.#isTrackedByRange()) this.#track(range);
+    if (this.#isTrackedByRange()) this.#track(() => range);
     return count;
   }
 
@@ -100,9 +99,7 @@ export class EmbeddedRanges implements RangeAccess {
     return this.#state.active.reads !== undefined && this.#isByRange();
   }
 
-  #track(range: IndexRange): void {
-    const { active, host } = this.#state;
-    noteRowRead(this.#state, this.#name, undefined);
-    host.manager.reads.trackRange(active, namesOfRange(this.#name, range), NO_KEYS);
+  #track(range: () => IndexRange): void {
+    noteRowRead(this.#state, this.#name, undefined, () => namesOfRange(this.#name, range()));
   }
 }

@@ -20,21 +20,30 @@ const ENSURE = { kind: "ensure" } as const;
 const PUT = { kind: "touch", isDeletion: false } as const;
 const DELETE = { kind: "touch", isDeletion: true } as const;
 
-/** Notes that the row with this key was read, there or not (RW-1, RW-2). Without a key: the definition. */
-export function noteRowRead(state: TransactionState, table: string, row: RowKey | undefined): void {
+/**
+ * Notes that the row with this key was read, there or not (RW-1, RW-2). Without a key: the definition, and
+ * the names in `range` if there is one (TB-8).
+ */
+export function noteRowRead(
+  state: TransactionState,
+  table: string,
+  row: RowKey | undefined,
+  range?: RowRead["range"],
+): void {
   const { active } = state;
   if (active.reads === undefined) return;
   if (active.level === "read-committed") {
     // The time of the read counts (RW-11).
-    readRowNames(state, { table, row });
+    readRowNames(state, { table, row, range });
     state.firstRowReads ??= new Map();
     if (!state.firstRowReads.has(table)) state.firstRowReads.set(table, state.host.manager.lastCommit);
   } else {
-    state.rowReads = appended(state.rowReads, { table, row });
+    state.rowReads = appended(state.rowReads, { table, row, range });
   }
 }
 
-function readRowNames(state: TransactionState, { table, row }: RowRead): void {
+function readRowNames(state: TransactionState, { table, row, range }: RowRead): void {
+  if (range !== undefined) state.host.manager.reads.trackRange(state.active, range(), NONE);
   if (row !== undefined) readName(state, nameOfRow(table, row));
   readName(state, anyRowOf(table));
 }

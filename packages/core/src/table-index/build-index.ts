@@ -1,75 +1,179 @@
 /**
  * Sorts the rows of a table into an index. It yields every few milliseconds, so a caller can pause (TB-13).
+ *
+ * Rows are sorted by abbreviated keys, which are numbers in a typed array. Rows with equal keys are then
+ * sorted by the next piece of the same value, or by the next column.
  */
 import type { IndexEntries } from "./index-entries.ts";
-import { compareValues, type SortValue } from "./sort-value.ts";
+import type { SortValue } from "./sort-value.ts";
 
 const SLICE_ROWS = 1 << 14;
 const RUN_ROWS = 8;
+/** So many digits of base 257 fit the 53 bits of a number. The digit 0 means that the text has ended. */
+const BYTES_PER_KEY = 6;
+
+export interface SortedPlaces {
+  /** The places that have rows, in the order of their entries. */
+  readonly places: Int32Array;
+  /** A place whose row has the same values as another in all unique columns, none of them null. */
+  readonly duplicate: number | undefined;
+}
 
 /**
- * The places that have rows, in the order of their entries.
- *
  * @param parts how many values an entry has
+ * @param uniqueParts how many of the first values must differ between rows; 0 if none must
  */
 export function* sortedPlaces(
   entries: IndexEntries,
   parts: number,
+  uniqueParts: number,
   table: { readonly places: number; readonly numRows: number; has(place: number): boolean },
-): Generator<void, Int32Array, void> {
-  let order = new Int32Array(table.numRows);
-  const columns = Array.from({ length: parts }, (): SortValue[] => []);
+): Generator<void, SortedPlaces, void> {
+  const sorter = new Sorter(table.numRows);
+  const { places, keys } = sorter;
   for (let place = 0, row = 0; place < table.places; place++) {
-    const isThere = table.has(place);
-    if (isThere) order[row++] = place;
-    for (let part = 0; part < parts; part++) columns[part]!.push(isThere ? entries.valueAt(place, part) : 0);
-    if (place % SLICE_ROWS === SLICE_ROWS - 1) yield;
+    if (table.has(place)) places[row++] = place;
+    if (place % SLICE_ROWS === 0) yield;
   }
-  const isInOrder = (a: number, b: number): boolean => {
-    for (let part = 0; part < parts; part++) {
-      const sign = compareValues(columns[part]![a]!, columns[part]![b]!);
-      if (sign !== 0) return sign < 0;
+  // Reading a column in the order of its places is much faster than reading it in sorted order.
+  const columns: SortValue[][] = [];
+  const pending = places.length > 1 ? [{ from: 0, to: places.length, part: 0, depth: 0 }] : [];
+  let work = 0;
+  for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
+    const { from, to, part, depth } = run;
+    const isUniqueTie = part === uniqueParts && part > 0 && depth === 0;
+    if (isUniqueTie && !entries.at(places[from]!).slice(0, part).includes(null))
+      return { places, duplicate: places[from] };
+    if (part === parts) continue;
+    columns[part] ??= yield* columnOf(entries, part, table);
+    const values = columns[part]!;
+    let hasMore = false;
+    for (let row = from; row < to; row++) {
+      const value = values[places[row]!] as SortValue;
+      keys[row] = abbreviatedKey(value, depth);
+      hasMore ||= continuesAfter(value, depth);
+      if (++work % SLICE_ROWS === 0) yield;
     }
-    return true;
-  };
-  for (let row = 1; row < order.length; row++) {
-    const place = order[row]!;
-    let at = row;
-    for (; at % RUN_ROWS > 0 && !isInOrder(order[at - 1]!, place); at--) order[at] = order[at - 1]!;
-    order[at] = place;
-    if (row % SLICE_ROWS === 0) yield;
-  }
-  let merged = new Int32Array(order.length);
-  for (let width = RUN_ROWS; width < order.length; width *= 2) {
-    const step = Math.max(SLICE_ROWS, 2 * width);
-    for (let start = 0; start < order.length; start += step) {
-      yield* mergeRuns(order, merged, start, step, width, isInOrder);
+    if (to - from <= RUN_ROWS) sorter.sortRuns(from, to);
+    else yield* sorter.sort(from, to);
+    for (let start = from, end = from + 1; start < to; start = end++) {
+      while (end < to && keys[end] === keys[start]) end++;
+      if (end - start > 1)
+        pending.push({
+          from: start,
+          to: end,
+          part: hasMore ? part : part + 1,
+          depth: hasMore ? depth + 1 : 0,
+        });
     }
-    [order, merged] = [merged, order];
   }
-  return order;
+  return { places, duplicate: undefined };
 }
 
-/** Merges the pairs of sorted runs of `width` places among the `length` places from `start` on. */
-function* mergeRuns(
-  from: Int32Array,
-  to: Int32Array,
-  start: number,
-  length: number,
-  width: number,
-  isInOrder: (a: number, b: number) => boolean,
-): Generator<void, void, void> {
-  for (let low = start; low < Math.min(start + length, from.length); low += 2 * width) {
-    const middle = Math.min(low + width, from.length);
-    const high = Math.min(middle + width, from.length);
-    let [left, right, at] = [low, middle, low];
-    const isSorted = middle === high || isInOrder(from[middle - 1]!, from[middle]!);
-    while (!isSorted && left < middle && right < high) {
-      to[at++] = isInOrder(from[left]!, from[right]!) ? from[left++]! : from[right++]!;
-      if (at % SLICE_ROWS === 0) yield;
-    }
-    while (left < middle) to[at++] = from[left++]!;
-    while (right < high) to[at++] = from[right++]!;
+function* columnOf(
+  entries: IndexEntries,
+  part: number,
+  table: { readonly places: number; has(place: number): boolean },
+): Generator<void, SortValue[], void> {
+  const values = new Array<SortValue>(table.places);
+  for (let place = 0; place < table.places; place++) {
+    values[place] = table.has(place) ? entries.valueAt(place, part) : 0;
+    if (place % SLICE_ROWS === 0) yield;
   }
-  yield;
+  return values;
+}
+
+/** Values whose keys are equal at all smaller depths are ordered as their keys at this depth, or tie. */
+function abbreviatedKey(value: SortValue, depth: number): number {
+  if (typeof value === "string") {
+    let key = 0;
+    for (let at = depth * BYTES_PER_KEY; at < (depth + 1) * BYTES_PER_KEY; at++) {
+      key = key * 257 + (at < value.length ? value.charCodeAt(at) + 1 : 0);
+    }
+    return key;
+  }
+  if (typeof value === "bigint") return Number(remainderOf(value, depth));
+  // Infinity, NaN and null share the first key, and follow each other in this order.
+  if (value === null) return depth === 0 ? Number.POSITIVE_INFINITY : 2;
+  if (Number.isNaN(value)) return depth === 0 ? Number.POSITIVE_INFINITY : 1;
+  return depth === 0 ? Number(value) : 0;
+}
+
+function continuesAfter(value: SortValue, depth: number): boolean {
+  if (typeof value === "string") return value.length > (depth + 1) * BYTES_PER_KEY;
+  if (typeof value === "bigint") return remainderOf(value, depth + 1) !== 0n;
+  return depth === 0 && (value === null || Number.isNaN(value));
+}
+
+/** What the rounding of the earlier keys has taken away. */
+function remainderOf(value: bigint, depth: number): bigint {
+  return depth === 0 ? value : remainderOf(value - BigInt(Number(value)), depth - 1);
+}
+
+/** A stable merge sort of places by their keys. */
+class Sorter {
+  readonly places: Int32Array;
+  readonly keys: Float64Array;
+  readonly #leftPlaces: Int32Array;
+  readonly #leftKeys: Float64Array;
+
+  constructor(length: number) {
+    this.places = new Int32Array(length);
+    this.keys = new Float64Array(length);
+    this.#leftPlaces = new Int32Array(length);
+    this.#leftKeys = new Float64Array(length);
+  }
+
+  *sort(from: number, to: number): Generator<void, void, void> {
+    for (let start = from; start < to; start += SLICE_ROWS) {
+      this.sortRuns(start, Math.min(start + SLICE_ROWS, to));
+      if (to - from > SLICE_ROWS) yield;
+    }
+    for (let width = RUN_ROWS, work = 0; width < to - from; width *= 2) {
+      for (let low = from; low + width < to; low += 2 * width) {
+        this.#merge(low, low + width, Math.min(low + 2 * width, to));
+        work += 2 * width;
+        if (work < 4 * SLICE_ROWS) continue;
+        work = 0;
+        yield;
+      }
+    }
+  }
+
+  /** Sorts each `RUN_ROWS` rows by insertion. */
+  sortRuns(from: number, to: number): void {
+    const { places, keys } = this;
+    for (let row = from + 1; row < to; row++) {
+      const place = places[row]!;
+      const key = keys[row]!;
+      let at = row;
+      for (; (at - from) % RUN_ROWS > 0 && keys[at - 1]! > key; at--) {
+        places[at] = places[at - 1]!;
+        keys[at] = keys[at - 1]!;
+      }
+      places[at] = place;
+      keys[at] = key;
+    }
+  }
+
+  #merge(low: number, middle: number, high: number): void {
+    const { places, keys } = this;
+    if (keys[middle - 1]! <= keys[middle]!) return;
+    const leftPlaces = this.#leftPlaces;
+    const leftKeys = this.#leftKeys;
+    const length = middle - low;
+    for (let i = 0; i < length; i++) {
+      leftPlaces[i] = places[low + i]!;
+      leftKeys[i] = keys[low + i]!;
+    }
+    for (let at = low, left = 0, right = middle; left < length; at++) {
+      if (right < high && keys[right]! < leftKeys[left]!) {
+        places[at] = places[right]!;
+        keys[at] = keys[right++]!;
+      } else {
+        places[at] = leftPlaces[left]!;
+        keys[at] = leftKeys[left++]!;
+      }
+    }
+  }
 }

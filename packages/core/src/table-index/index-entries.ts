@@ -6,12 +6,21 @@ import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { IndexDefinition } from "../table/definition.ts";
 import type { Contents } from "../table/table-contents.ts";
 import type { Entries } from "./index-tree.ts";
-import { compareValues, plainSortReader, type SortReader, type SortValue, sortReader } from "./sort-value.ts";
+import {
+  compareValues,
+  plainSortReader,
+  type SortComparer,
+  type SortReader,
+  type SortValue,
+  sortComparer,
+  sortReader,
+} from "./sort-value.ts";
 
 interface IndexColumn {
   readonly name: string;
   readonly position: number;
   readonly read: SortReader;
+  readonly compare: SortComparer;
   readonly readPlain: (value: unknown) => SortValue;
 }
 
@@ -25,8 +34,14 @@ export class IndexPlan {
     this.definition = definition;
     this.columns = entryColumns(key, definition.on).map((name) => {
       const position = schema.fields.findIndex((field) => field.name === name);
-      const read = sortReader(schema.fields[position]!.type);
-      return { name, position, read, readPlain: plainSortReader(schema, position) };
+      const { type } = schema.fields[position]!;
+      return {
+        name,
+        position,
+        read: sortReader(type),
+        compare: sortComparer(type),
+        readPlain: plainSortReader(schema, position),
+      };
     });
   }
 }
@@ -53,8 +68,15 @@ export class IndexEntries implements Entries {
   }
 
   compare(place: number, values: readonly SortValue[]): number {
+    const { chunks, stamp } = this.#contents;
+    const chunk = chunks[place >>> this.#chunkBits]!;
+    const at = place & ((1 << this.#chunkBits) - 1);
+    const isInColumns = chunk.lastWrite <= stamp && chunk.besideAt(at, stamp) === undefined;
     for (let i = 0; i < values.length && i < this.#columns.length; i++) {
-      const order = compareValues(this.valueAt(place, i), values[i]!);
+      const { position, compare } = this.#columns[i]!;
+      const order = isInColumns
+        ? compare(chunk.columns[position]!, chunk.indexOf(at), values[i]!)
+        : compareValues(this.valueAt(place, i), values[i]!);
       if (order !== 0) return order;
     }
     return 0;

@@ -3,8 +3,8 @@
  * entry takes 8 bytes; its values are read from the version of the table that the tree belongs to. Inner
  * nodes hold copies of values, which stay valid when their row changes, and the sizes of their children.
  */
-import { type Bound, isBefore } from "./index-range.ts";
-import type { SortValue } from "./sort-value.ts";
+import type { Bound } from "./index-range.ts";
+import { compareValues, type SortValue } from "./sort-value.ts";
 
 /** The entries of one index in one version of a table. */
 export interface Entries {
@@ -18,19 +18,30 @@ export type IndexTree = Leaf | Branch;
 type Leaf = readonly number[];
 
 class Branch {
-  /** Child i + 1 has the entries from separator i on. */
-  readonly separators: readonly (readonly SortValue[])[];
+  /**
+   * The first entry of each child but the first, one after the other. One array for all saves a cache miss in
+   * each comparison.
+   */
+  readonly separators: readonly SortValue[];
+  /** The number of values in an entry. */
+  readonly width: number;
   readonly children: readonly IndexTree[];
   readonly sizes: readonly number[];
 
-  constructor(separators: Branch["separators"], children: Branch["children"], sizes = children.map(sizeOf)) {
+  constructor(
+    separators: Branch["separators"],
+    width: number,
+    children: Branch["children"],
+    sizes: Branch["sizes"] = children.map(sizeOf),
+  ) {
     this.separators = separators;
+    this.width = width;
     this.children = children;
     this.sizes = sizes;
   }
 }
 
-const LEAF_MAX = 64;
+const LEAF_MAX = 32;
 const BRANCH_MAX = 32;
 
 export function sizeOf(tree: IndexTree): number {
@@ -39,7 +50,8 @@ export function sizeOf(tree: IndexTree): number {
 
 /** The number of entries before the bound. */
 export function rankOf(tree: IndexTree, bound: Bound, entries: Entries): number {
-  let [node, rank] = [tree, 0];
+  let node = tree;
+  let rank = 0;
   while (node instanceof Branch) {
     const child = childFor(node, bound);
     for (let i = 0; i < child; i++) rank += node.sizes[i]!;
@@ -48,14 +60,35 @@ export function rankOf(tree: IndexTree, bound: Bound, entries: Entries): number 
   return rank + positionIn(node, bound, entries);
 }
 
-/** The places of the entries with ranks from `from` to before `to`, in order. */
-export function placesIn(tree: IndexTree, from: number, to: number, places: number[] = []): number[] {
-  if (!(tree instanceof Branch)) {
-    for (let i = Math.max(from, 0); i < to && i < tree.length; i++) places.push(tree[i]!);
+/**
+ * Adds the places of the entries that follow a bound, until there are `limit`.
+ *
+ * @param bound undefined to take the entries from the first one on
+ * @param step 1 for ascending order, and -1 for the entries before the bound in descending order
+ */
+export function collect(
+  tree: IndexTree,
+  bound: Bound | undefined,
+  step: 1 | -1,
+  limit: number,
+  entries: Entries,
+  places: number[],
+): number[] {
+  if (tree instanceof Branch) {
+    const { children } = tree;
+    const first = bound !== undefined ? childFor(tree, bound) : step > 0 ? 0 : children.length - 1;
+    for (let i = first; i >= 0 && i < children.length && places.length < limit; i += step) {
+      collect(children[i]!, i === first ? bound : undefined, step, limit, entries, places);
+    }
     return places;
   }
-  for (let i = 0, start = 0; i < tree.children.length && start < to; start += tree.sizes[i++]!) {
-    if (start + tree.sizes[i]! > from) placesIn(tree.children[i]!, from - start, to - start, places);
+  const position = bound !== undefined ? positionIn(tree, bound, entries) : step > 0 ? 0 : tree.length;
+  for (
+    let i = step > 0 ? position : position - 1;
+    i >= 0 && i < tree.length && places.length < limit;
+    i += step
+  ) {
+    places.push(tree[i]!);
   }
   return places;
 }
@@ -64,7 +97,7 @@ export function placesIn(tree: IndexTree, from: number, to: number, places: numb
 export function withEntry(tree: IndexTree, entry: SortValue[], place: number, entries: Entries): IndexTree {
   const grown = insert(tree, { values: entry, isAfter: true }, place, entries);
   const split = splitIfFull(grown, entries);
-  return split === undefined ? grown : new Branch([split.separator], [split.left, split.right]);
+  return split === undefined ? grown : new Branch(split.separator, entry.length, [split.left, split.right]);
 }
 
 /** The tree without an entry that it has. Empty nodes are removed, and others are not merged. */
@@ -88,25 +121,32 @@ export function* treeOf(sorted: Int32Array, entries: Entries): Generator<void, I
     const [children, separators] = [nodes, firsts];
     [nodes, firsts] = [[], []];
     for (let at = 0; at < children.length; at += BRANCH_MAX) {
-      nodes.push(new Branch(separators.slice(at + 1, at + BRANCH_MAX), children.slice(at, at + BRANCH_MAX)));
-      firsts.push(separators[at]!);
+      const own = separators.slice(at + 1, at + BRANCH_MAX).flat();
+      nodes.push(new Branch(own, separators[at]!.length, children.slice(at, at + BRANCH_MAX)));
+      if (firsts.push(separators[at]!) % 256 === 0) yield;
     }
   }
   return nodes[0] ?? [];
 }
 
-function childFor({ separators }: Branch, bound: Bound): number {
-  let [low, high] = [0, separators.length];
+function childFor({ separators, width, children }: Branch, { values, isAfter }: Bound): number {
+  const parts = Math.min(width, values.length);
+  let low = 0;
+  let high = children.length - 1;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (isBefore(separators[middle]!, bound)) low = middle + 1;
+    let order = 0;
+    for (let i = 0; order === 0 && i < parts; i++)
+      order = compareValues(separators[middle * width + i]!, values[i]!);
+    if (order < 0 || (order === 0 && isAfter)) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
 function positionIn(leaf: Leaf, { values, isAfter }: Bound, entries: Entries): number {
-  let [low, high] = [0, leaf.length];
+  let low = 0;
+  let high = leaf.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const order = entries.compare(leaf[middle]!, values);
@@ -116,17 +156,32 @@ function positionIn(leaf: Leaf, { values, isAfter }: Bound, entries: Entries): n
   return low;
 }
 
+/** `slice` and an assignment are several times as fast as `with`. */
+function replaced<T>(items: readonly T[], at: number, item: T): T[] {
+  const copy = items.slice();
+  copy[at] = item;
+  return copy;
+}
+
 function insert(node: IndexTree, bound: Bound, place: number, entries: Entries): IndexTree {
-  if (!(node instanceof Branch)) return node.toSpliced(positionIn(node, bound, entries), 0, place);
-  const { separators, children, sizes } = node;
+  if (!(node instanceof Branch)) {
+    const at = positionIn(node, bound, entries);
+    const leaf = new Array<number>(node.length + 1);
+    for (let i = 0; i < node.length; i++) leaf[i < at ? i : i + 1] = node[i]!;
+    leaf[at] = place;
+    return leaf;
+  }
+  const { separators, width, children, sizes } = node;
   const at = childFor(node, bound);
   const grown = insert(children[at]!, bound, place, entries);
   const split = splitIfFull(grown, entries);
-  if (split === undefined)
-    return new Branch(separators, children.with(at, grown), sizes.with(at, sizes[at]! + 1));
+  if (split === undefined) {
+    return new Branch(separators, width, replaced(children, at, grown), replaced(sizes, at, sizes[at]! + 1));
+  }
   const { left, separator, right } = split;
   return new Branch(
-    separators.toSpliced(at, 0, separator),
+    separators.toSpliced(at * width, 0, ...separator),
+    width,
     children.toSpliced(at, 1, left, right),
     sizes.toSpliced(at, 1, sizeOf(left), sizeOf(right)),
   );
@@ -144,13 +199,14 @@ function splitIfFull(node: IndexTree, entries: Entries): Split | undefined {
     const half = node.length >>> 1;
     return { left: node.slice(0, half), separator: entries.at(node[half]!), right: node.slice(half) };
   }
-  const { separators, children, sizes } = node;
+  const { separators, width, children, sizes } = node;
   if (children.length <= BRANCH_MAX) return undefined;
   const half = children.length >>> 1;
+  const [start, end] = [(half - 1) * width, half * width];
   return {
-    left: new Branch(separators.slice(0, half - 1), children.slice(0, half), sizes.slice(0, half)),
-    separator: separators[half - 1]!,
-    right: new Branch(separators.slice(half), children.slice(half), sizes.slice(half)),
+    left: new Branch(separators.slice(0, start), width, children.slice(0, half), sizes.slice(0, half)),
+    separator: separators.slice(start, end),
+    right: new Branch(separators.slice(end), width, children.slice(half), sizes.slice(half)),
   };
 }
 
@@ -158,16 +214,16 @@ function remove(node: IndexTree, bound: Bound, place: number): IndexTree {
   if (!(node instanceof Branch)) {
     const at = node.indexOf(place);
     if (at < 0) throw new Error(`Invariant TB-11: the index has an entry for the row at ${place}`);
-    return node.toSpliced(at, 1);
+    const leaf = new Array<number>(node.length - 1);
+    for (let i = 0; i < leaf.length; i++) leaf[i] = node[i < at ? i : i + 1]!;
+    return leaf;
   }
-  const { separators, children, sizes } = node;
+  const { separators, width, children, sizes } = node;
   const at = childFor(node, bound);
   const shrunk = remove(children[at]!, bound, place);
-  if (sizes[at]! > 1)
-    return new Branch(separators, children.with(at, shrunk), sizes.with(at, sizes[at]! - 1));
-  return new Branch(
-    separators.toSpliced(Math.max(at - 1, 0), 1),
-    children.toSpliced(at, 1),
-    sizes.toSpliced(at, 1),
-  );
+  if (sizes[at]! > 1) {
+    return new Branch(separators, width, replaced(children, at, shrunk), replaced(sizes, at, sizes[at]! - 1));
+  }
+  const rest = separators.toSpliced(Math.max(at - 1, 0) * width, width);
+  return new Branch(rest, width, children.toSpliced(at, 1), sizes.toSpliced(at, 1));
 }

@@ -14,12 +14,13 @@ import type { TableShape } from "../table/table-shape.ts";
 import { sortedPlaces } from "./build-index.ts";
 import { IndexEntries, IndexPlan } from "./index-entries.ts";
 import type { IndexQuery, IndexRange } from "./index-range.ts";
-import { type IndexTree, placesIn, rankOf, treeOf, withEntry, withoutEntry } from "./index-tree.ts";
+import { collect, type IndexTree, rankOf, treeOf, withEntry, withoutEntry } from "./index-tree.ts";
 import type { SortValue } from "./sort-value.ts";
 
 /** If more than one row in so many has changed, sorting all rows is faster than changing entries. */
 const ROWS_PER_CHANGE_MIN = 8;
 const CHANGES_MIN = 64;
+const SHORT_PAGE_ROWS = 32;
 
 const plansOfShape = new WeakMap<TableShape, readonly IndexPlan[]>();
 
@@ -112,15 +113,26 @@ export class TableIndexes {
   /** The places of the rows that the query selects, in its order. */
   select(query: IndexQuery, table: string): number[] {
     const number = this.numberOf(query.index, table);
-    const [from, to] = this.#ranks(number, query, table);
-    const tree = this.#trees[number]!;
-    if (query.isReverse) return placesIn(tree, Math.max(from, to - query.limit), to).reverse();
-    return placesIn(tree, from, Math.min(to, from + query.limit));
+    const tree = this.#orderedTree(number, table);
+    const entries = this.#entries(number);
+    const { low, high, isReverse } = query;
+    // A short page is read from its start and then cut, which saves the search for its other end.
+    const isShort = query.limit <= SHORT_PAGE_ROWS;
+    const limit = isShort ? query.limit : Math.min(query.limit, this.count(query, table));
+    const places = collect(tree, isReverse ? high : low, isReverse ? -1 : 1, limit, entries, []);
+    const { values, isAfter } = isReverse ? low : high;
+    while (isShort && places.length > 0) {
+      const order = entries.compare(places[places.length - 1]!, values);
+      if ((order < 0 || (order === 0 && isAfter)) !== isReverse) break;
+      places.pop();
+    }
+    return places;
   }
 
   count(range: IndexRange, table: string): number {
-    const [from, to] = this.#ranks(this.numberOf(range.index, table), range, table);
-    return Math.max(0, to - from);
+    const number = this.numberOf(range.index, table);
+    const [tree, entries] = [this.#orderedTree(number, table), this.#entries(number)];
+    return Math.max(0, rankOf(tree, range.high, entries) - rankOf(tree, range.low, entries));
   }
 
   /** The entry of the row at a place, in the index with this number. */
@@ -135,10 +147,9 @@ export class TableIndexes {
     return number;
   }
 
-  #ranks(number: number, { low, high }: IndexRange, table: string): readonly [number, number] {
+  #orderedTree(number: number, table: string): IndexTree {
     if (number === 0) checkOrderedKey(this.#shape.schema, this.plans[0]!, table);
-    const [tree, entries] = [this.#treeOf(number, table), this.#entries(number)];
-    return [rankOf(tree, low, entries), rankOf(tree, high, entries)];
+    return this.#treeOf(number, table);
   }
 
   #entries(number: number): IndexEntries {
@@ -154,15 +165,11 @@ export class TableIndexes {
     if (this.#trees[number] !== undefined) return;
     const { columns, definition } = this.plans[number]!;
     const entries = this.#entries(number);
-    const sorted = yield* sortedPlaces(entries, columns.length, this);
-    for (let rank = 1; definition.unique && rank < sorted.length; rank++) {
-      const values = entries.at(sorted[rank]!).slice(0, definition.on.length);
-      if (!values.includes(null) && entries.compare(sorted[rank - 1]!, values) === 0) {
-        throw this.#duplicate(number, values, table);
-      }
-      if (rank % 4096 === 0) yield;
-    }
-    this.#trees[number] = yield* treeOf(sorted, entries);
+    const uniqueParts = definition.unique ? definition.on.length : 0;
+    const { places, duplicate } = yield* sortedPlaces(entries, columns.length, uniqueParts, this);
+    if (duplicate !== undefined)
+      throw this.#duplicate(number, entries.at(duplicate).slice(0, uniqueParts), table);
+    this.#trees[number] = yield* treeOf(places, entries);
   }
 
   /** All old entries go before the new ones come, so one operation may swap two unique values (TB-7). */
@@ -190,8 +197,7 @@ export class TableIndexes {
       const entry = after.at(place);
       const values = unique ? entry.slice(0, on.length) : undefined;
       if (values !== undefined && !values.includes(null)) {
-        const rank = rankOf(tree, { values, isAfter: false }, after);
-        const [other] = placesIn(tree, rank, rank + 1);
+        const other = collect(tree, { values, isAfter: false }, 1, 1, after, [])[0];
         if (other !== undefined && after.compare(other, values) === 0)
           throw this.#duplicate(number, values, table);
       }

@@ -5,6 +5,7 @@
 
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
 import { NONE } from "../isolation/growing-list.ts";
+import type { KeyRange } from "../isolation/predicate.ts";
 import type { RowKey } from "../isolation/row-names.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
@@ -39,6 +40,8 @@ export interface RowRead {
   readonly table: string;
   /** Undefined for a read of the definition. */
   readonly row: RowKey | undefined;
+  /** Makes the names of a range of an index, which most transactions never need. */
+  readonly range: (() => KeyRange) | undefined;
 }
 
 export class TransactionState extends ScopedState<TransactionHost> {

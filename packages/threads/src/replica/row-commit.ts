@@ -18,7 +18,7 @@ const ROWS_MAX = 64;
 export function isRowCommit({ active, writes, rowReads }: TransactionState, manager: Manager): boolean {
   const { reads } = active;
   if (reads === undefined || reads.versions.length > 0 || reads.ranges !== undefined) return false;
-  if (rowReads.length > ROWS_MAX || !manager.isAlone(active)) return false;
+  if (rowReads.length > ROWS_MAX || rowReads.some(isRangeRead) || !manager.isAlone(active)) return false;
   const { entries } = writes;
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i]!;
@@ -31,6 +31,10 @@ export function isRowCommit({ active, writes, rowReads }: TransactionState, mana
     entry.base = table;
   }
   return true;
+}
+
+function isRangeRead({ range }: TransactionState["rowReads"][number]): boolean {
+  return range !== undefined;
 }
 
 function hasNoKey({ key }: { readonly key: unknown }): boolean {

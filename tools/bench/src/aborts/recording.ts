@@ -2,6 +2,7 @@
 import { type ScanOptions, type TransactionContext, toRange } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
 import type { Attempt } from "./attempt.ts";
+import { type RecordedType, recordedTable } from "./recorded-table.ts";
 
 const READS = new Set<PropertyKey>(["read", "readTable", "has", "version"]);
 const WRITES = new Set<PropertyKey>(["write", "delete", "append", "upsert", "ensure"]);
@@ -14,6 +15,10 @@ export function recording(tx: TransactionContext, attempt: Attempt): Transaction
       const member: unknown = Reflect.get(target, property, target);
       if (typeof member !== "function") return member;
       if (property === "scan") return (options: ScanOptions = {}) => scanned(target, options, attempt);
+      if (property === "table") {
+        return (name: string, type: RecordedType) =>
+          recordedTable(member.call(target, name, type), name, type, attempt);
+      }
       return (...args: readonly unknown[]) => {
         note(attempt, own, property, args[0]);
         return Reflect.apply(member, target, args);

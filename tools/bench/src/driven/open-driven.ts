@@ -4,6 +4,7 @@ import { connectCluster } from "@khonsu/transport-connect";
 import { etcdRecords } from "../peers/etcd-records.ts";
 import { lmdbRecords } from "../peers/lmdb-records.ts";
 import { sqliteRecords } from "../peers/sqlite-records.ts";
+import { sqliteTables } from "../peers/sqlite-tables.ts";
 import { type Columns, overBatches, type RecordStore, type RecordWorkload } from "../workloads/records.ts";
 import { SmallBank } from "../workloads/smallbank.ts";
 import { Tpcc } from "../workloads/tpcc/tpcc.ts";
@@ -27,8 +28,11 @@ export async function openDriven(store: StoreSpec, workload: WorkloadSpec): Prom
     await made.load(opened.forCaller(0));
     return new Driven(bind(made, opened));
   }
-  if (workload.kind === "tpcc")
-    throw new Error("TPC-C is written for Arrow batches, and runs in Khonsu only");
+  if (workload.kind === "tpcc") {
+    if (store.kind !== "sqlite")
+      throw new Error(`TPC-C needs tables with indexes, which ${store.kind} lacks`);
+    return new Driven(await onSqlite(new Tpcc(workload.scale)));
+  }
   if (workload.kind === "smallbank") return new Driven(await onPeer(store, new SmallBank(workload.options)));
   return new Driven(await onPeer(store, new Ycsb(workload.letter, workload.records)));
 }
@@ -52,6 +56,19 @@ type PeerStore<S extends Columns> = RecordStore<S> & (Disposable | AsyncDisposab
 async function openPeer<S extends Columns>(peer: Peer, { type }: RecordWorkload<S>): Promise<PeerStore<S>> {
   if (peer.kind === "etcd") return etcdRecords(peer.addresses);
   return peer.kind === "sqlite" ? await sqliteRecords(type) : await lmdbRecords(type);
+}
+
+async function onSqlite(workload: Tpcc): Promise<Bound> {
+  const store = sqliteTables();
+  await workload.load(store);
+  return {
+    next: (random, caller) => {
+      const { kind, run } = workload.next(random, caller);
+      return { kind, run: () => run(store) };
+    },
+    check: () => workload.check(store),
+    close: async () => store[Symbol.dispose](),
+  };
 }
 
 async function onPeer<S extends Columns>(peer: Peer, workload: RecordWorkload<S>): Promise<Bound> {

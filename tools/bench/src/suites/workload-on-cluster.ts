@@ -40,7 +40,7 @@ export async function onCluster(each: WorkloadCase, options: CompareOptions): Pr
 }
 
 /**
- * Whether etcd can run the workload. It cannot run TPC-C, which uses batches, nor YCSB E, whose writers scan.
+ * Whether etcd can run the workload. It cannot run TPC-C, which uses indexes, nor YCSB E, whose writers scan.
  */
 function hasPeer(spec: WorkloadSpec): boolean {
   return spec.kind === "smallbank" || (spec.kind === "ycsb" && spec.letter !== "E");

@@ -1,6 +1,6 @@
 /**
  * A workload on the embedded store in memory, under serializable and under repeatable read. A workload on
- * records also runs on SQLite and lmdb.
+ * records also runs on SQLite and lmdb, and TPC-C on SQLite.
  */
 import { type CompareOptions, compare, type Subject } from "../compare.ts";
 import { DriverFork } from "../driven/driver-fork.ts";
@@ -26,7 +26,7 @@ const PEERS: readonly Named[] = [
 export async function onEmbedded(each: WorkloadCase, options: CompareOptions): Promise<SuiteResult> {
   const name = `${each.name}; embedded, ${CALLERS} callers`;
   const newOrders = new NewOrders();
-  const stores = each.spec.kind === "tpcc" ? OURS : [...OURS, ...PEERS];
+  const stores = [...OURS, ...PEERS.filter(([, { kind }]) => each.spec.kind !== "tpcc" || kind === "sqlite")];
   const subjects = stores.map((store) => subject(each, name, store, newOrders));
   const { embedded: operations } = each;
   const rows = await compare([{ name, operations, slice: operations, subjects }], options);

@@ -9,12 +9,11 @@ import { lmdbRecords } from "../peers/lmdb-records.ts";
 import { sqliteRecords } from "../peers/sqlite-records.ts";
 import { silent } from "../progress.ts";
 import { callers } from "../workloads/callers.ts";
-import { type Column, type RecordOf, RecordType } from "../workloads/record-type.ts";
+import { RecordType } from "../workloads/record-type.ts";
 import { overBatches } from "../workloads/records.ts";
 import { SmallBank } from "../workloads/smallbank.ts";
 import { delivery } from "../workloads/tpcc/delivery.ts";
-import * as schema from "../workloads/tpcc/schema.ts";
-import { key } from "../workloads/tpcc/schema.ts";
+import { WAREHOUSE, Warehouse } from "../workloads/tpcc/schema.ts";
 import { Tpcc } from "../workloads/tpcc/tpcc.ts";
 import { shardsFor } from "../workloads/tpcc/warehouse-shards.ts";
 import type { TransactionStore, Workload } from "../workloads/workload.ts";
@@ -60,6 +59,7 @@ test.runIf(isLong)(
     expect(on("bank; three nodes, 8 in flight").filter((name) => !name.startsWith("etcd"))).toEqual([
       "khonsu, three nodes",
     ]);
+    expect(on("tpcc; embedded, 16 callers")).toContain("node:sqlite in memory");
     expect(on("tpcc; three nodes, 8 in flight")).toEqual(["khonsu, three nodes"]);
     const of = (workload: string, transaction: string) =>
       details.find((row) => row.workload === workload && row.transaction === transaction)!;
@@ -144,57 +144,43 @@ test.each([
   else store[Symbol.dispose]();
 });
 
-/** Replaces a record by the result of `fn`. */
-async function change<S extends Record<string, Column>>(
+/** Adds to a column of a row of the first warehouse. */
+async function add(
   tx: TransactionContext,
-  at: string,
-  type: RecordType<S>,
-  fn: (row: RecordOf<S>) => Partial<RecordOf<S>>,
+  table: string,
+  key: unknown,
+  column: string,
+  amount = 1,
 ): Promise<void> {
-  const rows = type.rows(await tx.read(at));
-  tx.write(at, type.batch(...rows.map((row) => ({ ...row, ...fn(row) }))));
+  const rows = new Warehouse(tx, 1)[table as "ytd"];
+  const row = (await rows.get(key as number))!;
+  rows.upsert({ ...row, [column]: row[column as "ytd"] + amount });
 }
 
-const { YTD, NEXT_ORDER, CUSTOMER, ORDER, ORDER_LINE } = schema;
-
 /** The keys of a district's undelivered orders. */
-async function fresh(tx: TransactionContext): Promise<string[]> {
-  const keys: string[] = [];
-  for await (const [found] of tx.scan({ prefix: key.newOrders(1, 1) })) keys.push(found);
-  return keys;
+async function fresh(tx: TransactionContext): Promise<[number, number][]> {
+  const { rows } = await new Warehouse(tx, 1).newOrder.page({ prefix: [1] });
+  return rows.map(({ order }) => [1, order]);
 }
 
 const tampering: readonly (readonly [string, (tx: TransactionContext) => Promise<void>])[] = [
-  ["3.3.2.1,", (tx) => change(tx, key.warehouseYtd(1), YTD, ({ ytd }) => ({ ytd: ytd + 1 }))],
-  [
-    "3.3.2.2,",
-    (tx) => change(tx, key.nextOrder(1, 1), NEXT_ORDER, (row) => ({ nextOrder: row.nextOrder + 1 })),
-  ],
-  ["3.3.2.3,", async (tx) => tx.delete((await fresh(tx))[1]!)],
-  ["3.3.2.4,", (tx) => change(tx, key.order(1, 1, 1), ORDER, ({ lines }) => ({ lines: lines + 1 }))],
-  [
-    "3.3.2.5,",
-    async (tx) =>
-      change(tx, (await fresh(tx))[0]!.replace("/new/", "/order/"), ORDER, () => ({ carrier: 1 })),
-  ],
+  ["3.3.2.1,", (tx) => add(tx, "ytd", WAREHOUSE, "ytd")],
+  ["3.3.2.2,", (tx) => add(tx, "next", 1, "nextOrder")],
+  ["3.3.2.3,", async (tx) => new Warehouse(tx, 1).newOrder.delete((await fresh(tx))[1]!)],
+  ["3.3.2.4,", (tx) => add(tx, "order", [1, 1], "lines")],
+  ["3.3.2.5,", async (tx) => add(tx, "order", (await fresh(tx))[0], "carrier")],
   [
     "3.3.2.6,",
     async (tx) => {
-      await change(tx, key.order(1, 1, 1), ORDER, ({ lines }) => ({ lines: lines + 1 }));
-      await change(tx, key.order(1, 1, 2), ORDER, ({ lines }) => ({ lines: lines - 1 }));
+      await add(tx, "order", [1, 1], "lines");
+      await add(tx, "order", [1, 2], "lines", -1);
     },
   ],
-  ["3.3.2.7,", (tx) => change(tx, key.lines(1, 1, 1), ORDER_LINE, () => ({ deliveredAt: 0 }))],
-  ["3.3.2.9,", (tx) => change(tx, key.districtYtd(1, 1), YTD, ({ ytd }) => ({ ytd: ytd + 1 }))],
-  [
-    "3.3.2.10,",
-    (tx) => change(tx, key.customer(1, 1, 1), CUSTOMER, ({ balance }) => ({ balance: balance + 1 })),
-  ],
+  ["3.3.2.7,", (tx) => add(tx, "line", [1, 1, 1], "deliveredAt", -1)],
+  ["3.3.2.9,", (tx) => add(tx, "ytd", 1, "ytd")],
+  ["3.3.2.10,", (tx) => add(tx, "customer", [1, 1], "balance")],
   ["3.3.2.11,", async (tx) => void (await delivery(tx, { warehouse: 1, carrier: 1, date: 9 }, 1))],
-  [
-    "3.3.2.12,",
-    (tx) => change(tx, key.customer(1, 1, 1), CUSTOMER, (row) => ({ ytdPayment: row.ytdPayment + 1 })),
-  ],
+  ["3.3.2.12,", (tx) => add(tx, "customer", [1, 1], "ytdPayment")],
 ];
 
 test.each(tampering)("the consistency condition %s is checked", async (clause, tamper) => {

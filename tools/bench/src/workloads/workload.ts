@@ -57,14 +57,6 @@ export async function inTransactions<Tx, T>(
   await Promise.all(Array.from({ length: LOADERS }, loader));
 }
 
-/**
- * Reads all keys at once, which takes a cluster one round trip. Later reads of them are answered from the
- * transaction.
- */
-export async function readTogether(tx: TransactionContext, keys: readonly string[]): Promise<void> {
-  await Promise.all(keys.map((key) => tx.read(key)));
-}
-
 /** The numbers 1, 2, 3 and so on up to `count`. */
 export function upTo(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index + 1);

@@ -2,13 +2,11 @@
  * Checks all twelve consistency conditions of clause 3.3.2. Nothing else may run at the same time, because
  * each district is read at its own snapshot.
  */
-import type { TransactionContext } from "@khonsu/core";
-import { assertEqual, type TransactionStore, upTo } from "../workload.ts";
+import { assertEqual, upTo } from "../workload.ts";
 import { deliveredAtFirst } from "./load.ts";
 import { readOrders } from "./orders.ts";
 import type { Scale } from "./scale.ts";
-import * as schema from "./schema.ts";
-import { key } from "./schema.ts";
+import { loaded, type TableStore, type TableTransaction, WAREHOUSE, Warehouse } from "./schema.ts";
 
 const READ_ONLY = { readOnly: true };
 
@@ -26,16 +24,17 @@ interface DistrictTotals {
  * @param delivered how many deliveries the callers saw acknowledged, over all warehouses
  * @throws Error that names the first condition that does not hold
  */
-export async function checkConsistency(
-  store: TransactionStore,
-  scale: Scale,
-  delivered: number,
-): Promise<void> {
+export async function checkConsistency(store: TableStore, scale: Scale, delivered: number): Promise<void> {
   const paid: Paid = new Map();
   for (const w of upTo(scale.warehouses)) {
-    for (const d of upTo(scale.districts)) {
-      const sums = await store.transact((tx) => paymentsAt(tx, w, d), READ_ONLY);
-      for (const [payer, amount] of sums) paid.set(payer, (paid.get(payer) ?? 0) + amount);
+    const history = await store.transact(
+      async (tx) => [...(await new Warehouse(tx, w).history.rows())],
+      READ_ONLY,
+    );
+    for (const { district, customerWarehouse, customerDistrict, customer, amount } of history) {
+      for (const payer of [`${w}/${district}`, `${customerWarehouse}/${customerDistrict}/${customer}`]) {
+        paid.set(payer, (paid.get(payer) ?? 0) + amount);
+      }
     }
   }
   let found = 0;
@@ -43,27 +42,12 @@ export async function checkConsistency(
   assertEqual("3.3.2.11, orders delivered since the population", found, delivered);
 }
 
-async function paymentsAt(tx: TransactionContext, w: number, d: number): Promise<Paid> {
-  const paid: Paid = new Map();
-  const add = (payer: string, amount: number) => paid.set(payer, (paid.get(payer) ?? 0) + amount);
-  for await (const [, batch] of tx.scan({ prefix: key.histories(w, d) })) {
-    for (const row of schema.HISTORY.rows(batch)) {
-      add(key.district(w, d), row.amount);
-      add(key.customer(row.customerWarehouse, row.customerDistrict, row.customer), row.amount);
-    }
-  }
-  return paid;
-}
-
 /** @returns how many orders were delivered since the initial population */
-async function checkWarehouse(store: TransactionStore, w: number, scale: Scale, paid: Paid): Promise<number> {
+async function checkWarehouse(store: TableStore, w: number, scale: Scale, paid: Paid): Promise<number> {
   const totals: DistrictTotals[] = [];
   for (const d of upTo(scale.districts))
     totals.push(await store.transact((tx) => checkDistrict(tx, w, d, scale, paid), READ_ONLY));
-  const { ytd } = await store.transact(
-    async (tx) => schema.YTD.row(await tx.read(key.warehouseYtd(w))),
-    READ_ONLY,
-  );
+  const { ytd } = await store.transact((tx) => loaded(new Warehouse(tx, w).ytd.get(WAREHOUSE)), READ_ONLY);
   const sum = (of: (each: DistrictTotals) => number) => totals.reduce((total, each) => total + of(each), 0);
   assertEqual(
     `3.3.2.1, W_YTD of warehouse ${w} by districts`,
@@ -79,16 +63,17 @@ async function checkWarehouse(store: TransactionStore, w: number, scale: Scale, 
 }
 
 async function checkDistrict(
-  tx: TransactionContext,
+  tx: TableTransaction,
   w: number,
   d: number,
   scale: Scale,
   paid: Paid,
 ): Promise<DistrictTotals> {
   const where = `of district ${d} of warehouse ${w}`;
-  const { nextOrder } = schema.NEXT_ORDER.row(await tx.read(key.nextOrder(w, d)));
-  const { ytd } = schema.YTD.row(await tx.read(key.districtYtd(w, d)));
-  const found = await readOrders(tx, w, d);
+  const tables = new Warehouse(tx, w);
+  const { nextOrder } = await loaded(tables.next.get(d));
+  const { ytd } = await loaded(tables.ytd.get(d));
+  const found = await readOrders(tables, d);
   const { orders, fresh } = found;
   assertEqual(`3.3.2.2, D_NEXT_O_ID ${where}`, nextOrder - 1, Math.max(...orders.keys()));
   if (fresh.size > 0) {
@@ -115,28 +100,30 @@ async function checkDistrict(
     const amount = row.carrier === 0 ? 0 : lines.reduce((sum, line) => sum + line.amount, 0);
     owed.set(row.customer, (owed.get(row.customer) ?? 0) + amount);
   }
-  const paidHere = paid.get(key.district(w, d)) ?? 0;
+  const paidHere = paid.get(`${w}/${d}`) ?? 0;
   assertEqual(`3.3.2.9, D_YTD ${where}`, ytd, paidHere);
   await checkCustomers(tx, w, d, scale, owed, paid);
   return { ytd, paid: paidHere, delivered: orders.size - fresh.size - deliveredAtFirst(scale.customers) };
 }
 
 async function checkCustomers(
-  tx: TransactionContext,
+  tx: TableTransaction,
   w: number,
   d: number,
   scale: Scale,
   owed: ReadonlyMap<number, number>,
   paid: Paid,
 ): Promise<void> {
-  let customers = 0;
-  for await (const [customerKey, batch] of tx.scan({ prefix: key.customers(w, d) })) {
-    const { customer, balance, ytdPayment } = schema.CUSTOMER.row(batch);
-    customers++;
+  const { rows } = await new Warehouse(tx, w).customer.page({ prefix: [d] });
+  for (const { customer, balance, ytdPayment } of rows) {
     const which = `of customer ${customer} of district ${d} of warehouse ${w}`;
     const delivered = owed.get(customer) ?? 0;
-    assertEqual(`3.3.2.10, C_BALANCE ${which}`, balance, delivered - (paid.get(customerKey) ?? 0));
+    assertEqual(
+      `3.3.2.10, C_BALANCE ${which}`,
+      balance,
+      delivered - (paid.get(`${w}/${d}/${customer}`) ?? 0),
+    );
     assertEqual(`3.3.2.12, C_BALANCE and C_YTD_PAYMENT ${which}`, balance + ytdPayment, delivered);
   }
-  assertEqual(`customers of district ${d} of warehouse ${w}`, customers, scale.customers);
+  assertEqual(`customers of district ${d} of warehouse ${w}`, rows.length, scale.customers);
 }

@@ -2,10 +2,8 @@
  * The delivery transaction (clause 2.7). One transaction delivers the oldest new order of every district of a
  * warehouse, and handles the districts concurrently.
  */
-import type { TransactionContext } from "@khonsu/core";
-import { readTogether, upTo } from "../workload.ts";
-import * as schema from "./schema.ts";
-import { key, orderOf } from "./schema.ts";
+import { upTo } from "../workload.ts";
+import { loaded, type TableTransaction, Warehouse } from "./schema.ts";
 
 export interface Delivery {
   readonly warehouse: number;
@@ -14,36 +12,28 @@ export interface Delivery {
 }
 
 /** @returns how many districts had an order to deliver */
-export async function delivery(tx: TransactionContext, order: Delivery, districts: number): Promise<number> {
-  const found = await Promise.all(upTo(districts).map((d) => deliverIn(tx, order, d)));
+export async function delivery(tx: TableTransaction, order: Delivery, districts: number): Promise<number> {
+  const tables = new Warehouse(tx, order.warehouse);
+  const found = await Promise.all(upTo(districts).map((d) => deliverIn(tables, order, d)));
   return found.filter((isDelivered) => isDelivered).length;
 }
 
-async function deliverIn(
-  tx: TransactionContext,
-  { warehouse: w, carrier, date }: Delivery,
-  d: number,
-): Promise<boolean> {
-  const o = await oldest(tx, w, d);
-  if (o === undefined) return false;
-  await readTogether(tx, [key.order(w, d, o), key.lines(w, d, o)]);
-  tx.delete(key.newOrder(w, d, o));
-  const order = schema.ORDER.row(await tx.read(key.order(w, d, o)));
-  tx.write(key.order(w, d, o), schema.ORDER.batch({ ...order, carrier }));
-  const lines = schema.ORDER_LINE.rows(await tx.read(key.lines(w, d, o)));
-  tx.write(
-    key.lines(w, d, o),
-    schema.ORDER_LINE.batch(...lines.map((line) => ({ ...line, deliveredAt: date }))),
-  );
+async function deliverIn(tables: Warehouse, { carrier, date }: Delivery, d: number): Promise<boolean> {
+  const [oldest] = (await tables.newOrder.page({ prefix: [d], limit: 1 })).rows;
+  if (oldest === undefined) return false;
+  const [order, { rows: lines }] = await Promise.all([
+    loaded(tables.order.get([d, oldest.order])),
+    tables.line.page({ prefix: [d, oldest.order] }),
+  ]);
+  const customer = await loaded(tables.customer.get([d, order.customer]));
+  await tables.newOrder.delete([d, oldest.order]);
+  tables.order.upsert({ ...order, carrier });
+  for (const line of lines) tables.line.upsert({ ...line, deliveredAt: date });
   const amount = lines.reduce((sum, line) => sum + line.amount, 0);
-  const customerKey = key.customer(w, d, order.customer);
-  const customer = schema.CUSTOMER.row(await tx.read(customerKey));
-  const changed = { balance: customer.balance + amount, deliveries: customer.deliveries + 1 };
-  tx.write(customerKey, schema.CUSTOMER.batch({ ...customer, ...changed }));
+  tables.customer.upsert({
+    ...customer,
+    balance: customer.balance + amount,
+    deliveries: customer.deliveries + 1,
+  });
   return true;
-}
-
-async function oldest(tx: TransactionContext, w: number, d: number): Promise<number | undefined> {
-  for await (const [orderKey] of tx.scan({ prefix: key.newOrders(w, d), limit: 1 })) return orderOf(orderKey);
-  return undefined;
 }

@@ -2,12 +2,9 @@
  * The new-order transaction (clause 2.4), the main part of the workload. Its user rolls back one in a
  * hundred.
  */
-import type { TransactionContext } from "@khonsu/core";
 import type { Prng } from "@khonsu/testkit/simulator";
-import { readTogether } from "../workload.ts";
 import { drawCustomer, drawItem, drawRemote, type Scale } from "./scale.ts";
-import * as schema from "./schema.ts";
-import { ITEMS_A_BATCH, key } from "./schema.ts";
+import { loaded, type TableTransaction, WAREHOUSE, Warehouse } from "./schema.ts";
 
 interface Wanted {
   readonly item: number;
@@ -42,58 +39,46 @@ export function drawNewOrder(random: Prng, warehouse: number, date: number, scal
 }
 
 /** @throws UnusedItem if an item does not exist */
-export async function newOrder(tx: TransactionContext, order: NewOrder): Promise<void> {
-  const { warehouse: w, district: d, customer, date, wanted } = order;
-  await readTogether(tx, keysOf(order));
-  schema.WAREHOUSE.row(await tx.read(key.warehouse(w)));
-  schema.DISTRICT.row(await tx.read(key.district(w, d)));
-  schema.CUSTOMER.row(await tx.read(key.customer(w, d, customer)));
-  const { nextOrder: o } = schema.NEXT_ORDER.row(await tx.read(key.nextOrder(w, d)));
-  tx.write(key.nextOrder(w, d), schema.NEXT_ORDER.batch({ nextOrder: o + 1 }));
-  const lines = [];
-  for (const each of wanted) lines.push(await orderLine(tx, w, each));
+export async function newOrder(tx: TableTransaction, placed: NewOrder): Promise<void> {
+  const { warehouse: w, district, customer, date, wanted } = placed;
+  const tables = new Warehouse(tx, w);
+  const stockOf = ({ supplier }: Wanted) => new Warehouse(tx, supplier).stock;
+  // Reads that start together take a cluster one round trip.
+  const [next, items, stocks] = await Promise.all([
+    loaded(tables.next.get(district)),
+    Promise.all(wanted.map(({ item }) => tables.item.get(item))),
+    Promise.all(wanted.map((each) => stockOf(each).get(each.item))),
+    tables.site.get(WAREHOUSE),
+    tables.site.get(district),
+    tables.customer.get([district, customer]),
+  ]);
+  const order = next.nextOrder;
+  tables.next.upsert({ district, nextOrder: order + 1 });
   const isAllLocal = wanted.every(({ supplier }) => supplier === w) ? 1 : 0;
-  tx.write(
-    key.order(w, d, o),
-    schema.ORDER.batch({ customer, date, carrier: 0, lines: lines.length, isAllLocal }),
-  );
-  tx.write(key.lines(w, d, o), schema.ORDER_LINE.batch(...lines));
-  tx.write(key.newOrder(w, d, o), schema.NEW_ORDER.batch({ order: o }));
-  tx.write(key.lastOrder(w, d, customer), schema.LAST_ORDER.batch({ order: o }));
-}
-
-/** The keys that a new order reads. An item that does not exist has neither price nor stock. */
-function keysOf({ warehouse: w, district: d, customer, wanted }: NewOrder): string[] {
-  const known = wanted.filter(({ item }) => item !== 0);
-  return [
-    key.warehouse(w),
-    key.district(w, d),
-    key.customer(w, d, customer),
-    key.nextOrder(w, d),
-    ...known.map(({ item }) => key.items(w, item)),
-    ...known.map(({ item, supplier }) => key.stock(supplier, item)),
-  ];
-}
-
-async function orderLine(tx: TransactionContext, w: number, { item, supplier, quantity }: Wanted) {
-  if (item === 0) throw new UnusedItem("Item number is not valid");
-  const { price } = schema.ITEM.row(await tx.read(key.items(w, item)), (item - 1) % ITEMS_A_BATCH);
-  const stock = schema.STOCK.row(await tx.read(key.stock(supplier, item)));
-  const left = stock.quantity - quantity;
-  const taken = {
-    ...stock,
-    quantity: left >= 10 ? left : left + 91,
-    ytd: stock.ytd + quantity,
-    orders: stock.orders + 1,
-    remoteOrders: stock.remoteOrders + (supplier === w ? 0 : 1),
-  };
-  tx.write(key.stock(supplier, item), schema.STOCK.batch(taken));
-  return {
-    item,
-    supplier,
-    deliveredAt: 0,
-    quantity,
-    amount: quantity * price,
-    districtInfo: stock.districtInfo,
-  };
+  tables.order.upsert({ district, order, customer, date, carrier: 0, lines: wanted.length, isAllLocal });
+  tables.newOrder.upsert({ district, order });
+  for (const [at, each] of wanted.entries()) {
+    const { item, supplier, quantity } = each;
+    const price = items[at]?.price;
+    if (price === undefined) throw new UnusedItem("Item number is not valid");
+    // An item that is wanted twice continues with the stock that its first line left.
+    const stock = stocks[wanted.findIndex((other) => other.item === item && other.supplier === supplier)]!;
+    stock.quantity += stock.quantity - quantity >= 10 ? -quantity : 91 - quantity;
+    stock.ytd += quantity;
+    stock.orders++;
+    if (supplier !== w) stock.remoteOrders++;
+    stockOf(each).upsert(stock);
+    const { districtInfo } = stock;
+    tables.line.upsert({
+      district,
+      order,
+      number: at + 1,
+      item,
+      supplier,
+      deliveredAt: 0,
+      quantity,
+      amount: quantity * price,
+      districtInfo,
+    });
+  }
 }

@@ -1,14 +1,10 @@
 /** Reads all orders of a district with their lines, for the consistency conditions. */
-import type { TransactionContext } from "@khonsu/core";
-import * as schema from "./schema.ts";
-import { key, orderOf } from "./schema.ts";
-
-type OrderRow = ReturnType<typeof schema.ORDER.row>;
-type LineRow = ReturnType<typeof schema.ORDER_LINE.row>;
+import type { RowOf } from "@khonsu/core";
+import type { TYPES, Warehouse } from "./schema.ts";
 
 export interface OrderWithLines {
-  readonly row: OrderRow;
-  readonly lines: readonly LineRow[];
+  readonly row: RowOf<typeof TYPES.order>;
+  readonly lines: readonly RowOf<typeof TYPES.line>[];
 }
 
 export interface DistrictOrders {
@@ -19,19 +15,17 @@ export interface DistrictOrders {
   readonly lines: number;
 }
 
-export async function readOrders(tx: TransactionContext, w: number, d: number): Promise<DistrictOrders> {
-  const linesOf = new Map<number, LineRow[]>();
-  let lines = 0;
-  for await (const [linesKey, batch] of tx.scan({ prefix: key.allLines(w, d) })) {
-    linesOf.set(orderOf(linesKey), schema.ORDER_LINE.rows(batch));
-    lines += batch.numRows;
-  }
-  const orders = new Map<number, OrderWithLines>();
-  for await (const [orderKey, batch] of tx.scan({ prefix: key.orders(w, d) })) {
-    const o = orderOf(orderKey);
-    orders.set(o, { row: schema.ORDER.row(batch), lines: linesOf.get(o) ?? [] });
-  }
-  const fresh = new Set<number>();
-  for await (const [newKey] of tx.scan({ prefix: key.newOrders(w, d) })) fresh.add(orderOf(newKey));
-  return { orders, fresh, lines };
+export async function readOrders(tables: Warehouse, d: number): Promise<DistrictOrders> {
+  const range = { prefix: [d] };
+  const [lines, orders, fresh] = await Promise.all([
+    tables.line.page(range),
+    tables.order.page(range),
+    tables.newOrder.page(range),
+  ]);
+  const linesOf = Map.groupBy(lines.rows, ({ order }) => order);
+  return {
+    orders: new Map(orders.rows.map((row) => [row.order, { row, lines: linesOf.get(row.order) ?? [] }])),
+    fresh: new Set(fresh.rows.map(({ order }) => order)),
+    lines: lines.rows.length,
+  };
 }

@@ -1,115 +1,153 @@
 /**
- * The tables of TPC-C (revision 5.11, clause 1.3) as keys and Arrow batches.
+ * The tables of TPC-C (revision 5.11, clause 1.3) as declared tables.
  *
- * Each key begins with its warehouse and "/". This is the placement prefix, so all data of a warehouse is in
- * one shard. A row has its own key, except for rows that are read together and never change one by one: the
- * lines of an order are one batch, and ten items share one.
+ * Each warehouse has its own tables, whose names begin with the warehouse and "/". This is the placement
+ * prefix, so all data of a warehouse is in one shard. Each has a copy of the catalogue, which never changes.
  *
  * Clause 1.4 allows tables to be split. The columns of a warehouse and of a district that change are separate
- * from those that do not, so payments do not conflict with new orders. Each warehouse has its own copy of the
- * catalogue, which never changes. Columns that no transaction uses separately are merged: there is one
- * address line and city, and one text in place of the ten S_DIST_xx.
+ * from those that do not, so payments do not conflict with new orders. Columns that no transaction uses
+ * separately are merged: there is one address line and city, and one text in place of the ten S_DIST_xx.
+ * Amounts of money are whole cents in doubles, so that sums are exact.
  */
-import { RecordType } from "../record-type.ts";
+import { rowType, type TransactionContext } from "@khonsu/core";
+import { Float64, Int32, Utf8 } from "apache-arrow";
 
-export const WAREHOUSE = new RecordType({ name: "utf8", street: "utf8", city: "utf8", tax: "float64" });
-export const DISTRICT = new RecordType({ name: "utf8", street: "utf8", city: "utf8", tax: "float64" });
-/** The column W_YTD of a warehouse, or D_YTD of a district. */
-export const YTD = new RecordType({ ytd: "float64" });
-/** The column D_NEXT_O_ID. */
-export const NEXT_ORDER = new RecordType({ nextOrder: "int32" });
-export const CUSTOMER = new RecordType({
-  customer: "int32",
-  first: "utf8",
-  last: "utf8",
-  street: "utf8",
-  city: "utf8",
-  credit: "utf8",
-  discount: "float64",
-  balance: "float64",
-  ytdPayment: "float64",
-  payments: "int32",
-  deliveries: "int32",
-  data: "utf8",
-});
-/** The numbers of a district's customers with the same last name, in the order of their first names. */
-export const SAME_NAME = new RecordType({ customer: "int32" });
-/**
- * The paying customer with the customer's own warehouse and district. The key names the district of the
- * payment. The initial payments of a district are one batch.
- */
-export const HISTORY = new RecordType({
-  customerWarehouse: "int32",
-  customerDistrict: "int32",
-  customer: "int32",
-  amount: "float64",
-  date: "float64",
-  data: "utf8",
-});
-export const NEW_ORDER = new RecordType({ order: "int32" });
-/** A `carrier` of 0 means that the order is not delivered yet. */
-export const ORDER = new RecordType({
-  customer: "int32",
-  date: "float64",
-  carrier: "int32",
-  lines: "int32",
-  isAllLocal: "int32",
-});
-/** A `deliveredAt` of 0 means that the line is not delivered yet. */
-export const ORDER_LINE = new RecordType({
-  item: "int32",
-  supplier: "int32",
-  deliveredAt: "float64",
-  quantity: "int32",
-  amount: "float64",
-  districtInfo: "utf8",
-});
-/** The newest order of a customer. This is the index that order-status needs. */
-export const LAST_ORDER = new RecordType({ order: "int32" });
-export const ITEM = new RecordType({
-  item: "int32",
-  image: "int32",
-  name: "utf8",
-  price: "float64",
-  data: "utf8",
-});
-export const STOCK = new RecordType({
-  quantity: "int32",
-  ytd: "float64",
-  orders: "int32",
-  remoteOrders: "int32",
-  districtInfo: "utf8",
-  data: "utf8",
-});
+/** The part of a transaction that TPC-C uses. The peer offers it too. */
+export type TableTransaction = Pick<TransactionContext, "table" | "defineTable">;
 
-export const ITEMS_A_BATCH = 10;
+export interface TableStore {
+  transact<R>(
+    body: (tx: TableTransaction) => Promise<R>,
+    options?: { readonly readOnly?: boolean },
+  ): Promise<R>;
+}
 
-const padded = (number: number) => number.toString().padStart(10, "0");
+const [int, float, text] = [new Int32(), new Float64(), new Utf8()];
 
-export const key = {
-  warehouse: (w: number) => `w${w}/warehouse`,
-  warehouseYtd: (w: number) => `w${w}/ytd`,
-  district: (w: number, d: number) => `w${w}/district/${d}`,
-  districtYtd: (w: number, d: number) => `w${w}/ytd/${d}`,
-  nextOrder: (w: number, d: number) => `w${w}/next/${d}`,
-  customer: (w: number, d: number, c: number) => `w${w}/customer/${d}/${c}`,
-  customers: (w: number, d: number) => `w${w}/customer/${d}/`,
-  sameName: (w: number, d: number, last: string) => `w${w}/name/${d}/${last}`,
-  lastOrder: (w: number, d: number, c: number) => `w${w}/last/${d}/${c}`,
-  histories: (w: number, d: number) => `w${w}/history/${d}/`,
-  /** @param date the date of the payment, unique to it; 0 for the initial payments */
-  history: (w: number, d: number, date: number) => `w${w}/history/${d}/${padded(date)}`,
-  newOrders: (w: number, d: number) => `w${w}/new/${d}/`,
-  newOrder: (w: number, d: number, o: number) => `w${w}/new/${d}/${padded(o)}`,
-  orders: (w: number, d: number) => `w${w}/order/${d}/`,
-  order: (w: number, d: number, o: number) => `w${w}/order/${d}/${padded(o)}`,
-  lines: (w: number, d: number, o: number) => `w${w}/lines/${d}/${padded(o)}`,
-  allLines: (w: number, d: number) => `w${w}/lines/${d}/`,
-  items: (w: number, item: number) => `w${w}/items/${Math.floor((item - 1) / ITEMS_A_BATCH)}`,
-  stock: (w: number, item: number) => `w${w}/stock/${item}`,
+/** The `district` of the rows of `site` and `ytd` that belong to the warehouse itself. */
+export const WAREHOUSE = 0;
+
+export const TYPES = {
+  site: rowType({ district: int, name: text, street: text, city: text, tax: float }, { key: "district" }),
+  /** W_YTD and D_YTD. */
+  ytd: rowType({ district: int, ytd: float }, { key: "district" }),
+  /** D_NEXT_O_ID. */
+  next: rowType({ district: int, nextOrder: int }, { key: "district" }),
+  customer: rowType(
+    {
+      district: int,
+      customer: int,
+      first: text,
+      last: text,
+      street: text,
+      city: text,
+      credit: text,
+      discount: float,
+      balance: float,
+      ytdPayment: float,
+      payments: int,
+      deliveries: int,
+      data: text,
+    },
+    { key: ["district", "customer"], indexes: { byName: { on: ["district", "last", "first"] } } },
+  ),
+  /** The `id` is the date of the payment, which is unique, or negative for an initial payment. */
+  history: rowType(
+    {
+      id: int,
+      district: int,
+      customerWarehouse: int,
+      customerDistrict: int,
+      customer: int,
+      amount: float,
+      data: text,
+    },
+    { key: "id" },
+  ),
+  newOrder: rowType({ district: int, order: int }, { key: ["district", "order"] }),
+  /** A `carrier` of 0 means that the order is not delivered yet. */
+  order: rowType(
+    { district: int, order: int, customer: int, date: float, carrier: int, lines: int, isAllLocal: int },
+    { key: ["district", "order"], indexes: { byCustomer: { on: ["district", "customer", "order"] } } },
+  ),
+  /** A `deliveredAt` of 0 means that the line is not delivered yet. */
+  line: rowType(
+    {
+      district: int,
+      order: int,
+      number: int,
+      item: int,
+      supplier: int,
+      deliveredAt: float,
+      quantity: int,
+      amount: float,
+      districtInfo: text,
+    },
+    { key: ["district", "order", "number"] },
+  ),
+  item: rowType({ item: int, image: int, name: text, price: float, data: text }, { key: "item" }),
+  stock: rowType(
+    { item: int, quantity: int, ytd: float, orders: int, remoteOrders: int, districtInfo: text, data: text },
+    { key: "item" },
+  ),
 };
 
-/** The order's number, which is the last part of its key. */
-export function orderOf(orderKey: string): number {
-  return Number(orderKey.slice(orderKey.lastIndexOf("/") + 1));
+export const tableName = (w: number, table: string): string => `w${w}/${table}`;
+
+/** The tables of one warehouse in one transaction. */
+export class Warehouse {
+  readonly #tx: TableTransaction;
+  readonly #w: number;
+
+  constructor(tx: TableTransaction, w: number) {
+    this.#tx = tx;
+    this.#w = w;
+  }
+
+  get site() {
+    return this.#tx.table(tableName(this.#w, "site"), TYPES.site);
+  }
+
+  get ytd() {
+    return this.#tx.table(tableName(this.#w, "ytd"), TYPES.ytd);
+  }
+
+  get next() {
+    return this.#tx.table(tableName(this.#w, "next"), TYPES.next);
+  }
+
+  get customer() {
+    return this.#tx.table(tableName(this.#w, "customer"), TYPES.customer);
+  }
+
+  get history() {
+    return this.#tx.table(tableName(this.#w, "history"), TYPES.history);
+  }
+
+  get newOrder() {
+    return this.#tx.table(tableName(this.#w, "newOrder"), TYPES.newOrder);
+  }
+
+  get order() {
+    return this.#tx.table(tableName(this.#w, "order"), TYPES.order);
+  }
+
+  get line() {
+    return this.#tx.table(tableName(this.#w, "line"), TYPES.line);
+  }
+
+  get item() {
+    return this.#tx.table(tableName(this.#w, "item"), TYPES.item);
+  }
+
+  get stock() {
+    return this.#tx.table(tableName(this.#w, "stock"), TYPES.stock);
+  }
+}
+
+/** @throws Error if the row is missing: a benchmark reads only what it has loaded */
+export async function loaded<R>(row: R | undefined | Promise<R | undefined>): Promise<R> {
+  const found = await row;
+  if (found === undefined) throw new Error("Invariant: a row that was loaded is there");
+  return found;
 }

@@ -1,10 +1,10 @@
 /**
- * TPC-C (revision 5.11) over Arrow batches: the mix of five transactions, from terminals that each belong to
- * a warehouse. It leaves out the keying and thinking times that the standard demands, and is not audited, so
- * its figures are not tpmC.
+ * TPC-C (revision 5.11) over declared tables: the mix of five transactions, from terminals that each belong
+ * to a warehouse. It leaves out the keying and thinking times that the standard demands, and is not audited,
+ * so its figures are not tpmC.
  */
 import type { Prng } from "@khonsu/testkit/simulator";
-import type { Outcome, TransactionStore, Unit, Workload } from "../workload.ts";
+import type { Outcome, Workload } from "../workload.ts";
 import { checkConsistency } from "./consistency.ts";
 import { delivery } from "./delivery.ts";
 import { load } from "./load.ts";
@@ -12,6 +12,12 @@ import { drawNewOrder, newOrder, UnusedItem } from "./new-order.ts";
 import { drawPayment, drawWho, payment } from "./payment.ts";
 import { orderStatus, stockLevel } from "./queries.ts";
 import { type Scale, STANDARD } from "./scale.ts";
+import type { TableStore } from "./schema.ts";
+
+interface Unit {
+  readonly kind: string;
+  run(store: TableStore): Promise<Outcome>;
+}
 
 const READ_ONLY = { readOnly: true } as const;
 
@@ -27,7 +33,7 @@ export class Tpcc implements Workload {
     this.scale = { warehouses: 2, ...STANDARD, ...scale };
   }
 
-  load(store: TransactionStore): Promise<void> {
+  load(store: TableStore): Promise<void> {
     return load(store, this.scale);
   }
 
@@ -43,13 +49,13 @@ export class Tpcc implements Workload {
     ])();
   }
 
-  check(store: TransactionStore): Promise<void> {
+  check(store: TableStore): Promise<void> {
     return checkConsistency(store, this.scale, this.#delivered);
   }
 
   #newOrder(random: Prng, warehouse: number, date: number): Unit {
     const order = drawNewOrder(random, warehouse, date, this.scale);
-    const run = async (store: TransactionStore): Promise<Outcome> => {
+    const run = async (store: TableStore): Promise<Outcome> => {
       try {
         await store.transact((tx) => newOrder(tx, order));
         return "committed";
@@ -63,7 +69,7 @@ export class Tpcc implements Workload {
 
   #payment(random: Prng, warehouse: number, date: number): Unit {
     const paid = drawPayment(random, warehouse, date, this.scale);
-    const run = async (store: TransactionStore): Promise<Outcome> => {
+    const run = async (store: TableStore): Promise<Outcome> => {
       await store.transact((tx) => payment(tx, paid));
       return "committed";
     };
@@ -72,7 +78,7 @@ export class Tpcc implements Workload {
 
   #delivery(random: Prng, warehouse: number, date: number): Unit {
     const order = { warehouse, carrier: random.integer(1, 10), date };
-    const run = async (store: TransactionStore): Promise<Outcome> => {
+    const run = async (store: TableStore): Promise<Outcome> => {
       const delivered = await store.transact((tx) => delivery(tx, order, this.scale.districts));
       this.#delivered += delivered;
       return "committed";
@@ -83,7 +89,7 @@ export class Tpcc implements Workload {
   #orderStatus(random: Prng, warehouse: number): Unit {
     const district = random.integer(1, this.scale.districts);
     const who = drawWho(random, this.scale);
-    const run = async (store: TransactionStore): Promise<Outcome> => {
+    const run = async (store: TableStore): Promise<Outcome> => {
       await store.transact((tx) => orderStatus(tx, warehouse, district, who), READ_ONLY);
       return "committed";
     };
@@ -93,7 +99,7 @@ export class Tpcc implements Workload {
   #stockLevel(random: Prng, warehouse: number): Unit {
     const district = random.integer(1, this.scale.districts);
     const threshold = random.integer(10, 20);
-    const run = async (store: TransactionStore): Promise<Outcome> => {
+    const run = async (store: TableStore): Promise<Outcome> => {
       await store.transact((tx) => stockLevel(tx, warehouse, district, threshold), READ_ONLY);
       return "committed";
     };

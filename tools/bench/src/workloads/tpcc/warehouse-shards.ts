@@ -1,6 +1,6 @@
 /** Places warehouses in a cluster by the prefix of their keys, each in a shard of its own. */
 import { KeyMap } from "@khonsu/cluster";
-import { key } from "./schema.ts";
+import { tableName } from "./schema.ts";
 
 export const DELIMITER = "/";
 
@@ -11,7 +11,7 @@ export const DELIMITER = "/";
 export function shardsFor(warehouses: number): number {
   for (let shards = 1; ; shards *= 2) {
     const map = new KeyMap({ shardCount: shards, delimiter: DELIMITER });
-    const used = new Set(Array.from({ length: warehouses }, (_, w) => map.shardOf(key.warehouse(w + 1))));
+    const used = new Set(Array.from({ length: warehouses }, (_, w) => map.shardOf(tableName(w + 1, "site"))));
     if (used.size === warehouses) return shards;
   }
 }
