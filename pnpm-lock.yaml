@@ -216,6 +216,9 @@ importers:
       '@khonsu/storage-level':
         specifier: workspace:^
         version: link:../../packages/storage-level
+      '@khonsu/threads':
+        specifier: workspace:^
+        version: link:../../packages/threads
       '@khonsu/transport-connect':
         specifier: workspace:^
         version: link:../../packages/transport-connect

@@ -363,7 +363,7 @@ const waitingMutants: readonly Mutant[] = [
     name: "ranges-wake-nobody",
     description: "A change in a range wakes nobody who waits for the range.",
     file: source("isolation/parking.ts"),
-    search: "if (scanner.ranges.some((range) => contains(range, chain.key))) scanner.wake();",
+    search: "this.#ranges.eachContaining(chain.key, call);",
     replace: "",
   },
   {

@@ -80,8 +80,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-10-reverse-not-reversed",
     description: "A reverse page is in ascending order.",
     file: core("table-index/table-indexes.ts"),
-    search: "to - query.limit), to).reverse();",
-    replace: "to - query.limit), to);",
+    search: "isReverse ? -1 : 1, limit,",
+    replace: "1, limit,",
   },
   {
     name: "tb-11-old-entry-stays",

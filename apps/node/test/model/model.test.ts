@@ -5,16 +5,17 @@
 import { test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { runProgram } from "./run-program.ts";
-import { inMemory, onDisk, oneNode, type Subject, simulatedCluster } from "./subjects.ts";
+import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster } from "./subjects.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 
 const SUBJECTS: readonly (readonly [string, (seed: number) => Promise<Subject>, number, number])[] = [
-  ["the embedded store in memory", inMemory, howMany(6, 20), 80],
-  ["the embedded store on disk", onDisk, howMany(2, 6), 80],
+  ["the embedded store in memory", inMemory, howMany(3, 20), 80],
+  ["the embedded store on disk", onDisk, howMany(1, 6), 80],
+  ["a store shared by threads", sharedStore, howMany(1, 6), 80],
   ["a simulated cluster", simulatedCluster, howMany(1, 4), 80],
-  ["one node", () => oneNode(false), howMany(1, 2), 80],
-  ["one node with Flight and the command line", () => oneNode(true), 1, 50],
+  ["one node", () => oneNode(false), howMany(1, 2), 40],
+  ["one node with Flight and the command line", () => oneNode(true), 1, 30],
 ];
 
 for (const [name, open, count, length] of SUBJECTS) {

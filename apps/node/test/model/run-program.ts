@@ -16,6 +16,7 @@ import { SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Subject } from "./subjects.ts";
 import { Narrow, TableValues } from "./table-values.ts";
 
+/** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
 const ABORTED = "aborted by the program";
 

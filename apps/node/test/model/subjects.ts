@@ -1,5 +1,4 @@
 /** The stores and entry points that the model test runs on. */
-import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -7,6 +6,7 @@ import { Khonsu, type Watch } from "@khonsu/core";
 import { concatWidening, encodeBatches } from "@khonsu/core/values";
 import type { SqlStore } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
+import { SharedKhonsu } from "@khonsu/threads";
 import { connectCluster } from "@khonsu/transport-connect";
 import { type RecordBatch, Table, tableFromIPC } from "apache-arrow";
 import { all, toFlightData, toTable } from "../../../../packages/flight/test/flight-data.ts";
@@ -59,9 +59,37 @@ export async function onDisk(): Promise<Subject> {
   return subject;
 }
 
+/**
+ * Two replicas of a shared store on disk. They take turns, so each has to replay the commits of the other. A
+ * restart closes both.
+ */
+export async function sharedStore(): Promise<Subject> {
+  const directory = new TemporaryDirectory("khonsu-model-");
+  const open = async () => {
+    const owner = await SharedKhonsu.open({ storage: await LevelStorage.open(directory.path) });
+    return [await SharedKhonsu.join(owner.handle), owner];
+  };
+  let replicas = await open();
+  let turn = 0;
+  const close = async () => {
+    for (const replica of replicas) await replica.close();
+  };
+  return {
+    get store() {
+      return replicas[(turn++ % 3) % 2]!;
+    },
+    settle,
+    async restart() {
+      await close();
+      replicas = await open();
+    },
+    close: () => close().finally(() => directory[Symbol.dispose]()),
+  };
+}
+
 /** A restart crashes a node, and splits or merges the shard of the tables. */
 export async function simulatedCluster(seed: number): Promise<Subject> {
-  const cluster = await TestCluster.open({ seed, nodes: 3, shards: 2, restores: 0.05 });
+  const cluster = await TestCluster.open({ seed, nodes: 3, shards: 2, restores: 0.05, delimiter: "/" });
   const { runtime } = cluster;
   let restarts = seed;
   const subject = {
@@ -89,7 +117,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
     },
     async close() {
       cluster.close();
-      assert.deepEqual(cluster.problems, []);
+      for (const { error } of cluster.problems) throw error;
     },
   };
   return subject;
@@ -99,7 +127,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
  * A client of one node. With `hasOutside`, tables are also written and read by Flight and the command line.
  */
 export async function oneNode(hasOutside: boolean): Promise<Subject> {
-  const cluster = await LocalCluster.open(1, CALM);
+  const cluster = await LocalCluster.open(1, { ...CALM, placement: { shards: 2, delimiter: "/" } });
   const directory = new TemporaryDirectory("khonsu-model-");
   const [address, file] = [cluster.node(1).address, join(directory.path, "rows.arrows")];
   const connect = () => connectCluster({ addresses: [address] });
