@@ -17,6 +17,19 @@ export interface RowsChange {
   readonly put: Uint8Array | undefined;
   /** The keys of the deleted rows, in a batch with the key column. Undefined: none. */
   readonly deleted: Uint8Array | undefined;
+  /** Only in chunks, if the shard has completed `put` with columns of the table. */
+  readonly origin?: Origin | undefined;
+}
+
+/**
+ * Replicas may encode the rows that they take from a table in different bytes. These numbers are equal on all
+ * of them, and count in place of the hash and the length of such a chunk (TX-41).
+ */
+export interface Origin {
+  /** The hash of the rows as the client sent them. */
+  readonly hash: number;
+  /** The logical size of the completed rows in bytes. */
+  readonly size: number;
 }
 
 /**

@@ -35,8 +35,16 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { violated } from "../errors.ts";
-import { changedRows, decodeRows, keysOfChange, type RowsChange } from "./rows-change.ts";
-import { changeChunk, definitionChunk, mergeChunk, readTableChunk, tableChunk } from "./table-chunks.ts";
+import { changedRows, decodeRows, keysOfChange, type Origin, type RowsChange } from "./rows-change.ts";
+import {
+  changeChunk,
+  changesBytesOf,
+  definitionChunk,
+  hashWith,
+  mergeChunk,
+  readTableChunk,
+  tableChunk,
+} from "./table-chunks.ts";
 import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
 import { partsByRows, partsBySize } from "./tables/table-parts.ts";
 import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
@@ -130,11 +138,11 @@ export class ShardValue {
     this.isTable = chunk !== undefined || before?.isTable === true;
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
     this.byteLength = (before?.byteLength ?? 0) + last.length;
-    this.hash = chunk?.kind === "table" ? chunk.hash : xxHash32(last, before?.hash);
+    this.hash = hashWith(before?.hash, last, chunk);
     this.keyColumn = (chunk?.kind === "merge" ? undefined : chunk?.keyColumn) ?? before?.keyColumn;
     this.definition =
       chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : before?.definition;
-    this.#changesBytes = chunk === undefined || chunk.kind === "table" ? 0 : last.length;
+    this.#changesBytes = changesBytesOf(last, chunk);
     this.#columnsBytes = chunk === undefined ? last.length : chunk.kind === "table" ? chunk.size : 0;
     if (before === undefined) return;
     this.#changesBytes += before.#changesBytes;
@@ -196,6 +204,7 @@ export class ShardValue {
     by: MergeBy | undefined,
     key: string,
     rules: RowRules = { version: ROWS_VERSION },
+    origin?: Origin,
   ): ShardValue {
     const added = aboutRows(() => decodeRows(rows));
     if (base === undefined) {
@@ -213,9 +222,10 @@ export class ShardValue {
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
     const released = base.#releasedBy(rules)?.put(before, batch, column);
     assertReleasedAccepts(released, batch, rules, key);
-    if (column === undefined || isAppended) return new ShardValue(base, rows, after).#following(released);
+    if (column === undefined || (isAppended && origin === undefined))
+      return new ShardValue(base, rows, after).#following(released);
     if (rules.version >= WIDENING_VERSION) {
-      const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined });
+      const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined, origin });
       return new ShardValue(base.#withoutManyChanges(rules), chunk, after);
     }
     if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), rules, released);
@@ -576,10 +586,10 @@ function keysIn(changes: readonly RowsChange[] | undefined): ReadonlySet<KeyValu
 }
 
 function hashOf(chunks: readonly Uint8Array[], start: number | undefined): number | undefined {
-  return chunks.reduce<number | undefined>((before, chunk) => {
-    const read = readTableChunk(chunk);
-    return read?.kind === "table" ? read.hash : xxHash32(chunk, before);
-  }, start);
+  return chunks.reduce<number | undefined>(
+    (before, chunk) => hashWith(before, chunk, readTableChunk(chunk)),
+    start,
+  );
 }
 
 /** The key column to merge by. A default column counts only if both sides have it. */

@@ -8,9 +8,10 @@
  * - A table has rows of the chunks whose place it took, and their hash. Replicas may write its rows in
  *   different bytes, so the hash cannot be computed from them. A large table has several such chunks.
  */
-import { bytes, type Codec, fixed32, optional, presentBytes, record, uint } from "../wire/codec.ts";
+import { xxHash32 } from "@khonsu/core/values";
+import { bytes, type Codec, fixed32, nested, optional, presentBytes, record, uint } from "../wire/codec.ts";
 import { decode, encode, text } from "../wire/fields.ts";
-import type { RowsChange } from "./rows-change.ts";
+import type { Origin, RowsChange } from "./rows-change.ts";
 
 /** All rows of a table, or a part of them. */
 export interface WholeTable {
@@ -38,10 +39,20 @@ const DEFINITION_MARK = Uint8Array.of(0x4b, 0x44, 0x45, 0x46);
 const MERGE_MARK = Uint8Array.of(0x4b, 0x4d, 0x52, 0x47);
 const TABLE_MARK = Uint8Array.of(0x4b, 0x54, 0x41, 0x42);
 
-export const rowsChange: Codec<RowsChange> = record<RowsChange>("a change of rows", {
+const CHANGE_FIELDS = {
   keyColumn: text(1),
   put: optional(presentBytes(2)),
   deleted: optional(presentBytes(3)),
+};
+
+export const rowsChange: Codec<RowsChange> = record<Omit<RowsChange, "origin">>(
+  "a change of rows",
+  CHANGE_FIELDS,
+);
+
+const storedChange: Codec<RowsChange> = record<RowsChange>("a change of rows", {
+  ...CHANGE_FIELDS,
+  origin: optional(nested(4, record<Origin>("an origin", { hash: fixed32(1), size: uint(2) }))),
 });
 
 const table: Codec<WholeTable> = record<WholeTable>("a table", {
@@ -65,11 +76,11 @@ export type TableChunk =
   | ({ readonly kind: "table" } & WholeTable);
 
 export function changeChunk(value: RowsChange): Uint8Array {
-  return encode(rowsChange, value, CHANGE_MARK);
+  return encode(storedChange, value, CHANGE_MARK);
 }
 
 export function mergeChunk(value: RowsChange): Uint8Array {
-  return encode(rowsChange, value, MERGE_MARK);
+  return encode(storedChange, value, MERGE_MARK);
 }
 
 export function definitionChunk(value: DefinitionChunk): Uint8Array {
@@ -88,14 +99,31 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   if (chunk[0] !== CHANGE_MARK[0] || chunk[3] === undefined) return undefined;
   const body = chunk.subarray(CHANGE_MARK.length);
   try {
-    if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(rowsChange, body) };
-    if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(rowsChange, body) };
+    if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(storedChange, body) };
+    if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(storedChange, body) };
     if (hasMark(chunk, DEFINITION_MARK)) return { kind: "definition", ...decode(definition, body) };
     if (hasMark(chunk, TABLE_MARK)) return { kind: "table", ...decode(table, body) };
   } catch {
     return undefined;
   }
   return undefined;
+}
+
+/** The hash of a value that ends with this chunk. @param before that of the chunks before it */
+export function hashWith(
+  before: number | undefined,
+  bytes: Uint8Array,
+  chunk: TableChunk | undefined,
+): number {
+  if (chunk?.kind === "table") return chunk.hash;
+  const origin = chunk?.kind === "definition" ? undefined : chunk?.origin;
+  return xxHash32(origin === undefined ? bytes : new TextEncoder().encode(String(origin.hash)), before);
+}
+
+/** How many bytes of changes the chunk adds to a table. */
+export function changesBytesOf(bytes: Uint8Array, chunk: TableChunk | undefined): number {
+  if (chunk === undefined || chunk.kind === "table") return 0;
+  return (chunk.kind === "definition" ? undefined : chunk.origin?.size) ?? bytes.length;
 }
 
 function hasMark(chunk: Uint8Array, mark: Uint8Array): boolean {

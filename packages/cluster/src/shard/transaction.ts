@@ -45,7 +45,7 @@ export interface MergeStep {
 }
 
 /** Rows of a table that are changed in one way. Their conflicts are resolved row by row. */
-export interface RowsStep extends Omit<RowsChange, "keyColumn"> {
+export interface RowsStep extends Omit<RowsChange, "keyColumn" | "origin"> {
   readonly onConflict: NamedResolution;
   readonly baseline: Baseline;
   /** Whether the transaction has read the rows after it wrote them. */

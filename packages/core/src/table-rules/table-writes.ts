@@ -106,7 +106,7 @@ export function conformRows(
 ): RecordBatch {
   if (keyColumn !== undefined) checkKeyColumn(base, keyColumn, key);
   if (doRowsFit(base.schema, rows.schema)) return rows;
-  if (keyColumn === undefined) return conformBatch(base.schema, rows, key, { isPartial });
+  if (keyColumn === undefined) return conformBatch(declaredSchema(base.schema), rows, key, { isPartial });
   const column = keyColumnIndex(base.schema, keyColumn, key);
   keyColumnIndex(rows.schema, keyColumn, key);
   const replaced = (): Replaced => {

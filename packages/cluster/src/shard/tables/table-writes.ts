@@ -16,9 +16,17 @@ import {
   mergeRows,
   tableBy,
 } from "@khonsu/core/tables";
-import { concatWidening, encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+import {
+  concatWidening,
+  encodeBatches,
+  type Rows,
+  rangesOfSize,
+  toBatch,
+  withUsedValues,
+  xxHash32,
+} from "@khonsu/core/values";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
-import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
+import { changedRows, decodeRows, type Origin, type RowsChange } from "../rows-change.ts";
 import { aboutRows, type RowRules, ShardValue } from "../shard-value.ts";
 import { type MergeBy, type MergeStep, type RowsStep, TABLES_VERSION, type Write } from "../transaction.ts";
 
@@ -96,6 +104,7 @@ export function withRows(
   const isDeclared = base.definition !== undefined;
   const keyColumn = by?.isRequired === true ? by.keyColumn : undefined;
   const rows = fitting(base, bytes, keyColumn, key, rules, { isPartial });
+  const origin = rows === bytes || keyColumn === undefined ? undefined : originOf([bytes], rows);
   if (isDeclared && isOnlyStep) {
     const batch = aboutRows(() => changedRows(rows));
     if (batch.numRows > 0 && batch.numRows <= ROWS_BY_KEY_MAX) {
@@ -103,13 +112,13 @@ export function withRows(
       if (keyColumn === undefined) aboutRows(() => mergeRows(base.decode(), batch, undefined, key));
       return ShardValue.change(
         base,
-        [{ keyColumn: base.keyColumn!, put: rows, deleted: undefined }],
+        [{ keyColumn: base.keyColumn!, put: rows, deleted: undefined, origin }],
         key,
         rules,
       )!;
     }
   }
-  const value = ShardValue.merge(base, rows, by, key, rules);
+  const value = ShardValue.merge(base, rows, by, key, rules, origin);
   // Rows that an earlier feature version has voted for are not refused later (TX-40).
   if (by === undefined && rules.isVote === true && !isDeclared && base.keyColumn !== undefined) {
     aboutRows(() => tableBy(value.decode(), base.keyColumn!, key).assertUniqueKeys(key));
@@ -134,9 +143,22 @@ export function fittingChanges(
     return changesOf(key, given, dropped);
   const isDefault = mergeBy?.isRequired === false && given.steps.every(({ isPartial }) => isPartial !== true);
   const keyColumn = isDefault && rules.knowsTables ? keyOf(base, given.keyColumn) : given.keyColumn;
-  const fit = (put: Uint8Array, step: RowsStep) => fitting(base, put, keyColumn, key, rules, step);
-  const changes = changesOf(key, { ...given, keyColumn }, dropped, fit);
-  if (base.definition === undefined) return changes;
+  const sent = new Map<Uint8Array | undefined, Uint8Array>();
+  const changes = changesOf(key, { ...given, keyColumn }, dropped, (put, step) => {
+    const rows = fitting(base, put, keyColumn, key, rules, step);
+    sent.set(rows, put);
+    return rows;
+  });
+  const originIn = (parts: readonly Uint8Array[], rows: Uint8Array) =>
+    parts.every((part) => sent.get(part) === part)
+      ? undefined
+      : originOf(
+          parts.map((part) => sent.get(part)!),
+          rows,
+        );
+  if (base.definition === undefined) {
+    return changes.map((change) => ({ ...change, origin: change.put && originIn([change.put], change.put) }));
+  }
   aboutRows(() => checkKeyColumn(base.decode(), keyColumn, key));
   const puts = changes.flatMap(({ put }) => put ?? []);
   const put =
@@ -144,7 +166,20 @@ export function fittingChanges(
   const deletions = changes.flatMap(({ deleted }) =>
     deleted === undefined ? [] : { keyColumn, put: undefined, deleted },
   );
-  return put === undefined ? deletions : [...deletions, { keyColumn, put, deleted: undefined }];
+  return put === undefined
+    ? deletions
+    : [...deletions, { keyColumn, put, deleted: undefined, origin: originIn(puts, put) }];
+}
+
+function originOf(sent: readonly Uint8Array[], completed: Uint8Array): Origin {
+  const ranges = rangesOfSize(changedRows(completed), Number.MAX_SAFE_INTEGER);
+  return {
+    hash: sent.reduce((hash, bytes) => xxHash32(bytes, hash), 0),
+    size: ranges.reduce(
+      (sum, { bytes }) => sum + bytes,
+      sent.reduce((sum, { length }) => sum + length, 0),
+    ),
+  };
 }
 
 /** The same bytes if the rows fit as they are. */
@@ -169,7 +204,7 @@ function fitting(
       isDeclared || isPartial === true,
       () => isNew === true,
     );
-    return conformed === rows ? bytes : encodeBatches([conformed]);
+    return conformed === rows ? bytes : encodeBatches([withUsedValues(conformed, { keepsOrdered: true })]);
   });
 }
 
