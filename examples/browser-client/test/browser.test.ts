@@ -3,27 +3,25 @@
  * no vote is lost when both vote at the same time. Both go on when the node that served a page is gone.
  */
 /// <reference lib="dom" />
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { type RunningNode, startNode } from "@khonsu/node";
-import chromium from "@sparticuz/chromium";
-import puppeteer, { type Browser, type Page } from "puppeteer-core";
+import type { Browser, Page } from "puppeteer-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { launchBrowser } from "../../../tools/properties/src/browser.ts";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { boardPage } from "../src/board-page.ts";
 
 let browser: Browser | undefined;
-let reason = "";
+let reason: string | undefined;
 let nodes: RunningNode[] = [];
 let directory: string;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "khonsu-board-"));
-  browser = await launch();
+  ({ browser, reason } = await launchBrowser());
   if (browser !== undefined) nodes = await startNodes();
 });
 afterAll(async () => {
@@ -31,47 +29,6 @@ afterAll(async () => {
   await Promise.all(nodes.map((node) => node.stop()));
   await rm(directory, { recursive: true });
 });
-
-/**
- * Chromium unpacks itself into the directory for temporary files. Another package's tests may unpack it there
- * at the same time, so this test uses a directory of its own.
- */
-async function unpacked(): Promise<string> {
-  const before = process.env.TMPDIR;
-  const own = fileURLToPath(new URL("../node_modules/.cache/chromium", import.meta.url));
-  await mkdir(own, { recursive: true });
-  process.env.TMPDIR = own;
-  try {
-    return await chromium.executablePath();
-  } finally {
-    if (before === undefined) delete process.env.TMPDIR;
-    else process.env.TMPDIR = before;
-  }
-}
-
-/** `KHONSU_CHROMIUM` names a Chromium to use in place of the package's. */
-async function launch(): Promise<Browser | undefined> {
-  try {
-    const executablePath = process.env.KHONSU_CHROMIUM ?? (await unpacked());
-    return await launchAt(executablePath);
-  } catch (error) {
-    const why = error instanceof Error ? error.message.split("\n")[0] : String(error);
-    reason = `no headless Chromium runs here (${why}); name one in KHONSU_CHROMIUM`;
-    process.stderr.write(`The page is not tested: ${reason}\n`);
-    return undefined;
-  }
-}
-
-/** The system may refuse to run a program that was unpacked a moment ago, because its file is still busy. */
-async function launchAt(executablePath: string, attempts = 5): Promise<Browser> {
-  try {
-    return await puppeteer.launch({ executablePath, args: chromium.args, headless: "shell" });
-  } catch (error) {
-    if (attempts === 1) throw error;
-    await setTimeout(500);
-    return launchAt(executablePath, attempts - 1);
-  }
-}
 
 async function startNodes(): Promise<RunningNode[]> {
   const ports = await Promise.all([1, 2, 3].map(freePort));

@@ -4,6 +4,7 @@
  * each batch. Batches with dictionaries are whole streams, which contain their dictionaries. apache-arrow
  * numbers dictionaries differently in each process, so their schemas could not be shared anyway.
  */
+
 import { batchForIpc } from "@khonsu/core";
 import { decodeStream, type EncodedBatch, encodeFlatBatch, nameFields } from "@khonsu/core/values";
 import {
@@ -14,6 +15,7 @@ import {
   RecordBatchStreamWriter,
   type Schema,
 } from "apache-arrow";
+import { Buffer } from "./buffer.ts";
 
 /** Collects the messages of apache-arrow's writer. */
 class MessageWriter extends RecordBatchStreamWriter {

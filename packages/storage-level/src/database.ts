@@ -1,12 +1,7 @@
 /**
  * The ordered key-value store under the storage. `LevelDatabase` asks for as little of `abstract-level` as
- * the storage uses, so that tests can pass a failing or an in-memory database; `plain` makes one of a LevelDB
- * on disk.
+ * the storage uses, so that tests can pass a failing or an in-memory database.
  */
-import { open, readdir } from "node:fs/promises";
-import { join } from "node:path";
-import type { ClassicLevel } from "classic-level";
-import { bytesOf } from "./journal/journal-record.ts";
 import type { Operation } from "./write-batch.ts";
 
 /**
@@ -48,83 +43,4 @@ export function withBinaryEncodings(database: LevelDatabase): LevelDatabase {
     iterator: (options) => database.iterator({ ...options, ...BINARY }),
     close: () => database.close(),
   };
-}
-
-export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
-
-/** How many bytes an iterator reads ahead while it goes through the whole database. */
-const READ_AHEAD_BYTES = 2 ** 20;
-
-/**
- * Larger batches are not chained: LevelDB frees its copy of a chained batch only when the garbage collector
- * runs.
- */
-const CHAINED_BYTES_MAX = 2 ** 18;
-
-/** A LevelDB without a journal. */
-export function plain(level: OpenLevel, pristine: boolean): LevelDatabase {
-  return {
-    pristine,
-    batch: async (operations, options) => {
-      if (bytesOf(operations) > CHAINED_BYTES_MAX) await level.batch(operations, options);
-      else await chained(level, operations).write(options);
-      if (options.sync) await flushDrive(level);
-    },
-    getMany: (keys) => level.getMany(keys),
-    iterator: (options) => level.iterator({ ...options, highWaterMarkBytes: READ_AHEAD_BYTES }),
-    close: () => level.close(),
-  };
-}
-
-/** A key after those of all records. */
-const BEHIND_ALL = Uint8Array.of(0xff);
-
-/** LevelDB may still be deleting an old log when the first attempt ends. */
-const FLUSHES_MAX = 3;
-
-/** Resolves once everything that was written to `level` is in its tables on the disk. */
-export async function flush(level: OpenLevel): Promise<void> {
-  const before = await logsOf(level);
-  for (let attempt = 0; attempt < FLUSHES_MAX; attempt++) {
-    // Compacting any range first writes the table in memory to the disk. It reports no failure, but after
-    // most of them the next write fails.
-    await level.compactRange(BEHIND_ALL, BEHIND_ALL);
-    await level.batch().del(BEHIND_ALL).write();
-    // No write fails after LevelDB could not begin its next log. But it deletes a log only once all of its
-    // records are in tables.
-    const after = await logsOf(level);
-    if (!before.some((log) => after.includes(log))) return flushDrive(level);
-  }
-  throw new Error("LevelDB could not begin its next log, so its last records are not in its tables");
-}
-
-/**
- * On macOS, LevelDB's sync only brings data to the drive, which may still lose it. A sync by Node of any file
- * there makes the drive write everything that it has (F_FULLFSYNC). Other systems do so at each sync.
- */
-async function flushDrive({ location }: OpenLevel): Promise<void> {
-  if (process.platform !== "darwin") return;
-  const file = await open(join(location, "CURRENT"), "r");
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-async function logsOf({ location }: OpenLevel): Promise<string[]> {
-  return (await readdir(location)).filter((name) => name.endsWith(".log"));
-}
-
-/**
- * Passes operations one by one. An array would be slower: the native code reads each property of each of its
- * objects.
- */
-function chained(level: OpenLevel, operations: readonly Operation[]) {
-  const batch = level.batch();
-  for (const operation of operations) {
-    if (operation.type === "put") batch.put(operation.key, operation.value);
-    else batch.del(operation.key);
-  }
-  return batch;
 }

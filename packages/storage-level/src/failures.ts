@@ -37,3 +37,12 @@ export function readFailure(error: unknown): KhonsuError {
 export function codeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
+
+/** The caller's signal has ended the wait for the lock of a database. */
+export function waitAborted(location: string, cause: unknown): KhonsuError {
+  return new KhonsuError("KHONSU_ABORTED", `The wait for ${location} was aborted by its signal`, { cause });
+}
+
+export function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+}

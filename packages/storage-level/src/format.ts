@@ -2,6 +2,7 @@
  * The format record: the kind of the database, and the version of its layout (SF-1). It is the first record
  * in the order of keys. A database that has records but not this one is no database of Khonsu.
  */
+import { Buffer } from "./buffer.ts";
 import { corrupt, unknownFormat } from "./failures.ts";
 import { FORMAT_KEY } from "./key-codec.ts";
 import { SCHEMA_HEADER_BYTES, seal, unseal } from "./record.ts";

@@ -5,11 +5,9 @@
  */
 import { statfsSync } from "node:fs";
 import { KhonsuError } from "@khonsu/core";
+import { mebibytes } from "./failures.ts";
+import { RESERVE_BYTES, RESERVE_SHARE } from "./options.ts";
 
-/** What is left free for LevelDB: its two logs, the journal, and the tables that a compaction writes. */
-export const RESERVE_BYTES = 64 * 2 ** 20;
-/** Of a small disk, at most this share is left free. */
-const RESERVE_SHARE = 1 / 4;
 /** Other programs may fill the disk, so it is looked at again after this time, in milliseconds. */
 const AGE_MAX_MS = 1000;
 
@@ -71,8 +69,4 @@ export class FreeSpace {
     this.#isFull = free < needed;
     this.#message = `Cannot add data: the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} stay free so that it can be read. Nothing was changed. Free some space, and write again`;
   }
-}
-
-function mebibytes(bytes: number): string {
-  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }

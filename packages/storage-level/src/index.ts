@@ -1,12 +1,14 @@
 /**
  * `@khonsu/storage-level`: durable storage on LevelDB.
  *
- * Start at `level-storage.ts`, which stores the commits of an embedded store. It stores the rows of each key
- * in one or more records, its segments. The folder `journal/` syncs each write to a journal before LevelDB
- * gets it. The folder `acceptor/` stores the consensus logs of a cluster's node.
+ * Start at `database-storage.ts`, which stores the commits of an embedded store. It stores the rows of each
+ * key in one or more records, its segments. The folder `journal/` syncs each write to a journal before
+ * LevelDB gets it. The folder `acceptor/` stores the consensus logs of a cluster's node. Bundlers for
+ * browsers get `browser/index.ts` instead of this file.
  */
 export type { LevelDatabase } from "./database.ts";
 export { type DiskSize, FreeSpace, type FreeSpaceOptions } from "./free-space.ts";
 export { makeDirectory, syncDirectory } from "./journal/durable-file.ts";
-export { LevelStorage, type LevelStorageOptions, type OpenedStorageOptions } from "./level-storage.ts";
+export { LevelStorage } from "./level-storage.ts";
+export type { LevelStorageOptions, OpenedStorageOptions } from "./options.ts";
 export type { Operation } from "./write-batch.ts";

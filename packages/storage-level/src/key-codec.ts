@@ -4,6 +4,7 @@
  * one. The segments of a key are next to each other and in order, and the keys are in the order of their code
  * points (SF-3).
  */
+import { Buffer } from "./buffer.ts";
 
 /** The kinds of records: the first byte of their keys. The check at open reads them in this order. */
 export const TAG = { format: 1, head: 2, schema: 3, segment: 4, table: 5, chunk: 6, row: 7 } as const;

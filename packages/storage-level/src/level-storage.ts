@@ -1,89 +1,21 @@
-/**
- * The `Storage` of a store on LevelDB. Each group of commits is one synced write batch. So after a crash the
- * database contains a prefix of all groups (SF-6). `docs/spec/storage-format.md` describes the records, and
- * the invariants whose numbers begin with SF.
- */
-import type {
-  CommitTimestamp,
-  LoadOptions,
-  LoadProgress,
-  RowsCommitRecord,
-  Storage,
-  StoredEntry,
-} from "@khonsu/core";
-import { KhonsuError } from "@khonsu/core";
-import type { Contents } from "./contents.ts";
-import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
-import { corrupt, failed, readFailure } from "./failures.ts";
-import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
+/** `LevelStorage` in Node: a LevelDB in a directory, with a journal. */
+import { setTimeout } from "node:timers/promises";
+import { isKhonsuError } from "@khonsu/core";
+import type { LevelDatabase } from "./database.ts";
+import { DatabaseStorage } from "./database-storage.ts";
+import { waitAborted } from "./failures.ts";
 import { FreeSpace } from "./free-space.ts";
-import { foldGroup, type KeyChange } from "./group.ts";
-import { loadEntries } from "./load-entries.ts";
 import { openDatabase } from "./open-database.ts";
-import type { Head } from "./record.ts";
-import { SegmentMerger } from "./segment-merger.ts";
-import { verify } from "./verify.ts";
-import { WriteBatch } from "./write-batch.ts";
+import { type LevelStorageOptions, settingsOf } from "./options.ts";
 
-export interface LevelStorageOptions {
-  /** The directory of the database; it is created if there is none. */
-  readonly location: string;
+/** LevelDB cannot wait for its lock, so `open` tries again after this time, in milliseconds. */
+const LOCK_POLL_MS = 100;
+
+export class LevelStorage extends DatabaseStorage {
   /**
-   * Whether a write resolves only once it is on the disk. Default: true. If not, a crash of the machine may
-   * undo the last commits, but each of them wholly. A crash of the process undoes none.
-   */
-  readonly sync?: boolean;
-  /**
-   * How many bytes of the disk stay free, so that the store can be opened and read when the disk is full.
-   * Commits that add data are refused then. Default: 64 MiB, and at most a quarter of the disk.
-   */
-  readonly reserveBytes?: number;
-  /** Called from time to time during the check at open, and once at its end. */
-  readonly onProgress?: (progress: LoadProgress) => void;
-}
-
-/** The options of a storage over any database. */
-export interface OpenedStorageOptions extends Omit<LevelStorageOptions, "location" | "reserveBytes"> {
-  /** The disk of the database. Default: it is never full. */
-  readonly space?: Pick<FreeSpace, "refusal"> | undefined;
-}
-
-/** The number of bytes between two reports of a load's progress. */
-const PROGRESS_BYTES = 2 ** 20;
-
-export class LevelStorage implements Storage {
-  readonly takesRows = true;
-  readonly takesDefinitions = true;
-  readonly #database: LevelDatabase;
-  readonly #contents: Contents;
-  readonly #merger: SegmentMerger;
-  readonly #sync: boolean;
-  readonly #space: OpenedStorageOptions["space"];
-  #timestamp: number;
-  #format: Format;
-  #failure: KhonsuError | undefined;
-  #closed = false;
-
-  private constructor(
-    database: LevelDatabase,
-    contents: Contents,
-    timestamp: number,
-    format: Format,
-    { space, sync = true }: OpenedStorageOptions,
-  ) {
-    this.#database = database;
-    this.#contents = contents;
-    this.#merger = new SegmentMerger(database, contents);
-    this.#timestamp = timestamp;
-    this.#format = format;
-    this.#sync = sync;
-    this.#space = space;
-  }
-
-  /**
-   * Opens the database and checks all of it.
+   * Opens the database and checks all of it. It is LevelDB in Node, and IndexedDB in a browser.
    *
-   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is open already, in this process or another one.
+   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is open already, here or in another process or tab.
    * @throws KhonsuError `KHONSU_STORAGE_FORMAT` if it is no Khonsu store, or has a version that this package
    *   does not read.
    * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if it is damaged. The message names the key or record.
@@ -92,140 +24,21 @@ export class LevelStorage implements Storage {
    * const db = await Khonsu.open({ storage: await LevelStorage.open("./data") });
    */
   static async open(options: string | LevelStorageOptions): Promise<LevelStorage> {
-    const settings = typeof options === "string" ? { location: options } : options;
-    const { location, reserveBytes, sync: journaled = true } = settings;
-    const space = new FreeSpace(location, { reserveBytes });
-    return LevelStorage.over(await openDatabase(location, { journaled }), { ...settings, space });
-  }
-
-  /**
-   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
-   * encodings do not matter. The storage closes the database.
-   */
-  static async over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {
-    const database = withBinaryEncodings(level);
-    const sync = options.sync ?? true;
-    try {
-      const { contents, head, format } = await verify(database, options.onProgress);
-      if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
-      const wanted = formatFor({
-        isJournaled: database.isJournaled === true,
-        hasTables: hasTables(format),
-        hasDefinitions: hasDefinitions(format),
-      });
-      if (format === undefined || !isSame(format, wanted))
-        await declare(database, wanted, head, contents, sync);
-      return new LevelStorage(database, contents, head?.timestamp ?? 0, wanted, options);
-    } catch (error) {
-      await database.close();
-      throw readFailure(error);
-    }
-  }
-
-  async write(commits: readonly RowsCommitRecord[]): Promise<void> {
-    this.#refuseClosed();
-    if (this.#failure !== undefined) throw this.#failure;
-    if (commits.length === 0) return;
-    try {
-      const batch = new WriteBatch();
-      const changes = foldGroup(commits);
-      if (this.#merger.isDue) await this.#mergeDue(changes, batch);
-      this.#apply(commits, changes, batch);
-      await this.#database.batch(batch.operations, { sync: this.#sync });
-    } catch (error) {
-      this.#failure = failed(
-        "Cannot write commits; the storage takes no more until it is opened again",
-        error,
-      );
-      throw this.#failure;
-    }
-  }
-
-  refusal(): KhonsuError | undefined {
-    return this.#space?.refusal();
-  }
-
-  async load(visit: (entry: StoredEntry) => void, options: LoadOptions = {}): Promise<CommitTimestamp> {
-    this.#refuseClosed();
-    const totalBytes = this.#contents.totals.bytes;
-    let keys = 0;
-    let bytes = 0;
-    let told = 0;
-    for await (const entry of loadEntries(this.#database, this.#contents, (count) => (bytes += count))) {
-      visit(entry);
-      keys++;
-      if (bytes - told < PROGRESS_BYTES) continue;
-      told = bytes;
-      options.onProgress?.({ keys, bytes, totalBytes });
-    }
-    options.onProgress?.({ keys, bytes: totalBytes, totalBytes });
-    return this.#timestamp as CommitTimestamp;
-  }
-
-  async close(): Promise<void> {
-    if (this.#closed) return;
-    this.#closed = true;
-    await this.#database.close();
-  }
-
-  async #mergeDue(changes: ReadonlyMap<string, KeyChange>, batch: WriteBatch): Promise<void> {
-    for (const { key, keep, rows, timestamp } of await this.#merger.take(changes))
-      this.#merger.notice(key, this.#contents.replaceFrom(key, keep, [rows], timestamp, batch));
-  }
-
-  #apply(
-    commits: readonly RowsCommitRecord[],
-    changes: ReadonlyMap<string, KeyChange>,
-    batch: WriteBatch,
-  ): void {
-    for (const { timestamp } of commits) {
-      if (timestamp <= this.#timestamp)
-        throw new RangeError(`commit ${timestamp} comes after ${this.#timestamp}`);
-      this.#timestamp = timestamp;
-    }
-    for (const [key, change] of changes) {
-      if (change.kind === "delete") this.#contents.delete(key, batch);
-      else this.#change(key, change, batch);
-    }
-    this.#contents.finish(this.#timestamp as CommitTimestamp, batch);
-  }
-
-  #change(key: string, { kind, chunks, table, timestamp }: KeyChange, batch: WriteBatch): void {
-    const contents = this.#contents;
-    if (kind === "append" && !contents.has(key)) throw new RangeError(`an append to an absent key: ${key}`);
-    if (chunks.length > 0) {
-      if (kind === "put") contents.tables.delete(key, batch);
-      else if (contents.tables.has(key)) throw new RangeError(`an append to a table: ${key}`);
-      const keep = kind === "append" ? contents.segments(key).length : 0;
-      this.#merger.notice(key, contents.replaceFrom(key, keep, chunks, timestamp, batch));
-    }
-    if (table === undefined) return;
-    const isDeclared = table.table.definition !== undefined;
-    if (!(isDeclared ? hasDefinitions(this.#format) : hasTables(this.#format))) {
-      const isJournaled = this.#database.isJournaled === true;
-      this.#format = formatFor({ isJournaled, hasTables: true, hasDefinitions: isDeclared });
-      writeFormat(this.#format, batch);
-    }
-    const inSegments = contents.rowsInSegments(key);
-    const needsSegments = contents.tables.change(key, table, inSegments, timestamp, batch);
-    if (!needsSegments) contents.deleteSegments(key, batch);
-  }
-
-  #refuseClosed(): void {
-    if (this.#closed) throw new KhonsuError("KHONSU_STORE_CLOSED", "Cannot use the storage: it is closed");
+    const settings = settingsOf(options);
+    const space = new FreeSpace(settings.location, { reserveBytes: settings.reserveBytes });
+    return LevelStorage.over(await openWhenFree(settings), { ...settings, space });
   }
 }
 
-/** Writes the format record of a new database, or of one that gets a journal. */
-async function declare(
-  database: LevelDatabase,
-  format: Format,
-  head: Head | undefined,
-  contents: Contents,
-  sync: boolean,
-): Promise<void> {
-  const batch = new WriteBatch();
-  writeFormat(format, batch);
-  if (head === undefined) contents.finish(0 as CommitTimestamp, batch);
-  await database.batch(batch.operations, { sync });
+async function openWhenFree(options: LevelStorageOptions): Promise<LevelDatabase> {
+  const { location, ifLocked, signal, sync: journaled = true } = options;
+  for (;;) {
+    if (signal?.aborted) throw waitAborted(location, signal.reason);
+    try {
+      return await openDatabase(location, { journaled });
+    } catch (error) {
+      if (ifLocked !== "wait" || !isKhonsuError(error, "KHONSU_STORAGE_LOCKED")) throw error;
+    }
+    await setTimeout(LOCK_POLL_MS);
+  }
 }

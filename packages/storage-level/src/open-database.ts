@@ -4,7 +4,7 @@
  */
 import { KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
-import { flush, type LevelDatabase, type OpenLevel, plain } from "./database.ts";
+import type { LevelDatabase } from "./database.ts";
 import { codeOf, corrupt, failed, readFailure } from "./failures.ts";
 import { checkFiles } from "./files.ts";
 import { formatIn, isSame, needsJournal, readableFormats } from "./format.ts";
@@ -13,6 +13,7 @@ import type { JournalLimits } from "./journal/journal.ts";
 import { JournaledDatabase } from "./journal/journaled-database.ts";
 import { readJournal } from "./journal/read-journal.ts";
 import { FORMAT_KEY } from "./key-codec.ts";
+import { flush, type OpenLevel, plain } from "./leveldb.ts";
 
 export interface DatabaseOptions {
   /** Whether batches are first written to a journal, which syncs them faster than LevelDB. Default: false. */

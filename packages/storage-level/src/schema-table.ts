@@ -2,9 +2,11 @@
  * The schemas of the database, each stored once under a number (SF-4). The group that removes the last
  * reference to a schema also deletes its record, so that the database has records only for schemas in use.
  */
+
 import { sameSchema } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { encodeSchema } from "./arrow-messages.ts";
+import { Buffer } from "./buffer.ts";
 import { schemaKey } from "./key-codec.ts";
 import { encodeSchemaRecord, seal } from "./record.ts";
 import type { Totals } from "./totals.ts";

@@ -4,7 +4,9 @@
  * before the check has ended, so it never returns a damaged one. The check also builds the directory that
  * later writes need.
  */
+
 import type { LoadProgress } from "@khonsu/core";
+import { Buffer } from "./buffer.ts";
 import { Contents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted } from "./failures.ts";

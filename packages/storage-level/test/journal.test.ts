@@ -18,12 +18,12 @@ import {
 import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
-import { flush } from "../src/database.ts";
 import { LevelStorage, type Operation } from "../src/index.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
 import { endOfRecord } from "../src/journal/journal-record.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
 import { readJournal } from "../src/journal/read-journal.ts";
+import { flush } from "../src/leveldb.ts";
 import { copyDatabase, memoryDatabase } from "./media.ts";
 
 const COMMITS: CommitRecord[] = [

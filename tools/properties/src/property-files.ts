@@ -42,13 +42,13 @@ export function propertyFiles(root: string): PackageFiles[] {
 
 interface Package {
   readonly directory: string;
-  readonly exports: Readonly<Record<string, string>>;
+  readonly exports: Exports;
 }
 
 interface Manifest {
   readonly name: string;
   /** The exports by subpath. In the workspace each of them is a source file. */
-  readonly exports?: Readonly<Record<string, string>>;
+  readonly exports?: Exports;
 }
 
 /** The source files of the repository, each read once. */
@@ -98,6 +98,8 @@ class Sources {
     if (found === undefined) return undefined;
     const file = found.exports[`.${entry ?? ""}`];
     if (file === undefined) throw new Error(`Cannot find ${specifier}, which ${from} imports`);
-    return join(found.directory, file);
+    return join(found.directory, typeof file === "string" ? file : file.default);
   }
 }
+
+type Exports = Readonly<Record<string, string | { readonly default: string }>>;

@@ -21,7 +21,7 @@ interface Manifest {
   readonly name: string;
   readonly description: string;
   readonly private?: boolean;
-  readonly exports?: Readonly<Record<string, string>>;
+  readonly exports?: Readonly<Record<string, string | { readonly default: string }>>;
 }
 
 /** Users meet the store first, and then what it grows into. */
@@ -39,6 +39,7 @@ export function publishedPackages(root: string): readonly PublishedPackage[] {
       const { description, exports, name } = manifest;
       if (manifest.private || exports === undefined) return [];
       const entryPoints = Object.entries(exports)
+        .map(([path, file]) => [path, typeof file === "string" ? file : file.default] as const)
         .filter(([, file]) => file.endsWith(".ts"))
         .map(([path, file]) => ({ name: `${name}${path.slice(1)}`, file: resolve(folder, file) }));
       return [{ name, description, entryPoints }];

@@ -8,12 +8,12 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, beforeAll, expect, type TestContext, test } from "vitest";
+import { launchBrowser } from "../../../../tools/properties/src/browser.ts";
 import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
 import type { ClusterReport } from "../../src/report/cluster-report.ts";
 import { freePorts } from "../node/free-ports.ts";
-import { launchBrowser } from "./browser.ts";
 import { type PageServer, servePage } from "./page-server.ts";
 import { sampleReport } from "./sample-report.ts";
 

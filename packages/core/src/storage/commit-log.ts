@@ -4,7 +4,7 @@
  * every earlier commit that the transaction may have read. After a storage failure the log acknowledges
  * nothing.
  */
-import { KhonsuError } from "../errors.ts";
+import { isKhonsuError, KhonsuError } from "../errors.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { CommitRecord, RowsCommitRecord, Storage } from "./storage.ts";
 
@@ -116,12 +116,20 @@ export class CommitLog {
   }
 
   #fail(cause: unknown): void {
-    const message = "The storage failed and the store has stopped: what was not acknowledged may be lost";
-    this.#failure = cause instanceof StorageFailure ? cause : new StorageFailure(message, cause);
+    this.#failure = failureOf(cause);
     const groups = [this.#writing, this.#gathering];
     this.#writing = undefined;
     this.#gathering = new Group();
     this.#listener.onFailure(this.#failure);
     for (const group of groups) group?.reject(this.#failure);
   }
+}
+
+function failureOf(cause: unknown): KhonsuError {
+  if (cause instanceof StorageFailure) return cause;
+  // The refused commits are visible already, so the store has to stop for a full storage too.
+  if (isKhonsuError(cause, "KHONSU_STORAGE_FULL"))
+    return new KhonsuError(cause.code, `${cause.message}. The store has stopped: open it again`, { cause });
+  const message = "The storage failed and the store has stopped: what was not acknowledged may be lost";
+  return new StorageFailure(message, cause);
 }

@@ -1,0 +1,25 @@
+/** `LevelStorage` in browsers: the same records as in Node, in IndexedDB and without a journal. */
+import { DatabaseStorage } from "../database-storage.ts";
+import { type LevelStorageOptions, settingsOf } from "../options.ts";
+import { openIndexedDb } from "./indexed-db.ts";
+import { Quota } from "./quota.ts";
+import { acquireLock } from "./web-lock.ts";
+
+export class LevelStorage extends DatabaseStorage {
+  /**
+   * Opens the database with this name, and checks all of it.
+   *
+   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is open already, in this tab or another one;
+   *   `KHONSU_STORAGE_FORMAT`, `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FAILED`, `KHONSU_ABORTED`.
+   * @example
+   * const db = await Khonsu.open({ storage: await LevelStorage.open("app") });
+   */
+  static async open(options: string | LevelStorageOptions): Promise<LevelStorage> {
+    const settings = settingsOf(options);
+    const { location, reserveBytes } = settings;
+    const database = await openIndexedDb(location, await acquireLock(settings));
+    const space = new Quota(location, reserveBytes);
+    await space.measure();
+    return LevelStorage.over(database, { ...settings, space });
+  }
+}

@@ -1,0 +1,30 @@
+/** The browser APIs that the storage uses. The package is compiled without the types of the DOM. */
+
+export interface BrowserNavigator {
+  /** Only pages of secure origins have these two. */
+  readonly locks?: {
+    request(name: string, options: { signal: AbortSignal }, hold: () => Promise<void>): Promise<void>;
+  };
+  readonly storage?: { estimate?(): Promise<{ readonly usage?: number; readonly quota?: number }> };
+}
+
+export interface IndexedDatabase {
+  transaction(
+    store: string,
+    mode: "readwrite",
+    options: { durability: "strict" | "relaxed" },
+  ): IndexedTransaction;
+}
+
+export interface IndexedTransaction {
+  readonly error: Error | null;
+  oncomplete: (() => void) | null;
+  onabort: (() => void) | null;
+  objectStore(name: string): { put(value: Uint8Array, key: Uint8Array): void; delete(key: Uint8Array): void };
+  commit(): void;
+  abort(): void;
+}
+
+export function browserNavigator(): BrowserNavigator {
+  return (globalThis as { readonly navigator?: BrowserNavigator }).navigator ?? {};
+}

@@ -1,0 +1,181 @@
+/**
+ * The `Storage` of a store on LevelDB or IndexedDB. Each group of commits is one synced write batch. So after
+ * a crash the database contains a prefix of all groups (SF-6). `docs/spec/storage-format.md` describes the
+ * records, and the invariants whose numbers begin with SF.
+ */
+import type { CommitTimestamp, LoadOptions, RowsCommitRecord, Storage, StoredEntry } from "@khonsu/core";
+import { isKhonsuError, KhonsuError } from "@khonsu/core";
+import type { Contents } from "./contents.ts";
+import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
+import { corrupt, failed, readFailure } from "./failures.ts";
+import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
+import { foldGroup, type KeyChange } from "./group.ts";
+import { loadEntries } from "./load-entries.ts";
+import type { OpenedStorageOptions } from "./options.ts";
+import type { Head } from "./record.ts";
+import { SegmentMerger } from "./segment-merger.ts";
+import { verify } from "./verify.ts";
+import { WriteBatch } from "./write-batch.ts";
+
+/** The number of bytes between two reports of a load's progress. */
+const PROGRESS_BYTES = 2 ** 20;
+
+/** The part of `LevelStorage` that is the same in Node and in browsers. */
+export class DatabaseStorage implements Storage {
+  readonly takesRows = true;
+  readonly takesDefinitions = true;
+  readonly #database: LevelDatabase;
+  readonly #contents: Contents;
+  readonly #merger: SegmentMerger;
+  readonly #sync: boolean;
+  readonly #space: OpenedStorageOptions["space"];
+  #timestamp: number;
+  #format: Format;
+  #failure: KhonsuError | undefined;
+  #closed = false;
+
+  protected constructor(
+    database: LevelDatabase,
+    contents: Contents,
+    timestamp: number,
+    format: Format,
+    { space, sync = true }: OpenedStorageOptions,
+  ) {
+    this.#database = database;
+    this.#contents = contents;
+    this.#merger = new SegmentMerger(database, contents);
+    this.#timestamp = timestamp;
+    this.#format = format;
+    this.#sync = sync;
+    this.#space = space;
+  }
+
+  /**
+   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * encodings do not matter. The storage closes the database.
+   */
+  static async over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<DatabaseStorage> {
+    const database = withBinaryEncodings(level);
+    const sync = options.sync ?? true;
+    try {
+      const { contents, head, format } = await verify(database, options.onProgress);
+      if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
+      const wanted = formatFor({
+        isJournaled: database.isJournaled === true,
+        hasTables: hasTables(format),
+        hasDefinitions: hasDefinitions(format),
+      });
+      if (format === undefined || !isSame(format, wanted))
+        await declare(database, wanted, head, contents, sync);
+      return new this(database, contents, head?.timestamp ?? 0, wanted, options);
+    } catch (error) {
+      await database.close();
+      throw readFailure(error);
+    }
+  }
+
+  async write(commits: readonly RowsCommitRecord[]): Promise<void> {
+    this.#refuseClosed();
+    if (this.#failure !== undefined) throw this.#failure;
+    if (commits.length === 0) return;
+    try {
+      const batch = new WriteBatch();
+      const changes = foldGroup(commits);
+      if (this.#merger.isDue) await this.#mergeDue(changes, batch);
+      this.#apply(commits, changes, batch);
+      await this.#database.batch(batch.operations, { sync: this.#sync });
+    } catch (error) {
+      const what = "Cannot write commits; the storage takes no more until it is opened again";
+      this.#failure = isKhonsuError(error, "KHONSU_STORAGE_FULL") ? error : failed(what, error);
+      throw this.#failure;
+    }
+  }
+
+  refusal(): KhonsuError | undefined {
+    return this.#space?.refusal();
+  }
+
+  async load(visit: (entry: StoredEntry) => void, options: LoadOptions = {}): Promise<CommitTimestamp> {
+    this.#refuseClosed();
+    const totalBytes = this.#contents.totals.bytes;
+    let keys = 0;
+    let bytes = 0;
+    let told = 0;
+    for await (const entry of loadEntries(this.#database, this.#contents, (count) => (bytes += count))) {
+      visit(entry);
+      keys++;
+      if (bytes - told < PROGRESS_BYTES) continue;
+      told = bytes;
+      options.onProgress?.({ keys, bytes, totalBytes });
+    }
+    options.onProgress?.({ keys, bytes: totalBytes, totalBytes });
+    return this.#timestamp as CommitTimestamp;
+  }
+
+  async close(): Promise<void> {
+    if (this.#closed) return;
+    this.#closed = true;
+    await this.#database.close();
+  }
+
+  async #mergeDue(changes: ReadonlyMap<string, KeyChange>, batch: WriteBatch): Promise<void> {
+    for (const { key, keep, rows, timestamp } of await this.#merger.take(changes))
+      this.#merger.notice(key, this.#contents.replaceFrom(key, keep, [rows], timestamp, batch));
+  }
+
+  #apply(
+    commits: readonly RowsCommitRecord[],
+    changes: ReadonlyMap<string, KeyChange>,
+    batch: WriteBatch,
+  ): void {
+    for (const { timestamp } of commits) {
+      if (timestamp <= this.#timestamp)
+        throw new RangeError(`commit ${timestamp} comes after ${this.#timestamp}`);
+      this.#timestamp = timestamp;
+    }
+    for (const [key, change] of changes) {
+      if (change.kind === "delete") this.#contents.delete(key, batch);
+      else this.#change(key, change, batch);
+    }
+    this.#contents.finish(this.#timestamp as CommitTimestamp, batch);
+  }
+
+  #change(key: string, { kind, chunks, table, timestamp }: KeyChange, batch: WriteBatch): void {
+    const contents = this.#contents;
+    if (kind === "append" && !contents.has(key)) throw new RangeError(`an append to an absent key: ${key}`);
+    if (chunks.length > 0) {
+      if (kind === "put") contents.tables.delete(key, batch);
+      else if (contents.tables.has(key)) throw new RangeError(`an append to a table: ${key}`);
+      const keep = kind === "append" ? contents.segments(key).length : 0;
+      this.#merger.notice(key, contents.replaceFrom(key, keep, chunks, timestamp, batch));
+    }
+    if (table === undefined) return;
+    const isDeclared = table.table.definition !== undefined;
+    if (!(isDeclared ? hasDefinitions(this.#format) : hasTables(this.#format))) {
+      const isJournaled = this.#database.isJournaled === true;
+      this.#format = formatFor({ isJournaled, hasTables: true, hasDefinitions: isDeclared });
+      writeFormat(this.#format, batch);
+    }
+    const inSegments = contents.rowsInSegments(key);
+    const needsSegments = contents.tables.change(key, table, inSegments, timestamp, batch);
+    if (!needsSegments) contents.deleteSegments(key, batch);
+  }
+
+  #refuseClosed(): void {
+    if (this.#closed) throw new KhonsuError("KHONSU_STORE_CLOSED", "Cannot use the storage: it is closed");
+  }
+}
+
+/** Writes the format record of a new database, or of one that gets a journal. */
+async function declare(
+  database: LevelDatabase,
+  format: Format,
+  head: Head | undefined,
+  contents: Contents,
+  sync: boolean,
+): Promise<void> {
+  const batch = new WriteBatch();
+  writeFormat(format, batch);
+  if (head === undefined) contents.finish(0 as CommitTimestamp, batch);
+  await database.batch(batch.operations, { sync });
+}

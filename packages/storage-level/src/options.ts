@@ -1,0 +1,45 @@
+/** The options of `LevelStorage`, which are the same in Node and in browsers. */
+import { KhonsuError, type LoadProgress } from "@khonsu/core";
+
+export interface LevelStorageOptions {
+  /** The directory of the database, or its name in a browser. It is created if there is none. */
+  readonly location: string;
+  /**
+   * Whether a write resolves only once it is on the disk. Default: true. If not, a crash of the machine may
+   * undo the last commits, but each of them wholly. A crash of the process undoes none.
+   */
+  readonly sync?: boolean;
+  /**
+   * How many bytes of the disk, or of a browser's quota, stay free, so that the store can still be opened and
+   * read. Commits that add data are refused then. Default: 64 MiB, and at most a quarter of the whole.
+   */
+  readonly reserveBytes?: number;
+  /**
+   * What `open` does while another process or tab has the database open: "refuse" fails with
+   * `KHONSU_STORAGE_LOCKED`, and "wait" waits until the other one has closed it. Default: "refuse".
+   */
+  readonly ifLocked?: "refuse" | "wait";
+  /** Ends the wait for the lock with `KHONSU_ABORTED`. */
+  readonly signal?: AbortSignal;
+  /** Called from time to time during the check at open, and once at its end. */
+  readonly onProgress?: (progress: LoadProgress) => void;
+}
+
+/** The options of a storage over any database. */
+export interface OpenedStorageOptions extends Pick<LevelStorageOptions, "sync" | "onProgress"> {
+  /** The disk of the database. Default: it is never full. */
+  readonly space?: { refusal(): KhonsuError | undefined } | undefined;
+}
+
+/** What is left free for LevelDB: its two logs, the journal, and the tables that a compaction writes. */
+export const RESERVE_BYTES = 64 * 2 ** 20;
+/** Of a small disk, at most this share is left free. */
+export const RESERVE_SHARE = 1 / 4;
+
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` */
+export function settingsOf(options: string | LevelStorageOptions): LevelStorageOptions {
+  const settings = typeof options === "string" ? { location: options } : options;
+  const { ifLocked = "refuse" } = settings;
+  if (ifLocked === "refuse" || ifLocked === "wait") return settings;
+  throw new KhonsuError("KHONSU_INVALID_OPTION", `ifLocked must be "refuse" or "wait": ${String(ifLocked)}`);
+}

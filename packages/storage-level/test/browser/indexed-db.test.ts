@@ -1,0 +1,142 @@
+/** `LevelStorage` in a headless Chromium: the storage suite, durability, tabs and the quota. */
+import { join } from "node:path";
+import { Khonsu } from "@khonsu/core";
+import { storageSuite } from "@khonsu/testkit/storage-suite";
+import type { Page } from "puppeteer-core";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { launchBrowser, serveProgram } from "../../../../tools/properties/src/browser.ts";
+import { howMany } from "../../../../tools/properties/src/how-many.ts";
+import { LevelStorage } from "../../src/index.ts";
+import { memoryDatabase } from "../media.ts";
+
+declare const program: typeof import("./page.ts");
+
+const { browser, reason } = await launchBrowser();
+if (browser === undefined) process.stderr.write(`IndexedDB is not tested: ${reason}\n`);
+const served = await serveProgram(join(import.meta.dirname, "page.ts"), {
+  // The suite's assertions come from the port of `node:assert`. The storage must not find these globals.
+  alias: { "node:assert/strict": join(import.meta.dirname, "strict-assert.js") },
+  define: { "process.env": "{}", "process.stderr": "undefined", global: "globalThis" },
+});
+afterAll(async () => {
+  await browser?.close();
+  await served.close();
+});
+
+async function newTab(): Promise<Page> {
+  const page = await browser!.newPage();
+  await page.goto(served.origin);
+  return page;
+}
+
+async function tabWith(location: string, count: number): Promise<Page> {
+  const page = await newTab();
+  onTestFinished(() => (page.isClosed() ? undefined : page.close()));
+  expect(await page.evaluate((location) => program.open({ location }), location)).toBe("ok");
+  await page.evaluate((count) => program.fill(count), count);
+  return page;
+}
+
+describe.skipIf(browser === undefined)("the storage suite on IndexedDB", () => {
+  const histories = howMany(2, 20);
+  let page: Page;
+  beforeAll(async () => {
+    page = await newTab();
+  });
+  storageSuite({
+    test: (name) => test(name, () => page.evaluate((...args) => program.runCase(...args), name, histories)),
+    factory: () => expect.unreachable("the page makes the media"),
+    histories,
+  });
+});
+
+describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
+  test("a commit writes the changed row with strict durability, and survives a reload", async () => {
+    const page = await tabWith("reload", 20_000);
+    const write = await page.evaluate(() =>
+      program.rename(7, "seven").then(() => ({ ...program.writes.at(-1) })),
+    );
+    expect(write).toMatchObject({ durability: "strict", isComplete: true });
+    expect(write.bytes).toBeLessThan(1000);
+    await page.reload();
+    expect(await page.evaluate(() => program.open({ location: "reload" }))).toBe("ok");
+    const names = await page.evaluate(() => program.names());
+    expect([names.length, names[7], names[8]]).toEqual([20_000, "seven", "item 8"]);
+  });
+
+  test("Node reads the records that a browser has written", async () => {
+    const page = await tabWith("records", 3);
+    await page.evaluate(() => program.rename(1, "ü\0"));
+    const records = await page.evaluate(() => program.records("records"));
+    const database = memoryDatabase();
+    const puts = records.map(([key, value]) => ({
+      key: Uint8Array.from(key),
+      value: Uint8Array.from(value),
+    }));
+    await database.batch(
+      puts.map((put) => ({ type: "put", ...put })),
+      { sync: false },
+    );
+    await using db = await Khonsu.open({ storage: await LevelStorage.over(database) });
+    const names = await db.transact((tx) => [...tx.read("items")!.getChild("name")!]);
+    expect(names).toEqual(["item 0", "ü\0", "item 2"]);
+  });
+
+  test("a second tab is refused or waits, and then has every commit of the first", async () => {
+    const [first, second] = [await tabWith("tabs", 1), await newTab()];
+    const [refused, aborted] = await second.evaluate(() =>
+      Promise.all([
+        program.open({ location: "tabs" }),
+        program.open({ location: "tabs", ifLocked: "wait" }, 10),
+      ]),
+    );
+    expect(refused).toMatch(/^KHONSU_STORAGE_LOCKED: .*in use.*ifLocked/);
+    expect(aborted).toMatch(/^KHONSU_ABORTED/);
+    const waiting = second.evaluate(() => program.open({ location: "tabs", ifLocked: "wait" }));
+    expect(await first.evaluate(() => program.rename(1, "first"))).toBe("ok");
+    await first.close();
+    expect(await waiting).toBe("ok");
+    expect(await second.evaluate(() => program.names())).toEqual(["item 0", "first"]);
+    await second.close();
+  });
+
+  test("a tab whose lock was stolen writes nothing more", async () => {
+    const page = await tabWith("stolen", 1);
+    await page.evaluate(() => program.stealLock("stolen"));
+    expect(await page.evaluate(() => program.rename(0, "late"))).toMatch(/^KHONSU_STORAGE_FAILED/);
+    await page.evaluate(() => program.open({ location: "stolen" }));
+    expect(await page.evaluate(() => program.names())).toEqual(["item 0"]);
+  });
+
+  test("near the quota, commits that add data are refused while deletions work", async () => {
+    const page = await tabWith("estimate", 1);
+    const report = (usage: number) =>
+      page.evaluate((usage) => {
+        navigator.storage.estimate = async () => ({ usage, quota: 2 ** 20 });
+      }, usage);
+    await report(2 ** 20 - 1);
+    await page.evaluate(() => program.close().then(() => program.open({ location: "estimate" })));
+    const add = () => page.evaluate(() => program.writeNoise("noise", 800));
+    expect(await add()).toMatch(/^KHONSU_STORAGE_FULL: .*quota of 1.0 MiB/);
+    expect(await page.evaluate(() => program.remove("items"))).toBe("ok");
+    await report(0);
+    await expect.poll(add, { timeout: 30_000 }).toBe("ok");
+  });
+
+  test("a commit beyond the quota is refused, and all acknowledged ones are kept", async () => {
+    // Chromium caches the free space of an origin, so the test needs one that has not written yet.
+    const origin = served.origin.replace("127.0.0.1", "localhost");
+    const page = await browser!.newPage();
+    await page.goto(origin);
+    const session = await page.createCDPSession();
+    await session.send("Storage.overrideQuotaForOrigin", { origin, quotaSize: 2 ** 21 });
+    await page.evaluate(() => program.open({ location: "quota" }));
+    expect(await page.evaluate(() => program.writeNoise("small", 2 ** 10))).toBe("ok");
+    expect(await page.evaluate(() => program.writeNoise("large", 2 ** 22))).toMatch(
+      /^KHONSU_STORAGE_FULL: .*quota/,
+    );
+    await page.evaluate(() => program.close().then(() => program.open({ location: "quota" })));
+    expect(await page.evaluate(() => program.writeNoise("next", 2 ** 10))).toBe("ok");
+    expect(await page.evaluate(() => program.keys())).toEqual(["next", "small"]);
+  });
+});
