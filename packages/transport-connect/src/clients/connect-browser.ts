@@ -7,8 +7,9 @@ import { createConnectTransport } from "@connectrpc/connect-web";
 import { systemRuntime } from "@khonsu/core";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
-import { describeNode, withToken } from "./describe.ts";
+import { authorizationOf, describeNode, withToken } from "./describe.ts";
 import { ExchangeLink } from "./exchange-link.ts";
+import { explainingOrigin } from "./origin-check.ts";
 
 export interface BrowserOptions extends ClientOptions {
   /** Whether to encrypt. Default: like the page itself. */
@@ -18,9 +19,10 @@ export interface BrowserOptions extends ClientOptions {
 }
 
 /**
- * Connects to a cluster from a page. The nodes must allow its origin (`origins` of their configuration).
+ * Connects to a cluster from a page. The nodes must list its origin in their setting `browserOrigins`.
  *
- * @throws as `connectCluster` of the package's main entry does
+ * @throws as `connectCluster` of the package's main entry does; TransportError
+ *   `KHONSU_PERMISSION_DENIED` if the origin is not allowed
  */
 export function connectCluster(options: BrowserOptions): Promise<ClusterClient> {
   const { runtime = systemRuntime } = options;
@@ -28,9 +30,14 @@ export function connectCluster(options: BrowserOptions): Promise<ClusterClient> 
 }
 
 function exchangeOpener({ tls, token, fetch }: BrowserOptions): LinkOpener {
-  const { location } = globalThis as { readonly location?: { readonly protocol: string } };
+  const { location } = globalThis as {
+    readonly location?: { readonly protocol: string; readonly origin?: string };
+  };
   const isEncrypted = tls ?? location?.protocol === "https:";
   const interceptors = withToken(token);
+  // With TLS all tabs share one HTTP/2 connection. A socket would bypass the caller's own `fetch`.
+  const usesSocket = !isEncrypted && fetch === undefined && typeof WebSocket === "function";
+  let hasConnected = false;
   return (runtime, clock) => async (address, signal) => {
     const baseUrl = `${isEncrypted ? "https" : "http"}://${address}`;
     const transport = createConnectTransport({
@@ -40,7 +47,11 @@ function exchangeOpener({ tls, token, fetch }: BrowserOptions): LinkOpener {
       ...(fetch !== undefined && { fetch }),
     });
     const client = createClient(ClientService, transport);
-    const description = await describeNode(client, address, signal, clock);
-    return new ExchangeLink({ address, client, description, runtime, onEnd: () => {} });
+    const describe = () => describeNode(client, address, signal, clock);
+    const check = { baseUrl, origin: location?.origin, fetch, signal, isFinal: !hasConnected };
+    const description = await explainingOrigin(describe, check);
+    hasConnected = true;
+    const socket = usesSocket ? { address, authorization: () => authorizationOf(token) } : undefined;
+    return new ExchangeLink({ address, client, description, runtime, socket, onEnd: () => {} });
   };
 }

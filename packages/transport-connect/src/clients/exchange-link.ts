@@ -1,8 +1,8 @@
 /**
  * A link for browsers, which cannot open bidirectional streams. The questions of one turn of the event loop
- * are one request, and each reply comes as soon as it is ready. A browser has few connections to a node, so
- * all questions that wait for a change share one request. Adding another question sends the waiting ones
- * again in a new request, which does no harm.
+ * are one request, and each reply comes as soon as it is ready. Questions that wait for a change use a
+ * WebSocket if there is one (`wait-socket.ts`). Otherwise they all share one request: adding another
+ * question sends the waiting ones again in a new request, which does no harm.
  */
 import { create } from "@bufbuild/protobuf";
 import type { Client } from "@connectrpc/connect";
@@ -18,12 +18,15 @@ import {
 } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { ClientLink, ClientQuestion } from "./client-link.ts";
 import { linkLost, Questions } from "./questions.ts";
+import { type SocketOptions, WaitSocket } from "./wait-socket.ts";
 
 export interface ExchangeLinkOptions {
   readonly address: string;
   readonly client: Client<typeof ClientService>;
   readonly description: DescribeResponse;
   readonly runtime: Runtime;
+  /** Undefined if waits use requests, as they do over HTTP/2. */
+  readonly socket?: SocketOptions | undefined;
   readonly onEnd: () => void;
 }
 
@@ -44,6 +47,8 @@ export class ExchangeLink implements ClientLink {
   readonly #waits = new Map<number, Sized>();
   #waiting = new AbortController();
   #isAskingAgain = false;
+  /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
+  #socket: WaitSocket | undefined;
   #onBroken: (error: TransportError) => void = () => {};
 
   constructor(options: ExchangeLinkOptions) {
@@ -57,6 +62,18 @@ export class ExchangeLink implements ClientLink {
     const send = (number: number, asked: ClientQuestion) =>
       this.#send(toQuestion(number, asked), asked.body.length, asked.isWait);
     this.#questions = new Questions({ address, limits, runtime, send });
+    this.#socket =
+      options.socket &&
+      new WaitSocket(options.socket, runtime, {
+        onReply: (reply) => this.#onReply(reply),
+        onRefused: () => {
+          this.#socket = undefined;
+          this.#askAgain();
+        },
+        onClosed: (cause) => {
+          if (this.#waits.size > 0) this.close(linkLost(address, cause));
+        },
+      });
   }
 
   ask(asked: ClientQuestion, limitMs: number): Promise<Uint8Array> {
@@ -71,6 +88,7 @@ export class ExchangeLink implements ClientLink {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort(reason);
     this.#waiting.abort(reason);
+    this.#socket?.close();
     this.#questions.end(reason);
     this.#onBroken(reason);
     this.#options.onEnd();
@@ -79,7 +97,8 @@ export class ExchangeLink implements ClientLink {
   #send(question: Question, bytes: number, isWait: boolean): void {
     if (isWait) {
       this.#waits.set(question.number, { question, bytes });
-      this.#askAgain();
+      if (this.#socket === undefined) this.#askAgain();
+      else this.#socket.send(question);
       return;
     }
     if (this.#turn.length === 0) {
@@ -131,10 +150,7 @@ export class ExchangeLink implements ClientLink {
       )) {
         if (signal.aborted) return;
         for (const reply of replies) {
-          if (reply.reply.case !== "part") {
-            open.delete(reply.number);
-            this.#waits.delete(reply.number);
-          }
+          if (reply.reply.case !== "part") open.delete(reply.number);
           this.#onReply(reply);
         }
       }
@@ -145,6 +161,7 @@ export class ExchangeLink implements ClientLink {
   }
 
   #onReply({ number, reply }: Reply): void {
+    if (reply.case !== "part") this.#waits.delete(number);
     if (reply.case === "answer") this.#questions.onAnswer(number, reply.value);
     else if (reply.case === "part") this.#questions.onPart(number, reply.value);
     else this.#questions.onFailure(number, reply.value);

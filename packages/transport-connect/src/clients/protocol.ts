@@ -30,3 +30,9 @@ export const PART_BYTES = 256 * 1024;
 
 /** The gRPC method of a session. */
 export const SESSION_PATH = "/khonsu.client.v1.ClientService/Session";
+
+/** The same messages over a WebSocket, without the prefix of gRPC. */
+export const SOCKET_PATH = "/khonsu.client.v1.ClientService/Socket";
+export const SOCKET_PROTOCOL = "khonsu.session.v1";
+/** Browsers cannot set headers of a WebSocket, so a second subprotocol has the authorization, in hex. */
+export const AUTHORIZATION_PROTOCOL = "khonsu.authorization.";

@@ -26,6 +26,7 @@ import { connectionKey, connectionOf, type NodeRequest } from "./connection-info
 import { bodyUntil, timeoutOf } from "./deadline.ts";
 import { messageBytesKey } from "./limits.ts";
 import { StreamRoutes } from "./stream-routes.ts";
+import { type Upgrades, webSocketUpgrades } from "./web-sockets.ts";
 
 export type NodeResponse = ServerResponse | Http2ServerResponse;
 export type NodeHandler = (request: NodeRequest, response: NodeResponse) => void;
@@ -56,6 +57,7 @@ type Handle = ConnectRouter["handlers"][number];
 
 export interface ConnectHandler {
   readonly handle: NodeHandler;
+  readonly upgrades: Upgrades;
   /** The paths of all calls and streams. */
   readonly paths: readonly string[];
 }
@@ -90,7 +92,8 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
       answer(response, handler === undefined ? 500 : 400, handler === undefined ? "failed" : "bad request");
     }
   };
-  return { handle, paths: [...new Set([...handlers.keys(), ...streams.paths])] };
+  const upgrades = webSocketUpgrades(streams.sockets, options);
+  return { handle, upgrades, paths: [...new Set([...handlers.keys(), ...streams.paths])] };
 }
 
 /** Answers in the protocol of the request, without reading its body. */

@@ -11,6 +11,7 @@ import { answer, type NodeHandler } from "./connect-handler.ts";
 import { Http2Sessions } from "./http2-sessions.ts";
 import type { ServerLimits } from "./limits.ts";
 import { authoritiesOf, secureContextOf, type TlsIdentity } from "./tls.ts";
+import type { Upgrades } from "./web-sockets.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** The time before a silent TCP connection is probed, in milliseconds. */
@@ -29,10 +30,10 @@ export class Listener {
   /** Connections beyond the limit. They are refused in their own protocol. */
   readonly #excess = new Set<string>();
 
-  constructor(handler: NodeHandler, limits: ServerLimits, tls: TlsIdentity | undefined) {
+  constructor(handler: NodeHandler, upgrades: Upgrades, limits: ServerLimits, tls: TlsIdentity | undefined) {
     this.#limits = limits;
     this.sessions = new Http2Sessions(limits);
-    this.#http1 = this.#makeHttp1(handler);
+    this.#http1 = this.#makeHttp1(handler, upgrades);
     this.#http2 = this.#makeHttp2(handler);
     this.server = tls === undefined ? this.#makeCleartext() : this.#makeTls(tls);
     this.server.on("connection", (socket: Socket) => this.#track(socket));
@@ -69,16 +70,25 @@ export class Listener {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #makeHttp1(handler: NodeHandler): Http1Server {
+  #makeHttp1(handler: NodeHandler, upgrades: Upgrades): Http1Server {
     const { headerBytesMax, headerTimeoutMs } = this.#limits;
     const server = createHttp1Server(
-      { maxHeaderSize: headerBytesMax, headersTimeout: headerTimeoutMs, connectionsCheckingInterval: 1000 },
+      {
+        maxHeaderSize: headerBytesMax,
+        headersTimeout: headerTimeoutMs,
+        connectionsCheckingInterval: 1000,
+        IncomingMessage: upgrades.IncomingMessage,
+      },
       (request, response) => {
         if (!this.#excess.has(remoteOf(request.socket))) return handler(request, response);
         response.setHeader("connection", "close");
         answer(response, 503, "too many connections");
       },
     );
+    server.on("upgrade", (request, socket, head) => {
+      if (this.#excess.has(remoteOf(request.socket))) socket.destroy();
+      else upgrades.serve(request, socket, head);
+    });
     // The HTTP/1.1 server never listens itself. This event starts its timeouts for headers.
     server.emit("listening");
     return server;

@@ -77,7 +77,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const { messageBytesMax } = limits;
   const shutdownSignal = shutdown.signal;
   const { screen = () => undefined } = options;
-  const { handle, paths } = connectHandler({
+  const { handle, upgrades, paths } = connectHandler({
     routes,
     http,
     screen,
@@ -85,7 +85,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     shutdownSignal,
     onFailure,
   });
-  const listener = new Listener(handle, limits, tls);
+  const listener = new Listener(handle, upgrades, limits, tls);
   const address = await listen(listener, host, port);
 
   let stopped: Promise<void> | undefined;

@@ -4,7 +4,9 @@
  * These routes are for the few streams that carry most messages. All other calls are services of Connect's
  * router.
  */
+import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
+import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ConnectionInfo } from "./connection-info.ts";
 
 /** A call that is served without Connect. */
@@ -18,7 +20,27 @@ export interface StreamCall {
 
 export type StreamHandler = (call: StreamCall) => void;
 
+/** The server's side of a stream of messages, over gRPC or a WebSocket. */
+export interface MessageStream extends PeerStream {
+  pause(): void;
+  resume(): void;
+}
+
+/**
+ * Checks the request for a WebSocket, and returns the function that serves it.
+ *
+ * @throws TransportError to refuse the request
+ * @internal
+ */
+export type SocketHandler = (request: IncomingMessage) => (stream: MessageStream) => void;
+
 export class StreamRoutes {
+  /**
+   * The WebSockets by path. Only HTTP/1.1 has them.
+   *
+   * @internal
+   */
+  readonly sockets = new Map<string, SocketHandler>();
   readonly #handlers = new Map<string, StreamHandler>();
 
   /**

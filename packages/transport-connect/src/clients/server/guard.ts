@@ -2,6 +2,7 @@
  * CL-6: checks every request of a client. A client without a valid token is refused before the body of its
  * request is read. Web pages may call only from allowed origins (CORS).
  */
+import type { IncomingHttpHeaders } from "node:http";
 import { type ConnectRouter, cors } from "@connectrpc/connect";
 import type {
   UniversalHandler,
@@ -120,6 +121,17 @@ async function* checkedBody(
     }
     yield chunk;
   }
+}
+
+/**
+ * CORS does not apply to WebSockets, so the node itself refuses pages of other origins.
+ *
+ * @throws TransportError `KHONSU_PERMISSION_DENIED`
+ */
+export function checkSocketOrigin({ host, origin }: IncomingHttpHeaders, origins: readonly string[]): void {
+  if (origin === undefined || origins.includes("*") || origins.includes(origin)) return;
+  if (URL.canParse(origin) && new URL(origin).host === host?.toLowerCase()) return;
+  throw new TransportError("KHONSU_PERMISSION_DENIED", "Cannot serve the page: its origin is not allowed");
 }
 
 function allowedOrigin({ header }: UniversalServerRequest, origins: readonly string[]): string | undefined {

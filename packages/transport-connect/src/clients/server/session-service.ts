@@ -1,7 +1,7 @@
 /**
  * `ClientService.Session`, as gRPC without Connect: a stream with the questions of one client, the replies,
  * and the leaders of shards. A client without a valid token is refused before its first message, and the
- * token is checked again with every frame (CL-6).
+ * token is checked again with every frame (CL-6). Browsers get the same stream as a WebSocket (CL-13).
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { HybridClock } from "@khonsu/cluster";
@@ -12,13 +12,14 @@ import { NodeDeparture } from "../../peers/departure.ts";
 import { prefixed } from "../../peers/message-reader.ts";
 import { NOBODY } from "../../peers/peer-stream.ts";
 import { ServerStream } from "../../peers/server-stream.ts";
-import type { StreamRoutes } from "../../server/stream-routes.ts";
-import { FRAME_BYTES, SESSION_PATH } from "../protocol.ts";
+import { connectionOf } from "../../server/connection-info.ts";
+import type { MessageStream, StreamRoutes } from "../../server/stream-routes.ts";
+import { AUTHORIZATION_PROTOCOL, FRAME_BYTES, SESSION_PATH, SOCKET_PATH } from "../protocol.ts";
 import { SendQueue } from "../send-queue.ts";
 import { encodeResponse, type ReplyItem, readRequest } from "../session-codec.ts";
 import { toConnectError } from "./client-error.ts";
 import type { StreamLimits } from "./client-service.ts";
-import { admit, type GuardOptions } from "./guard.ts";
+import { admit, checkSocketOrigin, type GuardOptions } from "./guard.ts";
 import type { LeaderBoard } from "./leader-board.ts";
 import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
 import type { QuestionDesk, Seat } from "./question-desk.ts";
@@ -58,11 +59,25 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
       stream.end(error as TransportError);
     }
   });
+  streams.sockets.set(SOCKET_PATH, (request) => {
+    checkSocketOrigin(request.headers, guard.origins);
+    const authorization = authorizationIn(request.headers["sec-websocket-protocol"]);
+    const admission = admit(guard, connectionOf(request).isClient, authorization);
+    const leave = guard.requests.enter();
+    request.socket.once("close", leave);
+    return (stream) => new Session(stream, admission, options);
+  });
+}
+
+function authorizationIn(protocols = ""): string | undefined {
+  const offered = protocols.split(",").map((protocol) => protocol.trim());
+  const hex = offered.find((protocol) => protocol.startsWith(AUTHORIZATION_PROTOCOL));
+  return hex && Buffer.from(hex.slice(AUTHORIZATION_PROTOCOL.length), "hex").toString();
 }
 
 class Session {
   readonly #options: SessionServiceOptions;
-  readonly #stream: ServerStream;
+  readonly #stream: MessageStream;
   readonly #admission: Admission;
   /** The owner of the token when the last frame arrived. */
   #principal: Principal;
@@ -77,7 +92,7 @@ class Session {
   #isPaused = false;
   #isEnded = false;
 
-  constructor(stream: ServerStream, admission: Admission, options: SessionServiceOptions) {
+  constructor(stream: MessageStream, admission: Admission, options: SessionServiceOptions) {
     const { desk, leaders, limits, runtime } = options;
     this.#options = options;
     this.#stream = stream;

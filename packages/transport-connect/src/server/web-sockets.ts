@@ -1,0 +1,133 @@
+/** Serves the WebSockets of `StreamRoutes` on the HTTP/1.1 server. */
+import { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import type { WebSocket, WebSocketServer } from "ws";
+import { messageOf, TransportError } from "../errors.ts";
+import { PREFIX_BYTES } from "../peers/message-reader.ts";
+import { NOBODY, type StreamHandlers } from "../peers/peer-stream.ts";
+import type { MessageStream, SocketHandler } from "./stream-routes.ts";
+
+export interface Upgrades {
+  /** The class for the server's requests. It lets only those for a WebSocket route count as upgrades. */
+  readonly IncomingMessage: typeof IncomingMessage;
+  serve(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+}
+
+export interface UpgradeOptions {
+  readonly screen: (request: IncomingMessage) => TransportError | undefined;
+  readonly messageBytesMax: number;
+  readonly shutdownSignal: AbortSignal;
+  readonly onFailure: (what: string, error: unknown) => void;
+}
+
+/** `write` reports a full stream from this many unsent bytes on. */
+const BUFFERED_BYTES_MAX = 256 * 1024;
+const STATUS: Readonly<Record<string, string>> = {
+  KHONSU_UNAUTHENTICATED: "401 Unauthorized",
+  KHONSU_PERMISSION_DENIED: "403 Forbidden",
+};
+
+export function webSocketUpgrades(
+  routes: ReadonlyMap<string, SocketHandler>,
+  options: UpgradeOptions,
+): Upgrades {
+  const { screen, messageBytesMax: maxPayload, shutdownSignal, onFailure } = options;
+  let server: Promise<WebSocketServer> | undefined;
+  const serve = async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    const refused = screen(request);
+    if (refused !== undefined) throw refused;
+    const accept = routes.get(request.url!)!(request);
+    // Most nodes never see a browser, so they need not load the library.
+    server ??= import("ws").then(
+      (ws) => new ws.WebSocketServer({ noServer: true, clientTracking: false, maxPayload }),
+    );
+    (await server).handleUpgrade(request, socket, head, (webSocket) => {
+      if (shutdownSignal.aborted) webSocket.terminate();
+      else accept(new SocketStream(webSocket, shutdownSignal));
+    });
+  };
+  return {
+    IncomingMessage: upgradingOnly((request) => routes.has(request.url ?? "")),
+    serve(request, socket, head) {
+      socket.on("error", () => socket.destroy());
+      serve(request, socket, head).catch((error: unknown) => {
+        const isRefusal = error instanceof TransportError;
+        if (!isRefusal) onFailure(`the upgrade of ${request.url}`, error);
+        const status = (isRefusal ? STATUS[error.code] : undefined) ?? "503 Service Unavailable";
+        socket.end(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, () =>
+          socket.destroy(),
+        );
+      });
+    },
+  };
+}
+
+/**
+ * Once a server listens for upgrades, Node passes it every request with that header, such as `Upgrade: h2c`
+ * of `curl --http2`. These must stay ordinary requests. Node 22.12 has no `shouldUpgradeCallback`.
+ */
+function upgradingOnly(isRoute: (request: IncomingMessage) => boolean): typeof IncomingMessage {
+  const asked = Symbol("upgrade");
+  class Request extends IncomingMessage {
+    declare [asked]: boolean;
+
+    get upgrade(): boolean {
+      return this[asked] && isRoute(this);
+    }
+
+    set upgrade(value: boolean) {
+      this[asked] = value;
+    }
+  }
+  return Request;
+}
+
+class SocketStream implements MessageStream {
+  handlers: StreamHandlers = NOBODY;
+  readonly #socket: WebSocket;
+
+  constructor(socket: WebSocket, shutdown: AbortSignal) {
+    this.#socket = socket;
+    const onShutdown = () => socket.terminate();
+    shutdown.addEventListener("abort", onShutdown, { once: true });
+    socket.on("message", (message: Buffer) => {
+      try {
+        this.handlers.onMessage(message);
+      } catch (error) {
+        this.#break(error);
+      }
+    });
+    socket.on("error", (error) => this.#break(error));
+    socket.on("close", () => {
+      shutdown.removeEventListener("abort", onShutdown);
+      this.#break("it was closed");
+    });
+  }
+
+  write(message: Uint8Array): boolean {
+    const socket = this.#socket;
+    const hasRoom = socket.bufferedAmount + message.length < BUFFERED_BYTES_MAX;
+    socket.send(message.subarray(PREFIX_BYTES), () => {
+      if (!hasRoom) this.handlers.onDrain();
+    });
+    return hasRoom;
+  }
+
+  pause(): void {
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#socket.resume();
+  }
+
+  /** The client learns no reason here. It connects again, and that request reports a lasting one. */
+  end(): void {
+    this.#socket.terminate();
+  }
+
+  #break(cause: unknown): void {
+    const message = `The WebSocket broke: ${messageOf(cause)}`;
+    this.handlers.onEnd(new TransportError("KHONSU_PEER_UNREACHABLE", message, { cause }));
+  }
+}
