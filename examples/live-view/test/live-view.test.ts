@@ -2,33 +2,26 @@
 import { Khonsu } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { LiveView, STOCK_PREFIX } from "../src/live-view.ts";
+import { deliver, STOCK_PREFIX, totals } from "../src/stock.ts";
 
-function deliver(db: Khonsu, product: string, pieces: number): Promise<void> {
-  const rows = tableFromArrays({ pieces: Int32Array.of(pieces) });
-  return db.transact((tx) => tx.append(STOCK_PREFIX + product, rows));
-}
-
-test("the view equals what a scan finds, after commits before, during and after its opening", async () => {
+test("the view equals what a scan finds, after commits before and after its start", async () => {
   await using db = await Khonsu.open();
-  await deliver(db, "lamp", 10);
-  const view = await LiveView.open(db);
-  await deliver(db, "chair", 4); // after the snapshot, before the watch begins
-  const last = Promise.withResolvers<number>();
-  const following = last.promise.then((timestamp) => view.follow(() => view.timestamp >= timestamp));
-  await Promise.all([deliver(db, "lamp", -3), deliver(db, "table", 1), deliver(db, "lamp", 2)]);
+  await db.transact(deliver("lamp", 10));
+  await using view = db.live(totals);
+  expect((await view.next()).value).toEqual({ "stock/lamp": 10 });
+  const deliveries = [deliver("chair", 4), deliver("lamp", -3), deliver("table", 1), deliver("lamp", 2)];
+  await Promise.all(deliveries.map((body) => db.transact(body)));
   await db.transact((tx) => tx.delete(`${STOCK_PREFIX}table`));
   await db.transact((tx) => tx.write("order/1", tableFromArrays({ pieces: Int32Array.of(1) })));
-  last.resolve(db.stats().lastCommit - 1);
-  await following;
-  expect(Object.fromEntries(view.totals)).toEqual({ "stock/chair": 4, "stock/lamp": 9 });
+  expect((await view.next()).value).toEqual({ "stock/chair": 4, "stock/lamp": 9 });
 });
 
 test("following ends by the signal", async () => {
   await using db = await Khonsu.open();
-  const view = await LiveView.open(db);
   const controller = new AbortController();
-  const following = view.follow(() => false, controller.signal);
+  const view = db.live(totals, { signal: controller.signal });
+  await view.next();
+  const following = view.next();
   controller.abort();
   await expect(following).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
 });
