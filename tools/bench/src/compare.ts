@@ -36,6 +36,8 @@ export interface Prepared {
    * operations.
    */
   warm?(): Promise<void>;
+  /** Finishes the background work of a call of `run`; this counts in no figure. */
+  settle?(): Promise<void>;
   close?(): Promise<void> | void;
 }
 
@@ -132,6 +134,7 @@ async function measure(
     await prepared.run(operations, own);
     const milliseconds = performance.now() - started;
     if (own.length === before) own.push((milliseconds * 1000) / operations);
+    await prepared.settle?.();
     elapsed += milliseconds;
     done += operations;
   }

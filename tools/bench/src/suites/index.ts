@@ -7,6 +7,7 @@ import { failoverGoals } from "../goals/failover.ts";
 import { filesGoals } from "../goals/files.ts";
 import { flightGoals } from "../goals/flight.ts";
 import type { GoalsOf } from "../goals/goal.ts";
+import { liveGoals } from "../goals/live.ts";
 import { rowsGoals } from "../goals/rows.ts";
 import { sqlGoals } from "../goals/sql.ts";
 import { workloadGoals } from "../goals/workloads.ts";
@@ -22,6 +23,7 @@ import { files } from "./files.ts";
 import { flight } from "./flight.ts";
 import { growth } from "./growth.ts";
 import { hashRing } from "./hash-ring.ts";
+import { live } from "./live.ts";
 import { memory } from "./memory.ts";
 import { paxos } from "./paxos.ts";
 import { paxosDurable } from "./paxos-durable.ts";
@@ -49,6 +51,7 @@ const memoryOverCommits: Measure = async (options) => ({
 export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3, coreGoals),
   rows: suite(rows, 4, 1, rowsGoals),
+  live: suite(live, 1.5, 0.7, liveGoals),
   growth: suite(growth, 3, 0.3, growthGoals),
   memory: suite(memoryOverCommits, 1, 0.1),
   durable: suite(durable, 1, 0.4, durableGoals),
