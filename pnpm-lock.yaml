@@ -104,9 +104,6 @@ importers:
       prom-client:
         specifier: ^15.1.3
         version: 15.1.3
-      react:
-        specifier: '>=18'
-        version: 19.3.1
       read-excel-file:
         specifier: ^9.3.20
         version: 9.3.20
@@ -174,6 +171,9 @@ importers:
       publint:
         specifier: ^0.3.25
         version: 0.3.25
+      react:
+        specifier: ^19.3.1
+        version: 19.3.1
       turbo:
         specifier: ^2.11.11
         version: 2.11.11
@@ -777,6 +777,9 @@ importers:
       esbuild:
         specifier: ^0.28.2
         version: 0.28.2
+      puppeteer-core:
+        specifier: ^25.16.0
+        version: 25.16.0(yauzl@3.4.0)
       selfsigned:
         specifier: ^5.5.0
         version: 5.5.0
@@ -807,6 +810,9 @@ importers:
       '@khonsu/paxos':
         specifier: workspace:^
         version: link:../../packages/paxos
+      '@khonsu/react':
+        specifier: workspace:^
+        version: link:../../packages/react
       '@khonsu/sql':
         specifier: workspace:^
         version: link:../../packages/sql

@@ -1,7 +1,7 @@
 "use client";
 /** The hook that renders the results of a live query. */
 import type { LiveStore } from "@khonsu/core";
-import { type DependencyList, useEffect, useMemo, useRef, useSyncExternalStore } from "react";
+import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import { type LiveState, LiveSubscription, LOADING } from "./live-subscription.ts";
 
 export interface UseLiveOptions {
@@ -27,7 +27,7 @@ export interface UseLiveOptions {
 export function useLive<T, R>(
   db: LiveStore<T> | null | undefined,
   body: (tx: T) => R | Promise<R>,
-  deps: DependencyList = [],
+  deps: readonly unknown[] = [],
   options: UseLiveOptions = {},
 ): LiveState<R> {
   const { interval, keepPrevious = false } = options;

@@ -1,5 +1,5 @@
 /**
- * One tab at a time has a database open (SF-15). A store keeps its data in memory, so a second one would
+ * One tab at a time has a database open (SF-13). A store keeps its data in memory, so a second one would
  * overwrite the commits of the first. The browser releases the lock when its page is closed or crashes.
  */
 import { KhonsuError } from "@khonsu/core";
