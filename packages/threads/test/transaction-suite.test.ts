@@ -1,23 +1,37 @@
-import { MemoryStorage } from "@khonsu/core";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
-import { describe, test } from "vitest";
-import { SharedKhonsu, type SharedOpenOptions } from "../src/index.ts";
+import { afterAll, beforeAll, describe, test } from "vitest";
+import { SharedKhonsu } from "../src/index.ts";
+import { Thread } from "./thread.ts";
 
-// The cases pass closures between their two clients, so both replicas are in this thread.
-describe.each<[string, () => SharedOpenOptions]>([
-  ["two replicas", () => ({})],
-  [
-    "two replicas with a storage and the smallest log",
-    () => ({ storage: new MemoryStorage(), logBytes: 4096 }),
-  ],
-])("%s", (_, options) => {
+// The cases share closures between their two clients, so these are two replicas in this thread.
+function storesOf(first: SharedKhonsu, second: SharedKhonsu, closeOpener?: () => Promise<void>) {
+  const close = async () => void (await Promise.all([first.close(), second.close(), closeOpener?.()]));
+  return { first, second, settle: <T>(promise: Promise<T>) => promise, close };
+}
+
+describe("two replicas", () => {
   transactionSuite({
     test,
     open: async () => {
-      const second = await SharedKhonsu.open({ maxThreads: 2, ...options() });
-      const first = await SharedKhonsu.join(second.handle);
-      const close = async () => void (await Promise.all([first.close(), second.close()]));
-      return { first, second, settle: (promise) => promise, close };
+      const opener = await SharedKhonsu.open({ maxThreads: 2 });
+      return storesOf(await SharedKhonsu.join(opener.handle), opener);
+    },
+  });
+});
+
+describe("two replicas, while another thread owns the storage and competes for a small log", () => {
+  let owner: Thread;
+  beforeAll(() => {
+    owner = new Thread();
+  });
+  afterAll(() => owner.terminate());
+  transactionSuite({
+    test,
+    open: async () => {
+      const handle = await owner.run("open", { maxThreads: 3, logBytes: 4096 }, "memory");
+      const [first, second] = [await SharedKhonsu.join(handle), await SharedKhonsu.join(handle)];
+      await owner.run("contend");
+      return storesOf(first, second, () => owner.run("close"));
     },
   });
 });

@@ -5,6 +5,7 @@
  */
 export { batchOfColumns } from "../arrow/batch-of-columns.ts";
 export { encodeStream } from "../ipc/ipc.ts";
+export { CommitConflict } from "../isolation/commit-conflict.ts";
 export { formatOf } from "../row-codec/row-format.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
 export { checkTransactOptions } from "../store/options.ts";

@@ -94,6 +94,20 @@ export class Ring {
     return Math.floor(slot / ADDRESSES) === this.#lapBefore(this.position);
   }
 
+  /** A position that the log has reached, and that follows all entries which were there at the call. */
+  findEnd(): number {
+    const { slots } = this.#memory;
+    // No entry is a whole lap beyond the horizon.
+    let [low, high] = [this.position, this.#loadHorizon() + this.#slotCount];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const lap = Math.floor(Number(Atomics.load(slots, middle % this.#slotCount)) / ADDRESSES);
+      if (lap === this.#lapBefore(middle)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
   /** Copies an entry of at most `entry.length` words to this member's entry space. */
   stage(words: Int32Array, count: number): void {
     if (this.#free + count + 2 > this.#limit) this.#nextSegment();

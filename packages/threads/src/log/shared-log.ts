@@ -54,6 +54,10 @@ export class SharedLog {
     return this.#ring.position;
   }
 
+  findEnd(): number {
+    return this.#ring.findEnd();
+  }
+
   /** Whether `next` has nothing to return, and no other member needs anything. */
   isQuiet(): boolean {
     const isDue = this.memory.control[Control.attention] !== 0 || this.#ring.position >= this.#nextDrain;
@@ -134,7 +138,7 @@ export class SharedLog {
     return this.#ring.claim();
   }
 
-  /** Call it at the end of the log. */
+  /** Call it after reading entries. */
   tidy(): void {
     const { membership, position } = this;
     if (position >= this.#nextDrain) {

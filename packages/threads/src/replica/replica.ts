@@ -5,6 +5,7 @@
 import { isMainThread } from "node:worker_threads";
 import type { CommitTimestamp, KhonsuError, OpenOptions, Stats, Watch, WatchOptions } from "@khonsu/core";
 import {
+  type CommitConflict,
   type Entry,
   effectsOf,
   evaluate,
@@ -21,10 +22,18 @@ import { Priority } from "../log/priority.ts";
 import { SharedLog } from "../log/shared-log.ts";
 import { Control, OPENER } from "../log/shared-memory.ts";
 import { Wakeups } from "../log/wakeups.ts";
-import { isIndependent, isRowCommit, PASSED_COMMITS_MAX } from "./row-commit.ts";
+import {
+  areOtherRows,
+  checkRoom,
+  conflictWith,
+  failsOnConflict,
+  isRowCommit,
+  PASSED_COMMITS_MAX,
+} from "./row-commit.ts";
 import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
 
 const LOSSES_BEFORE_PRIORITY = 3;
+const CHASED_ENTRIES_MAX = 64;
 /** A request for a checkpoint is repeated after this many polls, and then ever less often. */
 const POLLS_BEFORE_REPEAT = 8;
 
@@ -128,8 +137,8 @@ export class Replica extends ReplicaHost {
 
   #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
     const log = this.#log;
-    for (let losses = 0; ; losses++) {
-      const start = losses < LOSSES_BEFORE_PRIORITY - 1 ? undefined : performance.now();
+    for (let losses = 1; ; losses++) {
+      const start = losses < LOSSES_BEFORE_PRIORITY ? undefined : performance.now();
       this.catchUp();
       if (this.stopped !== undefined) throw this.stopped;
       if (state.active.sequence <= this.#reloadedAfter) throw replicaBehind();
@@ -149,7 +158,7 @@ export class Replica extends ReplicaHost {
     }
   }
 
-  /** Returns whether the commit is in the log. Either way, all commits before it have been replayed. */
+  /** Returns whether the commit is in the log. Either way, all commits that it has read are replayed. */
   #appendRows(state: TransactionState): boolean {
     const log = this.#log;
     writeCommit(log.compose(), state.writes.entries);
@@ -158,23 +167,57 @@ export class Replica extends ReplicaHost {
     if (log.claim()) return true;
     const passed: Entry[][] = [];
     let isAppended = false;
+    let isFarBehind = false;
     try {
-      while (!isAppended && passed.length < PASSED_COMMITS_MAX) {
+      while (!isAppended && !isFarBehind) {
         const next = log.next();
         if (typeof next !== "string") {
           const effects = readCommit(next, this.manager);
           passed.push(effects);
-          if (next.buffers.length > 0 || !isIndependent(effects, state, this.manager)) break;
+          if (next.buffers.length > 0 || !areOtherRows(effects, state, this.manager)) break;
+          isFarBehind = passed.length >= PASSED_COMMITS_MAX;
+          if (isFarBehind && !failsOnConflict(state)) break;
         } else if (next !== "end") break;
         isAppended = log.claim();
+        // Without an open transaction the replay needs no conflict keys.
+        if (isAppended || isFarBehind) this.manager.rollback(state.active);
       }
-      // Without an open transaction the replay needs no conflict keys.
-      if (isAppended) this.manager.rollback(state.active);
       for (const effects of passed) this.replay(evaluate(effects, this.manager));
     } catch (cause) {
       throw this.#fail(cause);
     }
-    return isAppended;
+    if (isAppended || !state.active.isFinished) return isAppended;
+    this.#appendRowsFromFarBehind(state);
+    return true;
+  }
+
+  /**
+   * With conflict keys the replay may be slower than the other writers. So the transaction has given up its
+   * snapshot, and each commit is compared with its rows directly.
+   */
+  #appendRowsFromFarBehind(state: TransactionState): void {
+    const log = this.#log;
+    for (;;) {
+      const next = log.next();
+      if (next === "end") {
+        checkRoom(state, this.manager);
+        if (log.claim()) return;
+        continue;
+      }
+      if (typeof next === "string") {
+        this.#replayLog();
+        throw this.stopped ?? replicaBehind();
+      }
+      let conflict: CommitConflict | undefined;
+      try {
+        const effects = readCommit(next, this.manager);
+        conflict = conflictWith(effects, state);
+        this.replay(evaluate(effects, this.manager));
+      } catch (cause) {
+        throw this.#fail(cause);
+      }
+      if (conflict !== undefined) throw conflict;
+    }
   }
 
   /** Installs this thread's own commit, which is in the log. */
@@ -213,13 +256,18 @@ export class Replica extends ReplicaHost {
     return this.#reloading === undefined;
   }
 
-  /** Returns whether it has reached the end of the log. */
+  /** Returns whether it has replayed all entries that were there at the call. */
   #replayEntries(): boolean {
     const log = this.#log;
     this.#isBusy = true;
     try {
       if (this.#reloading !== undefined && !this.#reload()) return false;
-      for (let next = log.next(); next !== "end"; next = log.next()) {
+      // Writers may append faster than this thread replays, so a long replay stops at a fixed position.
+      let end = Number.POSITIVE_INFINITY;
+      for (let count = 0; log.position < end; count++) {
+        if (count === CHASED_ENTRIES_MAX) end = log.findEnd();
+        const next = log.next();
+        if (next === "end") break;
         if (typeof next !== "string") this.#replayCommit(next);
         else if (next === "final") return this.#end(storeClosed("The store is closed"));
         else if (!this.#reload()) return this.#requestCheckpoint();
@@ -235,8 +283,16 @@ export class Replica extends ReplicaHost {
   }
 
   #appendMarker(kind: "fence" | "final"): boolean {
-    while (this.#replayEntries()) if (this.#log.claimMarker(kind)) return true;
-    return false;
+    try {
+      for (let losses = 1; ; losses++) {
+        const start = performance.now();
+        if (!this.#replayEntries()) return false;
+        if (this.#log.claimMarker(kind)) return true;
+        if (losses >= LOSSES_BEFORE_PRIORITY) this.#priority.take(performance.now() - start);
+      }
+    } finally {
+      this.#priority.release();
+    }
   }
 
   /** TH-7: the members are active before the fence, and the checkpoint is made after it. */

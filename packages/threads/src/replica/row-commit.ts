@@ -3,12 +3,13 @@
  * refuse it unless another commit has touched one of these rows. So it is appended before its rows are
  * merged, and it keeps its entry when it loses a slot to a commit of other rows.
  */
-import type { Entry, Manager, TransactionState } from "@khonsu/core/replication";
-import { RowsOperation } from "@khonsu/core/transactions";
+import { nameOfRow } from "@khonsu/core/isolation";
+import { CommitConflict, type Entry, type Manager, type TransactionState } from "@khonsu/core/replication";
+import { type RowChange, RowsOperation } from "@khonsu/core/transactions";
 import type { Rows } from "@khonsu/core/values";
 import { arePlainRows } from "../codec/rows.ts";
 
-/** How many commits the shortcut passes before the transaction is certified in the ordinary way. */
+/** How many commits the shortcut passes before it replays them. */
 export const PASSED_COMMITS_MAX = 64;
 /** More than the transaction and the commits that it passes can add to a column. */
 const SPARE_BYTES_MIN = 2 ** 26;
@@ -41,21 +42,57 @@ function hasNoKey({ key }: { readonly key: unknown }): boolean {
   return key === null;
 }
 
-/** Whether a commit only changes rows that the transaction has neither read nor written. */
-export function isIndependent(effects: readonly Entry[], state: TransactionState, manager: Manager): boolean {
+/** Whether a commit only changes rows, none of which the transaction has read or written. */
+export function areOtherRows(effects: readonly Entry[], state: TransactionState, manager: Manager): boolean {
   for (let i = 0; i < effects.length; i++) {
-    const { key: name, operation } = effects[i]!;
-    if (!(operation instanceof RowsOperation)) return false;
-    const table = manager.store.find(name)?.value;
-    if (table === undefined || !arePlainRows(operation, table as Rows)) return false;
-    const own = state.entry(name)?.operation as RowsOperation | undefined;
+    const { key, operation } = effects[i]!;
+    const table = manager.store.find(key)?.value;
+    if (!(operation instanceof RowsOperation) || table === undefined) return false;
+    if (!arePlainRows(operation, table as Rows)) return false;
+  }
+  return conflictWith(effects, state) === undefined;
+}
+
+/** Whether every conflict ends the transaction, so that `conflictWith` is all that it needs. */
+export function failsOnConflict({ active, writes }: TransactionState): boolean {
+  const fails = ({ policy }: RowChange) => policy.onConflict === "fail";
+  const isStrict = ({ operation }: Entry) => (operation as RowsOperation).effective().every(fails);
+  return active.level !== "read-committed" && writes.entries.every(isStrict);
+}
+
+/** Any effect on a table other than a change of single rows counts as a change of all its rows. */
+export function conflictWith(effects: readonly Entry[], state: TransactionState): CommitConflict | undefined {
+  const reads = state.active.level === "serializable" ? state.rowReads : [];
+  for (let i = 0; i < effects.length; i++) {
+    const { key: table, operation } = effects[i]!;
+    const own = state.entry(table)?.operation as RowsOperation | undefined;
+    if (!(operation instanceof RowsOperation)) {
+      if (own !== undefined) return writeConflict(table);
+      if (operation.kind !== "ensure" && reads.some((read) => read.table === table)) return staleRead(table);
+      continue;
+    }
     for (const { key } of operation.effective()) {
       if (key === null) continue;
-      if (own?.find(key) !== undefined) return false;
-      for (const { table: read, row } of state.rowReads) {
-        if (read === name && (row === key || Object.is(row, key))) return false;
+      if (own?.find(key) !== undefined) return writeConflict(nameOfRow(table, key));
+      for (const { table: read, row } of reads) {
+        if (read === table && (row === key || Object.is(row, key))) return staleRead(nameOfRow(table, key));
       }
     }
   }
-  return true;
+  return undefined;
+}
+
+/** @throws CommitConflict if a table has come close to its limits, which only the ordinary commit checks */
+export function checkRoom({ writes }: TransactionState, { store }: Manager): void {
+  for (const { key } of writes.entries) {
+    if (!(store.find(key)!.value as Rows).takesAnyRows(SPARE_BYTES_MIN)) throw staleRead(key);
+  }
+}
+
+function writeConflict(key: string): CommitConflict {
+  return new CommitConflict("KHONSU_WRITE_CONFLICT", { kind: "write-write", key });
+}
+
+function staleRead(key: string): CommitConflict {
+  return new CommitConflict("KHONSU_SERIALIZATION_FAILURE", { kind: "read-write", key });
 }
