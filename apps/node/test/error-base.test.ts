@@ -4,6 +4,7 @@ import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import { FileError } from "@khonsu/files";
 import { FlightError } from "@khonsu/flight";
 import { SqlError } from "@khonsu/sql";
+import { ThreadsError } from "@khonsu/threads";
 import { TransportError } from "@khonsu/transport-connect";
 import { expect, test } from "vitest";
 import { NodeError } from "../src/node/config/errors.ts";
@@ -14,6 +15,7 @@ test.each([
   [new FileError("KHONSU_FILE_INVALID", "m"), "FileError", false],
   [new FlightError("KHONSU_FLIGHT_INVALID", "m"), "FlightError", false],
   [new SqlError("KHONSU_SQL_INVALID", "m"), "SqlError", false],
+  [new ThreadsError("KHONSU_COMMIT_TOO_LARGE", "m"), "ThreadsError", false],
   [new TransportError("KHONSU_PEER_TIMEOUT", "m"), "TransportError", true],
   [new NodeError("KHONSU_NODE_NOT_READY", "m"), "NodeError", true],
 ])("error %# is a KhonsuError with name, retryable and conflicts", (error, name, retryable) => {

@@ -10,7 +10,7 @@ import { installNode } from "./nodes.ts";
 import type { Packed } from "./pack-all.ts";
 import { run } from "./run.ts";
 import { seconds } from "./seconds.ts";
-import { runExample, useCommand, useOwnStorage, useSql } from "./use.ts";
+import { runExample, useCommand, useOwnStorage, useSql, useThreads } from "./use.ts";
 
 export async function npm(folder: string, packed: Packed): Promise<void> {
   const place = async (which: "oldest" | "newest" | "tooOld") => ({
@@ -34,6 +34,7 @@ export async function npm(folder: string, packed: Packed): Promise<void> {
   await useSql(newest);
   await runExample(newest, "example.ts");
   await useOwnStorage(newest);
+  await useThreads(newest);
   await assert.rejects(
     run(tooOld, "node", "node_modules/.bin/khonsu"),
     /khonsu: Node \S+ or newer is needed; this is Node 18/,

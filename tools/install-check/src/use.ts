@@ -19,6 +19,12 @@ export async function useOwnStorage(place: Place): Promise<void> {
   assert.equal(report.ok, true);
 }
 
+/** The bundled command opens the store, and its workers join it with the installed packages. */
+export async function useThreads(place: Place): Promise<void> {
+  const demo = ["demo", "--threads", "--rows", "20000", "--seconds", "0.3", "--json"];
+  assert.equal(JSON.parse(await run(place, "npx", "khonsu", ...demo)).ok, true);
+}
+
 /** SQL says which package it needs, and works once that is there. */
 export async function useSql(place: Place): Promise<void> {
   const query = () => run(place, "npx", "khonsu", "sql", "select text from greeting", "--dir", "data");

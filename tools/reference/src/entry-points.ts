@@ -25,7 +25,7 @@ interface Manifest {
 }
 
 /** Users meet the store first, and then what it grows into. */
-const ORDER = ["core", "storage-level", "node", "transport-connect", "cluster", "files"];
+const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   const folders = ["packages", "apps"].flatMap((group) =>

@@ -1,17 +1,19 @@
 /** `khonsu demo`: its options, and the output of its report. */
+import { availableParallelism } from "node:os";
 import { extname } from "node:path";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { FLIGHTS_MAX } from "../demo/options.ts";
 import { CommandError } from "../failure.ts";
 
-/**
- * Two workers a node. Transactions over a network take longer, so more workers would cause more conflicts.
- */
-const CLUSTER_WORKERS = 6;
+/** A commit waits for the network and the disks, so only many transactions in flight fill a cluster. */
+const CLUSTER_WORKERS = 96;
 const EMBEDDED_WORKERS = 16;
+const THREADS_DEFAULT_MAX = 4;
+const THREADS_MAX = 64;
 
 interface DemoFlags {
   readonly embedded?: true;
+  readonly threads?: true;
   readonly dir?: string;
   readonly workers?: number;
   readonly seconds: number;
@@ -27,13 +29,20 @@ export function demoCommand(): Command {
       "Starts three nodes on this machine, loads 200,000 real flights over them, runs serializable transactions through all of\nthem, kills the leader in the middle, starts it again, and checks on every node that nothing was lost.\nWith --embedded it does the like with one store in one process, without a cluster.\nThe exit status is 0 only if every check held.",
     )
     .option("--embedded", "one embedded store instead of a cluster")
+    .addOption(
+      new Option("--threads", "one store in memory that worker threads share (needs Node 24.5)").conflicts([
+        "embedded",
+        "dir",
+        "storage",
+      ]),
+    )
     .option(
       "--dir <path>",
       "with --embedded: keep the store in this directory (default: a temporary one, removed at the end)",
     )
     .option(
       "--workers <count>",
-      `concurrent workers (default: ${CLUSTER_WORKERS}, with --embedded ${EMBEDDED_WORKERS})`,
+      `concurrent workers (default: ${CLUSTER_WORKERS}, with --embedded ${EMBEDDED_WORKERS}, with --threads 2 to ${THREADS_DEFAULT_MAX})`,
       wholeNumber(1, 1024),
     )
     .option("--seconds <seconds>", "how long flights are rescheduled", seconds, 5)
@@ -53,7 +62,8 @@ export function demoCommand(): Command {
 }
 
 async function demo(flags: DemoFlags): Promise<void> {
-  const { ok, text, document } = await (flags.embedded ? embedded(flags) : clustered(flags));
+  const run = flags.embedded ? embedded : flags.threads ? threaded : clustered;
+  const { ok, text, document } = await run(flags);
   process.stdout.write(flags.json ? `${JSON.stringify(document, undefined, 2)}\n` : text());
   if (!ok) process.exitCode = 1;
 }
@@ -82,6 +92,20 @@ async function embedded(flags: DemoFlags): Promise<Shown> {
  */
 function importUnbundled(): Promise<typeof import("../demo/run.ts")> {
   return import(new URL(`../demo/run${extname(import.meta.url)}`, import.meta.url).href);
+}
+
+async function threaded(flags: DemoFlags): Promise<Shown> {
+  const { json, workers = Math.max(2, Math.min(THREADS_DEFAULT_MAX, availableParallelism() - 1)) } = flags;
+  if (workers < 2 || workers > THREADS_MAX) {
+    const message = `With --threads, --workers must be from 2 to ${THREADS_MAX}`;
+    throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
+  }
+  const [{ runThreadsDemo }, { printThreadsReport }] = await Promise.all([
+    import("../demo/threads/run.ts"),
+    import("../demo/threads/print-report.ts"),
+  ]);
+  const report = await runThreadsDemo({ ...flags, workers, isQuiet: json === true });
+  return { ok: report.ok, document: report, text: () => printThreadsReport(report) };
 }
 
 async function clustered(flags: DemoFlags): Promise<Shown> {

@@ -10,6 +10,7 @@ import type { GoalsOf } from "../goals/goal.ts";
 import { liveGoals } from "../goals/live.ts";
 import { rowsGoals } from "../goals/rows.ts";
 import { sqlGoals } from "../goals/sql.ts";
+import { threadsGoals } from "../goals/threads.ts";
 import { workloadGoals } from "../goals/workloads.ts";
 import { arrow } from "./arrow.ts";
 import { checkers } from "./checkers.ts";
@@ -30,6 +31,7 @@ import { paxosDurable } from "./paxos-durable.ts";
 import { rows } from "./rows.ts";
 import { sql } from "./sql.ts";
 import type { Measure, Suite } from "./suite.ts";
+import { threads } from "./threads.ts";
 import { smallBank, tpcc, ycsb } from "./workloads.ts";
 
 /**
@@ -52,6 +54,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3, coreGoals),
   rows: suite(rows, 4, 1, rowsGoals),
   live: suite(live, 1.5, 0.7, liveGoals),
+  threads: suite(threads, 9, 2, threadsGoals),
   growth: suite(growth, 3, 0.3, growthGoals),
   memory: suite(memoryOverCommits, 1, 0.1),
   durable: suite(durable, 1, 0.4, durableGoals),

@@ -24,9 +24,10 @@ function traffic({ audits, cluster, options, traffic }: ClusterReport): string {
   const rows = [
     row(
       "Throughput",
-      `${number(commitsPerSecond)} commits a second`,
-      `${number(commits)} in all: ${byNode.join(", ")}`,
+      `${number(traffic.warmCommitsPerSecond)} commits per second`,
+      `once warm; ${number(commitsPerSecond)} including the cold start and the failover`,
     ),
+    row("Commits", number(commits), byNode.join(", ")),
     ...(cluster.shards > 1
       ? [
           row(

@@ -36,7 +36,10 @@ export interface ClusterTraffic {
   readonly seconds: number;
   /** The number of acknowledged commits. */
   readonly commits: number;
+  /** Over the whole run, including the cold start and the failover. */
   readonly commitsPerSecond: number;
+  /** In the last third, when the traffic before it has warmed the processes up. */
+  readonly warmCommitsPerSecond: number;
   /** How many of these commits wrote to more than one shard. */
   readonly crossShardCommits: number;
   readonly flightsMoved: number;

@@ -54,7 +54,7 @@ export async function runClusterDemo(options: ClusterDemoOptions): Promise<Clust
   const recovery = await restart(cluster, failover.node, appliedBefore);
   restarting.end();
   const together = progress.begin("Rescheduling flights, with all three nodes again");
-  await untilMoving(traffic, (seconds / 3) * 1000);
+  const warmRate = await untilMoving(traffic, (seconds / 3) * 1000);
   together.end();
   const finishing = progress.begin("Letting clients finish");
   await traffic.stop();
@@ -89,24 +89,25 @@ export async function runClusterDemo(options: ClusterDemoOptions): Promise<Clust
     seconds: (performance.now() - started) / 1000,
     cluster: { nodes: NODES, shards: traffic.shardCount, replicas: NODES, startMs },
     load,
-    traffic: summary(traffic, movedSeconds),
+    traffic: summary(traffic, movedSeconds, warmRate),
     failover,
     recovery,
     audits,
   };
 }
 
-/** Waits for this long, and until at least one flight was moved. */
-async function untilMoving(traffic: Traffic, milliseconds: number): Promise<void> {
+/** Waits for this long, and until at least one flight was moved. Returns the commits per second. */
+async function untilMoving(traffic: Traffic, milliseconds: number): Promise<number> {
   const from = performance.now();
   const before = traffic.acknowledged.length;
   while (performance.now() - from < milliseconds || traffic.acknowledged.length === before) {
     traffic.check();
     await sleep(POLL_MS);
   }
+  return (1000 * (traffic.acknowledged.length - before)) / (performance.now() - from);
 }
 
-function summary(traffic: Traffic, seconds: number): ClusterTraffic {
+function summary(traffic: Traffic, seconds: number, warmCommitsPerSecond: number): ClusterTraffic {
   const { acknowledged, givenUp, latency, resolved, retries, unresolved } = traffic;
   const commitsByNode: Record<string, number> = {};
   for (const { client } of acknowledged) commitsByNode[client] = (commitsByNode[client] ?? 0) + 1;
@@ -114,6 +115,7 @@ function summary(traffic: Traffic, seconds: number): ClusterTraffic {
     seconds,
     commits: acknowledged.length,
     commitsPerSecond: acknowledged.length / seconds,
+    warmCommitsPerSecond,
     crossShardCommits: acknowledged.filter(({ shards }) => shards.length > 1).length,
     flightsMoved: acknowledged.length * FLIGHTS_PER_MOVE,
     commitsByNode,

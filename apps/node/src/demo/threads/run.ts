@@ -1,0 +1,118 @@
+/**
+ * Runs the demo on worker threads: one thread reschedules flights, then several do, and then one of them is
+ * terminated. Meanwhile the main thread computes over the whole table.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { SharedKhonsu } from "@khonsu/threads";
+import { type Check, check } from "../check.ts";
+import { Flight, flightBatch } from "../flights.ts";
+import { readFlights } from "../load.ts";
+import type { DemoOptions } from "../options.ts";
+import { createProgress } from "../progress.ts";
+import { describeMachine, type Report } from "../report.ts";
+import { Reschedulers } from "./reschedulers.ts";
+import { type Analysis, analyse, COUNTERS, Counter, TIMETABLE } from "./timetable.ts";
+
+export type ThreadsDemoOptions = Pick<DemoOptions, "workers" | "seconds" | "rows" | "seed" | "isQuiet">;
+
+export interface ThreadsReport extends Pick<Report, "ok" | "checks" | "options" | "machine" | "seconds"> {
+  readonly kind: "threads";
+  readonly commitsPerSecond: { readonly oneThread: number; readonly allThreads: number };
+  readonly commits: number;
+  readonly analyses: { readonly count: number; readonly wrong: number; readonly last: Analysis };
+  readonly terminated: {
+    readonly acknowledged: number;
+    readonly committed: number;
+    /** The commits of the other threads afterwards. */
+    readonly commitsAfter: number;
+  };
+}
+
+const ANALYSIS_PAUSE_MS = 100;
+/** The shares of the run time. Each rate is measured after a warm-up. */
+const SHARE = { warmUp: 0.15, measurement: 0.3, afterTermination: 0.1 };
+
+export async function runThreadsDemo(options: ThreadsDemoOptions): Promise<ThreadsReport> {
+  const { workers, seconds, rows, seed } = options;
+  const started = performance.now();
+  const progress = createProgress(options.isQuiet);
+  await using db = await SharedKhonsu.open({ maxThreads: workers + 1 });
+  progress.begin("Loading flights");
+  await load(db, rows, workers);
+  const { departures } = await db.transact(analyse);
+  await using threads = new Reschedulers(workers, { handle: db.handle, flights: rows, seed });
+  let [count, wrong] = [0, 0];
+
+  /** Analyses for a share of the run time and until a commit. Returns the commits per second. */
+  const observe = async (share: number) => {
+    const [from, before] = [performance.now(), threads.commits];
+    do {
+      await sleep(ANALYSIS_PAUSE_MS);
+      const seen = await db.transact(analyse, { readOnly: true });
+      count++;
+      if (seen.departures !== departures || !seen.isWhole) wrong++;
+    } while (performance.now() - from < 1000 * share * seconds || threads.commits === before);
+    return (1000 * (threads.commits - before)) / (performance.now() - from);
+  };
+  const measure = () => observe(SHARE.warmUp).then(() => observe(SHARE.measurement));
+
+  progress.begin("Rescheduling in one thread");
+  await threads.growTo(1);
+  const oneThread = await threads.runDuring(measure);
+  progress.begin(`Rescheduling in ${workers} threads, then terminating one`);
+  await threads.growTo(workers);
+  const { allThreads, victim, commitsBefore } = await threads.runDuring(async () => {
+    while (threads.acknowledged.includes(0)) await observe(0);
+    const result = { allThreads: await measure(), victim: await threads.terminateLast() };
+    const commitsBefore = threads.commits;
+    await observe(SHARE.afterTermination);
+    return { ...result, commitsBefore };
+  });
+
+  const last = await db.transact(analyse, { readOnly: true });
+  const { acknowledged, commits } = threads;
+  const commitsAfter = commits - commitsBefore;
+  const checks = [
+    check("Every analysis saw a consistent timetable", wrong === 0, `${wrong} of ${count} were wrong`),
+    check("The other threads continued after the termination", commitsAfter > 0, "no commit followed"),
+    ...finalChecks(last, departures, acknowledged, victim),
+  ];
+  return {
+    kind: "threads",
+    ok: checks.every(({ held }) => held),
+    checks,
+    options: { workers, seconds, rows, seed },
+    machine: describeMachine(),
+    seconds: (performance.now() - started) / 1000,
+    commitsPerSecond: { oneThread, allThreads },
+    commits,
+    analyses: { count, wrong, last },
+    terminated: { acknowledged: acknowledged[victim]!, committed: last.movesByThread[victim]!, commitsAfter },
+  };
+}
+
+function load(db: SharedKhonsu, rows: number, threads: number): Promise<void> {
+  const slots = readFlights(rows);
+  const flights = flightBatch({
+    delay: Int16Array.from(slots.flatMap(({ delay }) => [...delay])),
+    distance: Int16Array.from(slots.flatMap(({ distance }) => [...distance])),
+    time: Float32Array.from(slots.flatMap(({ time }) => [...time])),
+  });
+  return db.transact((tx) => {
+    tx.write(TIMETABLE, flights);
+    tx.defineTable(TIMETABLE, Flight);
+    for (let thread = 0; thread < threads; thread++) tx.table(COUNTERS, Counter).upsert({ thread, moves: 0 });
+  });
+}
+
+function finalChecks(last: Analysis, departures: string, acknowledged: Int32Array, victim: number): Check[] {
+  // The terminated thread may have committed once more than it could count.
+  const isRight = (moves: number, thread: number) =>
+    moves === acknowledged[thread] || (thread === victim && moves === acknowledged[thread]! + 1);
+  const found = `committed ${last.movesByThread.join(", ")}; acknowledged ${acknowledged.join(", ")}`;
+  return [
+    check("Every acknowledged move is there, once", last.movesByThread.every(isRight), found),
+    check("No move is there in part", last.isWhole, "the flights and the counters disagree"),
+    check("Every slot has as many departures as before", last.departures === departures, last.departures),
+  ];
+}
