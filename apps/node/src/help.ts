@@ -21,7 +21,11 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   },
   put: {
     summary: "writes the rows of a file under a key, or adds them",
-    examples: ["khonsu put accounts/basel accounts.csv", "khonsu put accounts/basel accounts.csv --upsert"],
+    examples: [
+      "khonsu put accounts/basel accounts.csv",
+      "khonsu put accounts/basel accounts.csv --upsert",
+      "khonsu put customers accounts.csv --primary-key id --index name",
+    ],
   },
   get: {
     summary: "prints the rows of a key",
@@ -30,6 +34,14 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   scan: {
     summary: "prints the rows of many keys, or only the keys",
     examples: ["khonsu scan --prefix accounts/", "khonsu scan --keys"],
+  },
+  tables: {
+    summary: "lists the tables with their rows and bytes",
+    examples: ["khonsu tables", "khonsu tables --declared"],
+  },
+  describe: {
+    summary: "prints the columns, key and indexes of a table",
+    examples: ["khonsu describe accounts/basel"],
   },
   sql: {
     summary: "runs SQL: queries, changes, or a prompt",
@@ -43,8 +55,11 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: [`echo 'append ledger {"amount": 5}' | khonsu txn -`],
   },
   import: {
-    summary: "splits a big file over many keys",
-    examples: ["khonsu import flights.csv --prefix flights/ --by city"],
+    summary: "loads files as one table, or over many keys",
+    examples: [
+      "khonsu import flights.csv --prefix flights/ --by city",
+      "khonsu import flights.csv --table all-flights",
+    ],
   },
   export: {
     summary: "writes many keys into one file, or a folder",

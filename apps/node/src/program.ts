@@ -21,6 +21,7 @@ import { shardsCommand } from "./commands/shards.ts";
 import { sqlCommand } from "./commands/sql.ts";
 import { startCommand } from "./commands/start.ts";
 import { statusCommand } from "./commands/status.ts";
+import { describeCommand, tablesCommand } from "./commands/tables.ts";
 import { txnCommand } from "./commands/txn.ts";
 import { watchCommand } from "./commands/watch.ts";
 import { warnOfMisspelt } from "./environment.ts";
@@ -34,7 +35,17 @@ const EXIT_USAGE = 2;
 
 const GROUPS: Readonly<Record<string, readonly (() => Command)[]>> = {
   "Nodes:": [startCommand, serveCommand, statusCommand, membersCommand, shardsCommand, certificatesCommand],
-  "Data:": [getCommand, putCommand, deleteCommand, scanCommand, sqlCommand, txnCommand, watchCommand],
+  "Data:": [
+    getCommand,
+    putCommand,
+    deleteCommand,
+    scanCommand,
+    tablesCommand,
+    describeCommand,
+    sqlCommand,
+    txnCommand,
+    watchCommand,
+  ],
   "Files:": [importCommand, exportCommand, backupCommand, restoreCommand],
   "More:": [demoCommand, completionCommand, helpCommand],
 };

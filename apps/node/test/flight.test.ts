@@ -32,6 +32,7 @@ afterAll(async () => {
 });
 
 const rows = tableFromArrays({ id: Int32Array.of(1, 2), v: Int32Array.of(0, 0) });
+const { APPEND, REPLACE } = pb.CommandStatementIngest_TableDefinitionOptions_TableExistsOption;
 const idOf = (table: Table | undefined) => table?.getChild("id")?.toArray();
 
 async function put(table: Table, command: object | string): Promise<void> {
@@ -93,17 +94,36 @@ test("SQL sees what Flight writes, in real transactions that tell a conflict ear
   expect(await select("select v from s.counters where id = 1")).toEqual([{ v: 1 }]);
 });
 
+test("a write and an ingest may exceed a message, and only an ingest that replaces drops the definition", async () => {
+  const node = cluster.node(1);
+  const id = Int32Array.from({ length: 700_000 }, (_, i) => i);
+  const large = tableFromArrays({ id, v: id.slice() });
+  const describe = () => node.transact((tx) => tx.describeTable("large"));
+  await node.transact((tx) => tx.defineTable("large", { schema: large.schema, key: "id" }));
+  await put(large, "large");
+  expect(await describe()).toMatchObject({ rowCount: 700_000, isDeclared: true });
+  const ingest = (ifExists: typeof APPEND | typeof REPLACE) =>
+    client.put(
+      pb.CommandStatementIngestSchema,
+      { table: "large", tableDefinitionOptions: { ifExists } },
+      large,
+      pb.DoPutUpdateResultSchema,
+    );
+  expect((await refused(ingest(APPEND)))[1]).toContain("KHONSU_CONSTRAINT_VIOLATED");
+  await ingest(REPLACE);
+  await ingest(APPEND);
+  expect(await describe()).toMatchObject({ rowCount: 1_400_000, isDeclared: false });
+  await node.transact((tx) => tx.delete("large"));
+});
+
 test("what cannot be done is refused with a code, and the node goes on", async () => {
   await put(rows, "b/one");
   const other = tableFromArrays({ other: Int32Array.of(1) });
-  const large = tableFromArrays({ id: new Int32Array(100_000), v: new Int32Array(100_000) });
   const query = (text: string) => refused(select(text));
   const refusals = [
     await refused(put(other, { key: "b/one", mode: "append" })),
     await refused(put(rows, { key: "b/one", mode: "mix" })),
-    await refused(
-      put(new (rows.constructor as typeof Table)([...large.batches, ...large.batches]), "b/large"),
-    ),
+    await refused(put(tableFromArrays({ text: ["x".repeat(2 ** 23)] }), "b/large")),
     await refused(get("b/none")),
     await query("selec 1"),
     await query("select * from b.none"),

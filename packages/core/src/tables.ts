@@ -46,9 +46,14 @@ export {
   type ListOptions,
   type LoadOptions,
   loadRows,
+  orEmpty,
+  type StagedRows,
+  selectionOf,
+  stageRows,
   type TableSummary,
   type TableTransfer,
   transferOf,
+  type UploadingStore,
 } from "./table-rules/table-transfer.ts";
 export {
   batchOfWrites,

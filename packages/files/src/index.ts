@@ -5,7 +5,14 @@
 
 export { FileError, type FileErrorCode } from "./file-error.ts";
 export { jsonRows } from "./json/json-read.ts";
-export { type RowsInput, readWhole, type WholeOptions, wholeInput } from "./read-whole.ts";
+export {
+  type BatchesInput,
+  batchesInput,
+  type RowsInput,
+  readWhole,
+  type WholeOptions,
+  wholeInput,
+} from "./read-whole.ts";
 export { type ListedFile, listFiles } from "./source/list-files.ts";
 export { type FilesOptions, readFiles, readListed } from "./source/read-files.ts";
 export {

@@ -4,7 +4,7 @@ import { concatWidening, widestSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { InputFormat } from "./source/formats.ts";
 import { listFiles } from "./source/list-files.ts";
-import { type SourceOptions, streamOf } from "./source/open-sources.ts";
+import { type FilesOptions, type SourceOptions, streamOf } from "./source/open-sources.ts";
 import { readListed } from "./source/read-files.ts";
 import type { TextOptions } from "./text/text-options.ts";
 import { fitRows } from "./values/fit-batch.ts";
@@ -33,38 +33,70 @@ export function readWhole(path: string, options: WholeOptions = {}): Promise<Rec
   return wholeInput(path, options)();
 }
 
+/** As `RowsInput`, in batches that are read one at a time. There is at least one. */
+export type BatchesInput = (into?: Schema, isPartial?: boolean) => AsyncIterable<RecordBatch>;
+
+export interface BatchesOptions extends WholeOptions, Pick<FilesOptions, "rowsPerBatch"> {
+  /** Whether standard input and pipes are read only once, and get the types of their first rows. */
+  readonly isReadOnce?: boolean | undefined;
+  /** Gets the bytes that were read of all files, and their total size if it is known. */
+  readonly onProgress?: ((bytes: number, total: number | undefined) => void) | undefined;
+}
+
 /**
  * The rows of a file, a folder or standard input. Standard input and pipes are kept in memory, so that their
  * rows can be converted more than once.
  */
-export function wholeInput(path: string, { inputFormat, schema, ...text }: WholeOptions = {}): RowsInput {
-  let held: Promise<Buffer> | undefined;
-  const told = new Set<string>();
-  const onNote = (note: string) => {
-    if (!told.has(note)) text.onNote?.(note);
-    told.add(note);
+export function wholeInput(path: string, options: WholeOptions = {}): RowsInput {
+  const input = batchesInput([path], { ...options, rowsPerBatch: Number.MAX_SAFE_INTEGER });
+  return async (into, isPartial) => {
+    const batches: RecordBatch[] = [];
+    for await (const batch of input(into, isPartial)) batches.push(batch);
+    return concatWidening(batches);
   };
-  async function* stream(): AsyncGenerator<Uint8Array> {
-    held ??= buffer(streamOf({ path }));
-    yield await held;
+}
+
+/** As `wholeInput`, for several files. Only the rows of standard input and pipes are in memory at once. */
+export function batchesInput(paths: readonly string[], options: BatchesOptions = {}): BatchesInput {
+  const { inputFormat, schema, isReadOnce = false, onProgress, rowsPerBatch, ...text } = options;
+  const held = new Map<string, Promise<Buffer>>();
+  const told = new Set<string>();
+  const onNote = (note: string, path?: string) => {
+    const line = paths.length > 1 && path !== undefined ? `${path}: ${note}` : note;
+    if (!told.has(line)) text.onNote?.(line);
+    told.add(line);
+  };
+  async function* stream(path: string): AsyncGenerator<Uint8Array> {
+    if (!held.has(path)) held.set(path, buffer(streamOf({ path })));
+    yield await held.get(path)!;
   }
-  return async (into, isPartial = true) => {
+  return async function* (into, isPartial = true) {
     const named = schema === undefined ? undefined : parseSchema(schema);
-    const options = {
+    const listed = await listFiles(paths, onNote);
+    const hasPipe = listed.some(({ size }) => size === undefined);
+    const total = hasPipe ? undefined : listed.reduce((sum, { size }) => sum + size!, 0);
+    const isHeld = hasPipe && !isReadOnce;
+    const read = new Map<string, number>();
+    let bytesRead = 0;
+    const reading: FilesOptions = {
       ...text,
       onNote,
       format: inputFormat,
-      rowsPerBatch: Number.MAX_SAFE_INTEGER,
+      // A single batch has the types of all rows.
+      rowsPerBatch: isHeld ? Number.MAX_SAFE_INTEGER : rowsPerBatch,
+      onRead: (bytes, path) => {
+        bytesRead += bytes - (read.get(path) ?? 0);
+        read.set(path, bytes);
+        onProgress?.(bytesRead, total);
+      },
       // Text is converted directly to the key's types. A conversion by way of another type might lose the
       // original form.
       ...(named !== undefined || into === undefined
         ? { schema: named }
         : { schema: widestSchema(into), schemaOf: "key" as const, isPartial }),
     };
-    const batches: RecordBatch[] = [];
-    const files = (await listFiles([path], onNote)).map((file) => ({ ...file, stream: stream() }));
-    for await (const batch of readListed(files, options)) batches.push(batch);
-    const rows = concatWidening(batches);
-    return into === undefined ? rows : fitRows(rows, into, { name: path, isPartial });
+    const files = isHeld ? listed.map((file) => ({ ...file, stream: stream(file.path) })) : listed;
+    for await (const batch of readListed(files, reading))
+      yield into === undefined ? batch : fitRows(batch, into, { name: paths.join(", "), isPartial });
   };
 }

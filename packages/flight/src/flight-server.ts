@@ -28,6 +28,8 @@ export interface FlightServerOptions {
   readonly product?: Product | undefined;
   /** The most that the rows of an ingest, or the parameters of a statement, take together. Default 1 GiB. */
   readonly ingestBytesMax?: number | undefined;
+  /** The same for the parameters alone. Default: `ingestBytesMax`. */
+  readonly parameterBytesMax?: number | undefined;
   /** The most calls at a time, of all clients. Further ones are refused. Default 1024. */
   readonly callsMax?: number | undefined;
   /**
@@ -87,7 +89,15 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
   const { ingestBytesMax: bytesMax = 1024 * MIB, onConnection = () => {}, product = PRODUCT } = options;
   const { methods } = new FlightService({
     source: options.source,
-    sql: database && new SqlFlights({ database, product, bytesMax, onConnection }),
+    sql:
+      database &&
+      new SqlFlights({
+        database,
+        product,
+        bytesMax,
+        parameterBytesMax: options.parameterBytesMax ?? bytesMax,
+        onConnection,
+      }),
     authenticate: options.authenticate ?? admitAnybody,
     mayWrite: options.mayWrite ?? (() => true),
     messageBytesMax: options.messageBytesMax ?? 64 * MIB,

@@ -1,16 +1,14 @@
 /** A session: prepares statements, begins transactions, and stores whole tables. */
-import { concatBatches } from "@khonsu/core";
-import { ownSchema, toRecordBatch } from "@khonsu/core/values";
-import { type RecordBatch, type Schema, Table } from "apache-arrow";
+import { orEmpty } from "@khonsu/core/tables";
+import type { RecordBatch, Schema } from "apache-arrow";
+import { type IngestTarget, ingest } from "./change/ingest.ts";
 import { KEY_COLUMN } from "./change/row-keys.ts";
-import { fitted } from "./change/run-change.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { planStatement } from "./query/plan.ts";
-import { SqlError } from "./sql-error.ts";
 import { SqlStatement } from "./statement.ts";
-import { keyOf, nameOf } from "./tables/names.ts";
+import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
 
@@ -21,13 +19,7 @@ export interface SqlTable {
   readonly primaryKey: readonly string[];
 }
 
-/** Where whole tables go, and what becomes of a table that is there or not. */
-export interface IngestTarget {
-  readonly schema?: string | undefined;
-  readonly table: string;
-  readonly ifAbsent: "create" | "fail";
-  readonly ifPresent: "append" | "replace" | "fail";
-}
+export type { IngestTarget };
 
 /** What a statement did: a query has rows, a change the number of rows that it changed. */
 export type Outcome =
@@ -89,19 +81,7 @@ export class SqlSession {
     batches: AsyncIterable<RecordBatch>,
     call: SqlCall = {},
   ): Promise<number> {
-    const all: RecordBatch[] = [];
-    for await (const batch of batches) all.push(toRecordBatch(batch));
-    const rows = all.length > 0 ? concatBatches(all) : toRecordBatch(new Table(ownSchema(schema)));
-    const key = keyOf({ schema: target.schema, name: target.table });
-    await this.#work.write(call, async ({ tx, written }) => {
-      const current = await tx.readTable(key);
-      if (current === undefined && target.ifAbsent === "fail") throw absent(key);
-      if (current !== undefined && target.ifPresent === "fail") throw present(key);
-      if (current === undefined || target.ifPresent === "replace") tx.write(key, rows);
-      else tx.append(key, fitted(rows, ownSchema(current.schema)));
-      written.add(key);
-    });
-    return rows.numRows;
+    return ingest(this.#work, target, orEmpty(batches, schema), call);
   }
 
   /** All tables in the order of their keys, with `columns` only if asked for. */
@@ -124,12 +104,4 @@ export class SqlSession {
   }
 
   async close(): Promise<void> {}
-}
-
-function absent(key: string): SqlError {
-  return new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${JSON.stringify(key)}`);
-}
-
-function present(key: string): SqlError {
-  return new SqlError("KHONSU_TABLE_PRESENT", `There is a table ${JSON.stringify(key)} already`);
 }

@@ -46,6 +46,7 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
       const work = client.transact(onAge === undefined ? body : telling, options);
       return unanswered.explain(work, options.consistency === "available");
     },
+    upload: (key, batches, options) => unanswered.explain(client.upload(key, batches, options)),
     watch: (options) => unanswered.explainEach(client.watch(options)),
     settled: () => unanswered.explain(client.catchUp()),
     [Symbol.asyncDispose]: () => client.close(),

@@ -9,6 +9,7 @@ import type {
   OpenTransaction,
   TransactionContext,
 } from "@khonsu/core";
+import type { UploadingStore } from "@khonsu/core/tables";
 import type { RecordBatch } from "apache-arrow";
 
 export interface ClientTransactOptions {
@@ -42,7 +43,7 @@ export type ClientWatchOptions = KeySelection & {
   readonly signal?: AbortSignal | undefined;
 };
 
-export interface StoreClient extends AsyncDisposable {
+export interface StoreClient extends AsyncDisposable, UploadingStore {
   /** Whether the store is one node without its cluster, so that every read is "available". */
   readonly isPartial?: boolean;
   /** Begins a transaction that the caller commits. */

@@ -1,19 +1,34 @@
-/** `khonsu import`: splits large files into many keys. */
+/** `khonsu import`: loads files as one table, or splits them into many keys. */
 import { Command, Option } from "commander";
 import { endAtSignals } from "../ending.ts";
 import { wholeNumber, withConnection, withInput } from "./options.ts";
+import { type TableFlags, withDefinition } from "./table-flags.ts";
 import type { ImportFlags } from "./transfer-flags.ts";
 
 export function importCommand(): Command {
-  const command = new Command("import")
+  const command: Command = new Command("import")
     .description(
-      "Imports files as one table, in parts with a key each. An interrupted import resumes when it is run again, and writes no row twice. A directory of export --split is imported under its original keys.",
+      "Imports files. With --table they become one table, in one transaction. With --prefix they are split into parts with a key each; an interrupted import then resumes when it is run again, and writes no row twice. A directory of export --split is imported under its original keys.",
     )
     .argument(
       "<file...>",
       "Parquet, Arrow, CSV, JSON or Excel files, ZIP archives, folders with or without partitions, or patterns such as 'data/*.parquet'; - is standard input, which cannot be resumed",
     )
-    .requiredOption("--prefix <text>", "prefix of the created keys")
+    .addOption(
+      new Option("--table <name>", "key of the one table that gets all rows").conflicts([
+        "prefix",
+        "rows",
+        "by",
+        "restart",
+      ]),
+    )
+    .addOption(
+      new Option("--prefix <text>", "prefix of the created keys").conflicts([
+        "primaryKey",
+        "index",
+        "unique",
+      ]),
+    )
     .option(
       "--rows <count>",
       "rows per key; wide rows are written in several transactions",
@@ -34,8 +49,35 @@ export function importCommand(): Command {
     )
     .option("--restart", "start again, ignoring an interrupted import to this prefix")
     .option("--quiet", "no progress")
-    .action(importFiles);
-  return withConnection(withInput(command));
+    .action((files: readonly string[], flags: Flags) => {
+      const { prefix, table } = flags;
+      if (table !== undefined) return importTable(files, table, flags);
+      if (prefix !== undefined) return importFiles(files, { ...flags, prefix });
+      return command.error("error: required option '--prefix <text>' not specified, nor '--table <name>'");
+    });
+  return withConnection(withInput(withDefinition(command)));
+}
+
+interface Flags extends Omit<ImportFlags, "prefix">, TableFlags {
+  readonly prefix?: string;
+  readonly table?: string;
+}
+
+async function importTable(files: readonly string[], table: string, flags: Flags): Promise<void> {
+  const [{ openStore }, { runTableImport }, { createProgress }] = await Promise.all([
+    import("../client/open-store.ts"),
+    import("../client/tables/import-table.ts"),
+    import("../demo/progress.ts"),
+  ]);
+  const open = () => openStore(flags, { create: true });
+  const { rows, committed } = await runTableImport(
+    open,
+    table,
+    files,
+    flags,
+    createProgress(flags.quiet === true),
+  );
+  process.stderr.write(`${table}: ${rows} ${rows === 1 ? "row" : "rows"}, committed at ${committed}\n`);
 }
 
 async function importFiles(files: readonly string[], flags: ImportFlags): Promise<void> {

@@ -1,8 +1,10 @@
 /** `khonsu put`: writes the rows of a file to one key. */
 import { Command, Option } from "commander";
 import { type ConnectionFlags, type InputFlags, wholeNumber, withConnection, withInput } from "./options.ts";
+import { type TableFlags, withDefinition } from "./table-flags.ts";
 
-interface PutFlags extends ConnectionFlags, InputFlags {
+interface PutFlags extends ConnectionFlags, InputFlags, TableFlags {
+  readonly quiet?: true;
   readonly append?: true;
   readonly upsert?: true;
   readonly keyColumn?: string | false;
@@ -12,7 +14,9 @@ interface PutFlags extends ConnectionFlags, InputFlags {
 
 export function putCommand(): Command {
   const command = new Command("put")
-    .description("Sets the rows of a key to those of a file, or adds them to it.")
+    .description(
+      "Sets the rows of a key to those of a file, or adds them to it, in one transaction of any size.",
+    )
     .argument("<key>")
     .argument(
       "<file>",
@@ -34,19 +38,20 @@ export function putCommand(): Command {
         .argParser(wholeNumber(1, Number.MAX_SAFE_INTEGER))
         .conflicts(["append", "upsert"]),
     )
+    .option("--quiet", "no progress")
     .action(put);
-  return withConnection(withInput(command));
+  return withConnection(withInput(withDefinition(command)));
 }
 
 async function put(key: string, file: string, flags: PutFlags): Promise<void> {
-  const [{ openStore }, { wholeInput }, { writeRows }] = await Promise.all([
+  const [{ openStore }, { loadTable }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
-    import("@khonsu/files"),
-    import("../client/write-rows.ts"),
+    import("../client/tables/load-table.ts"),
+    import("../demo/progress.ts"),
   ]);
-  const input = wholeInput(file, { ...flags, onNote: (note) => process.stderr.write(`${file}: ${note}\n`) });
-  const found = await input();
-  await using store = await openStore(flags, { create: true });
-  const { rows, committed } = await writeRows(store, key, found, input, flags);
+  const open = () => openStore(flags, { create: true });
+  // Scripts that read standard error get one line, as for a small file.
+  const progress = createProgress(flags.quiet === true || !process.stderr.isTTY);
+  const { rows, committed } = await loadTable(open, key, [file], flags, progress);
   process.stderr.write(`${key}: ${rows} ${rows === 1 ? "row" : "rows"}, committed at ${committed}\n`);
 }

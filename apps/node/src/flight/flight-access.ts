@@ -4,13 +4,14 @@ import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
 import { connectionOf, keepOpenWhile, type StreamRoutes, toConnectError } from "@khonsu/transport-connect";
 import type { HttpAccess } from "../node/http-access.ts";
+import { memoryLimit } from "../node/room.ts";
 import { VERSION } from "../node/version.ts";
 import { StoredFlights } from "./stored-flights.ts";
 
 export interface FlightAccessOptions {
   readonly session: () => ClusterSession;
   readonly access: HttpAccess;
-  /** The largest message and the largest transaction, in bytes. */
+  /** The most bytes of the parameters of a statement. */
   readonly messageBytes: number;
   /** The most bytes of all calls in memory at a time. */
   readonly bytesTotalMax: number;
@@ -22,23 +23,27 @@ export interface FlightAccessOptions {
 export function flightAccess(options: FlightAccessOptions): (streams: StreamRoutes) => void {
   const { access, defer, messageBytes, onFailure, session } = options;
   const flight = createFlightServer({
-    source: new StoredFlights({ session, transactionBytesMax: messageBytes }),
+    source: new StoredFlights({ session, transactionBytesMax: Math.floor(memoryLimit() / 4) }),
     sql: async () => {
       const { SqlDatabase } = await import("@khonsu/sql");
       const database = new SqlDatabase({
         begin: (how) => session().begin(how),
         transact: (body, how) => session().transact(body, how),
+        upload: (key, batches, how) => session().upload(key, batches, how),
       });
       defer(() => database.close());
       return database;
     },
     product: { name: "Khonsu", version: VERSION },
-    ingestBytesMax: messageBytes,
+    // The rows of an ingest within a transaction are held and copied until its commit.
+    ingestBytesMax: Math.floor(memoryLimit() / 8),
+    parameterBytesMax: messageBytes,
     onConnection: keepOpenWhile,
     authenticate: authenticateBy(access),
     mayWrite: (token) => access.authenticator?.authenticate(token)?.isReadOnly !== true,
     receivedBytesMax: options.bytesTotalMax,
-    messageBytesMax: messageBytes,
+    // Clients send each batch as one message, and a table is often one batch.
+    messageBytesMax: options.bytesTotalMax,
     statusOf,
     onFailure,
   });

@@ -3,6 +3,7 @@
  * columns. The ticket of a flight is its name.
  */
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { orEmpty } from "@khonsu/core/tables";
 import { assertSchemaFits } from "@khonsu/core/values";
 import {
   type Descriptor,
@@ -20,7 +21,7 @@ import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./fli
 export interface StoredFlightsOptions {
   /** Opens a session, whose transactions see all that was committed before. */
   readonly session: () => ClusterSession;
-  /** The largest transaction, in bytes. */
+  /** The most bytes of a write. A reader keeps dictionaries, which the memory check of uploads misses. */
   readonly transactionBytesMax: number;
 }
 
@@ -69,18 +70,17 @@ export class StoredFlights implements FlightSource {
 
   async write(descriptor: Descriptor, sent: SentRows, call: FlightCall): Promise<undefined> {
     const { key, mode, keyColumn } = targetOf(descriptor);
-    const gathered: RecordBatch[] = [];
     sent.limitTo?.(this.#options.transactionBytesMax, () => this.#tooLarge(key));
-    for await (const batch of sent.batches) gathered.push(batch);
-    const rows = new Table(sent.schema, gathered);
-    await this.#options.session().transact(
+    await call.authorizeWrite?.();
+    const session = this.#options.session();
+    const { signal } = call;
+    await using upload = await session.upload(key, orEmpty(sent.batches, sent.schema), { signal });
+    await session.transact(
       async (tx) => {
         await call.authorizeWrite?.();
-        if (mode === "write") tx.write(key, rows);
-        else if (mode === "append") tx.append(key, rows);
-        else tx.upsert(key, rows, { keyColumn });
+        tx.load(upload, mode === "upsert" ? { mode, keyColumn } : { mode });
       },
-      { signal: call.signal },
+      { signal },
     );
   }
 
@@ -114,7 +114,7 @@ export class StoredFlights implements FlightSource {
 
   #tooLarge(key: string): ClusterError {
     const { transactionBytesMax } = this.#options;
-    const message = `Cannot write ${JSON.stringify(key)}: its rows take more than limits.messageBytes, which is ${transactionBytesMax}; append them in parts, or write parts of them to keys with one prefix`;
+    const message = `Cannot write ${JSON.stringify(key)}: its rows take more than ${transactionBytesMax} bytes, a quarter of the node's memory; append them in parts`;
     return new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message);
   }
 }

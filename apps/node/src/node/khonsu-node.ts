@@ -128,6 +128,7 @@ export class KhonsuNode implements RunningNode {
     this.#reporter = new ClusterReporter({
       status: () => this.status(),
       traffic: this.#telemetry.meter.traffic,
+      machines: () => this.#member?.node.replicas.map(({ log }) => log.machine) ?? [],
       ask: async (to, timeoutMs) => this.#peers!.ask(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
     });
   }

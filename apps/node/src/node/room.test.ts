@@ -73,3 +73,12 @@ test.each([
     ),
   ).toBe(result);
 });
+
+test("UP-5: an upload is refused once its pieces or its commit would not fit, with the limit", () => {
+  const memory = () => ({ usedBytes: 40 * MIB, limitBytes: 100 * MIB });
+  const roomOf = (memoryPercent: number) =>
+    new Room({ memoryPercent, memory, disk: { refusal: () => undefined }, now: () => 0 });
+  expect(roomOf(90).uploadRefusal(20 * MIB, 20 * MIB)).toBeUndefined();
+  expect(roomOf(90).uploadRefusal(MIB, 30 * MIB)).toMatch(/30 MiB of rows needs 61 MiB .* 40 MiB of 100 MiB/);
+  expect(roomOf(50).uploadRefusal(11 * MIB, 11 * MIB)).toContain("limits.memoryPercent is 50");
+});

@@ -20,6 +20,8 @@ export interface ClusterReport {
   /** All members that have not left, by node. */
   readonly nodes: readonly NodeReport[];
   readonly shards: readonly ShardReport[];
+  /** The 20 largest tables, the largest first. Nodes of earlier releases report none. */
+  readonly tables?: readonly TableReport[];
   /** The transactions of all nodes that answer. */
   readonly transactions: TrafficReport;
   /** The whole cluster over the last two minutes, oldest first. */
@@ -88,6 +90,17 @@ export interface ShardReport {
   readonly inDoubt: number;
   /** Problems that an operator should look at; empty if there are none. */
   readonly troubles: readonly string[];
+}
+
+export interface TableReport {
+  readonly name: string;
+  readonly shard: number;
+  readonly rows: number;
+  /** The stored size of its newest version. */
+  readonly bytes: number;
+  /** Empty unless the table is declared. */
+  readonly primaryKey: readonly string[];
+  readonly indexes: readonly string[];
 }
 
 export interface TrafficReport {

@@ -2,10 +2,12 @@
  * Asks the other nodes for their status when a user views the cluster through this node. Requests within half
  * a second share one report. A node that does not answer delays the report by at most a second.
  */
+import type { ShardStateMachine } from "@khonsu/cluster";
 import { codeOf } from "../failure.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import type { RecentTraffic } from "../node/recent-traffic.ts";
 import type { ClusterReport } from "./cluster-report.ts";
+import { LargestTables } from "./largest-tables.ts";
 import { makeReport } from "./make-report.ts";
 import { digestOf, type NodeAnswer, type NodeDigest } from "./node-digest.ts";
 
@@ -17,6 +19,8 @@ const AGE_MAX_MS = 500;
 export interface ClusterReporterOptions {
   readonly status: () => NodeStatus;
   readonly traffic: RecentTraffic;
+  /** The states of the replicas on this node. Default: none. */
+  readonly machines?: () => readonly ShardStateMachine[];
   /** Asks another node over this channel. */
   readonly ask: (node: number, timeoutMs: number) => Promise<Uint8Array>;
 }
@@ -25,6 +29,7 @@ export class ClusterReporter {
   readonly #options: ClusterReporterOptions;
   /** The last answer of each node. The charts still need it after the node is gone. */
   readonly #last = new Map<number, NodeDigest>();
+  readonly #tables = new LargestTables();
   #report: { readonly at: number; readonly promise: Promise<ClusterReport> } | undefined;
 
   constructor(options: ClusterReporterOptions) {
@@ -58,8 +63,9 @@ export class ClusterReporter {
   }
 
   #digest(status: NodeStatus): NodeDigest {
-    const { traffic } = this.#options;
-    return digestOf(status, traffic.read(), traffic.time());
+    const { machines, traffic } = this.#options;
+    const now = traffic.time();
+    return { ...digestOf(status, traffic.read(), now), tables: this.#tables.of(machines?.() ?? [], now) };
   }
 
   async #ask(node: number): Promise<NodeAnswer> {

@@ -3,7 +3,8 @@
  * function.
  */
 import type { MemberStatus, NodeStatus } from "../node/node-status.ts";
-import type { ClusterReport, NodeReport, ShardReport, TrafficReport } from "./cluster-report.ts";
+import type { ClusterReport, NodeReport, ShardReport, TableReport, TrafficReport } from "./cluster-report.ts";
+import { largest } from "./largest-tables.ts";
 import type { NodeAnswer, NodeDigest } from "./node-digest.ts";
 import { shardReports } from "./shard-reports.ts";
 import { trafficHistory } from "./traffic-history.ts";
@@ -41,12 +42,22 @@ export function makeReport(
     verdict: verdictOf({ seenBy: status.node, nodes, shards, directoryReplicas, reached }),
     nodes,
     shards,
+    tables: tablesOf(digests, shards),
     transactions: { ...trafficOf(digests), latencyMs },
     history: samples,
     clockAheadMs: status.clock.aheadMs,
     placementVersion: version,
     prefixSeparator,
   };
+}
+
+/** Leaders come first, because followers may lag. */
+function tablesOf(digests: readonly NodeDigest[], shards: readonly ShardReport[]): TableReport[] {
+  const leaders = new Map(shards.map(({ leader, shard }) => [shard, leader]));
+  const all = digests.flatMap(({ node, tables = [] }) =>
+    tables.map((table) => ({ table, isLed: leaders.get(table.shard) === node })),
+  );
+  return largest(all.sort((a, b) => Number(b.isLed) - Number(a.isLed)).map(({ table }) => table));
 }
 
 function reachedBy(

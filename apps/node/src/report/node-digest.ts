@@ -4,6 +4,7 @@
  */
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { TrafficSlot } from "../node/recent-traffic.ts";
+import type { TableReport } from "./cluster-report.ts";
 
 type Told = "node" | "version" | "startedAt" | "ready" | "problems" | "transactions" | "storage" | "memory";
 
@@ -16,6 +17,8 @@ export interface NodeDigest extends Pick<NodeStatus, Told | "warnings"> {
   readonly reaches: readonly number[];
   /** The replicas on this node. */
   readonly shards: readonly (HostedShardStatus & { readonly shard: number })[];
+  /** The largest tables in these replicas. */
+  readonly tables?: readonly TableReport[];
 }
 
 /** @param time the time by the clock of `traffic` */

@@ -7,10 +7,11 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { backupFrames } from "@khonsu/cluster";
 import { type Compression, FileError, readBatches, writeBatches, writeFile } from "@khonsu/files";
 import { batchOfRows, parseSchema, rowsOf, toJson } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
-import { backupBytes, readBackup } from "../../src/client/transfer/backup-file.ts";
+import { checkBackup, readBackup } from "../../src/client/transfer/backup-file.ts";
 import { mutate, seeded } from "./mutate.ts";
 
 /** The limits for one file of a few kilobytes. */
@@ -54,7 +55,8 @@ async function* entries(): AsyncGenerator<readonly [string, RecordBatch]> {
 async function contentOf(path: string): Promise<string> {
   let content = "";
   if (path.endsWith(".khonsu"))
-    for await (const [key, batch] of readBackup(path)) content += key + toJson([...rowsOf(batch)]);
+    for await (const value of readBackup(path, await checkBackup(path), () => {}))
+      content += value.key + (value.kind === "small" ? toJson([...rowsOf(value.batch)]) : "");
   else for await (const batch of readBatches(path)) for (const row of rowsOf(batch)) content = toJson(row);
   return content;
 }
@@ -75,7 +77,7 @@ async function check(path: string, expected: string): Promise<unknown> {
 }
 
 async function fuzz(path: string, compression: Compression, seed: number, runs: number): Promise<boolean> {
-  if (path.endsWith(".khonsu")) await writeFile(path, backupBytes(entries()));
+  if (path.endsWith(".khonsu")) await writeFile(path, backupFrames(entries()));
   else await writeBatches(path, [sample, sample.slice(3, 9)], { compression });
   const [original, expected] = [readFileSync(path), await contentOf(path)];
   for (let run = seed; run < seed + runs; run++) {

@@ -20,6 +20,8 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   const khonsu = (...args: string[]) => quickKhonsu({}, ...args, "--address", node.address);
   const write = () => node.transact((tx) => tx.write("a", tableFromArrays({ n: [1] })));
   await write();
+  // The shard switches its feature version while etcd has room.
+  await node.transact((tx) => tx.describeTable("a"));
   const key = btoa("filler");
   const value = Buffer.alloc(MIB / 2).toString("base64");
   const fill = () => etcd.ask("/v3/kv/put", { key, value });
@@ -38,6 +40,11 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
     .poll(() => node.status().problems, PATIENCE)
     .toContainEqual(expect.stringContaining("NOSPACE"));
   await expect(write()).rejects.toMatchObject({
+    code: "KHONSU_STORAGE_FULL",
+    message: expect.stringContaining("quota"),
+  });
+  const upload = node.session().upload("a", [tableFromArrays({ n: [1] })], { inlineBytes: 0 });
+  await expect(upload).rejects.toMatchObject({
     code: "KHONSU_STORAGE_FULL",
     message: expect.stringContaining("quota"),
   });

@@ -43,6 +43,18 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     expect(await total(cluster, 2)).toEqual([...keys.keys()]);
   });
 
+  test("a transaction that is larger than a message commits through an upload", async () => {
+    const value = Float64Array.from({ length: 1_100_000 }, (_, i) => i);
+    await cluster.node(1).transact((tx) => tx.write("large", tableFromArrays({ value })));
+    const found = await cluster.node(2).transact((tx) => tx.read("large"));
+    expect(
+      Buffer.from(value.buffer).equals(
+        Buffer.from(Float64Array.from(found!.getChild("value")!.toArray()).buffer),
+      ),
+    ).toBe(true);
+    await cluster.node(1).transact((tx) => tx.delete("large"));
+  });
+
   test("a node that stops hands leadership over, and comes back with everything", async () => {
     await cluster.stop(1);
     const shards = cluster.node(2).status().shards;

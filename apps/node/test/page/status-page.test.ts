@@ -163,6 +163,19 @@ test("a page that never had an answer says why", async (context) => {
   await waitForText(opened.page, ".waiting", "The node does not answer: it answered 503");
 });
 
+test("lists the largest tables with their rows and size, and shows their names as text", async (context) => {
+  const name = "<img src=x onerror=alert(1)>";
+  const tables = [{ name, shard: 1, rows: 1234, bytes: 2048, primaryKey: ["a", "b"], indexes: ["byC"] }];
+  report = () => ({ ...sampleReport(300), tables });
+  await using opened = await open(context);
+  await opened.page.waitForSelector("table.stored");
+  const cells = await opened.page.$$eval("table.stored tbody tr > *", (all) =>
+    all.map((each) => each.textContent),
+  );
+  expect(cells).toEqual([name, "1,234", expect.stringMatching(/^2.*KiB$/), "a, b", "byC", "1"]);
+  expect(opened.complaints).toEqual([]);
+});
+
 test("shows only shards in trouble on request; what nodes and users say is text", async (context) => {
   const markup = "<img src=x onerror=alert(1)>";
   report = () =>

@@ -2,10 +2,14 @@
  * Turns keys and their rows into the bytes of a backup. A reader can tell whether they are complete (BK-2).
  */
 import { create, toBinary } from "@bufbuild/protobuf";
+import type { TransactionContext } from "@khonsu/core";
+import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
 import {
+  type Definition,
+  DefinitionSchema,
   EntriesSchema,
   type Entry,
   EntrySchema,
@@ -14,8 +18,9 @@ import {
   HeadSchema,
   ManifestSchema,
 } from "../gen/khonsu/backup/v1/backup_pb.ts";
+import { encodeParts } from "../session/uploads/parts.ts";
 import { fromText } from "../wire/generated-messages.ts";
-import { digestAfter, preamble, seal, VALUE_BYTES_MAX } from "./framing.ts";
+import { digestAfter, preamble, seal, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
 
 /** The progress of a backup or a restore. */
 export interface BackupProgress {
@@ -44,6 +49,17 @@ export interface BackupOptions {
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
   /** Gives the timestamp of the entries. Called after the last entry. Default: not known. */
   readonly snapshot?: (() => number) | undefined;
+  /** @internal The result of `tablesToBackUp` at the snapshot of the entries. */
+  readonly tables?: readonly Pick<TableSummary, "key" | "definition">[] | undefined;
+}
+
+/** A restore could not hold a larger value in little memory, so it is stored in several entries. */
+const WHOLE_BYTES_MAX = 2 ** 26;
+const PART_BYTES = 2 ** 22;
+
+/** @internal The tables that need format 2. Without any, earlier releases can read the backup. */
+export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
+  return transferOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
 }
 
 /**
@@ -63,30 +79,45 @@ export async function* backupFrames(
   const total = { keys: 0, rows: 0, bytes: 0 };
   let pending: Entry[] = [];
   let pendingBytes = 0;
-  yield preamble();
+  let definitions: Definition[] = [];
+  const tables = new Map(options.tables?.map(({ key, definition }) => [key, definition]));
+  yield tables.size === 0 ? preamble() : preamble(TABLES_FORMAT);
   yield sealer.seal({
     case: "head",
     value: create(HeadSchema, { source, madeAtMs: BigInt(Math.floor(madeAtMs)) }),
   });
   const flush = () => {
-    const frame = sealer.seal({ case: "entries", value: create(EntriesSchema, { entries: pending }) });
+    const frame = sealer.seal({
+      case: "entries",
+      value: create(EntriesSchema, { entries: pending, definitions }),
+    });
+    definitions = [];
     pending = [];
     pendingBytes = 0;
     return frame;
   };
   for await (const [key, batch] of entries) {
-    const value = encodeBatches([batch]);
-    if (value.length > valueBytesMax) throw tooLarge(key, value.length, valueBytesMax);
-    const entry = create(EntrySchema, { key: fromText(key), value });
-    const bytes = entry.key.length + entry.value.length;
-    pending.push(entry);
-    pendingBytes += bytes;
+    const definition = tables.get(key);
+    if (definition !== undefined) {
+      definitions.push(create(DefinitionSchema, { key: fromText(key), text: encodeDefinition(definition) }));
+    }
     total.keys += 1;
     total.rows += batch.numRows;
-    total.bytes += bytes;
-    if (pendingBytes < frameBytes) continue;
-    yield flush();
-    onProgress?.({ keys: total.keys, bytes: total.bytes });
+    const isDivided = tables.has(key) && batch.data.byteLength > PART_BYTES;
+    const parts = isDivided
+      ? encodeParts(batch, PART_BYTES, 2 * PART_BYTES)
+      : [{ bytes: encodeBatches([batch]), start: 0 }];
+    for (const { bytes: value, start } of parts) {
+      if (value.length > valueBytesMax) throw tooLarge(key, value.length, valueBytesMax);
+      const entry = create(EntrySchema, { key: fromText(key), value, continuation: start > 0 });
+      const bytes = entry.key.length + entry.value.length;
+      pending.push(entry);
+      pendingBytes += bytes;
+      total.bytes += bytes;
+      if (pendingBytes < frameBytes) continue;
+      yield flush();
+      onProgress?.({ keys: total.keys, bytes: total.bytes });
+    }
   }
   if (pending.length > 0) yield flush();
   onProgress?.({ keys: total.keys, bytes: total.bytes });
@@ -96,7 +127,7 @@ export async function* backupFrames(
 }
 
 function tooLarge(key: string, bytes: number, bytesMax: number): ClusterError {
-  const message = `Cannot back up ${JSON.stringify(key)}: its rows take ${bytes} bytes, and ${bytesMax} are possible. Divide them over several keys`;
+  const message = `Cannot back up ${JSON.stringify(key)}: rows that cannot be divided take ${bytes} bytes, and ${bytesMax} are possible`;
   return new ClusterError("KHONSU_VALUE_TOO_LARGE", message);
 }
 

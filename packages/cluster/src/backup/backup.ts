@@ -3,7 +3,7 @@
  * Other clients can read and write meanwhile. Memory holds one page of each shard and one frame.
  */
 import type { ClusterSession } from "../session/cluster-session.ts";
-import { type BackupManifest, type BackupOptions, backupFrames } from "./backup-frames.ts";
+import { type BackupManifest, type BackupOptions, backupFrames, tablesToBackUp } from "./backup-frames.ts";
 
 export interface BackupSink {
   /** Takes bytes, which do not change afterwards. Resolves once the sink can take more. */
@@ -23,7 +23,8 @@ export async function backup(
   options: BackupOptions = {},
 ): Promise<BackupManifest> {
   const body = async (tx: Parameters<Parameters<ClusterSession["transact"]>[0]>[0]) => {
-    const frames = backupFrames(tx.scan(), { snapshot: () => tx.snapshot ?? 0, ...options });
+    const tables = await tablesToBackUp(tx);
+    const frames = backupFrames(tx.scan(), { snapshot: () => tx.snapshot ?? 0, ...options, tables });
     for (;;) {
       const { done, value } = await frames.next();
       if (done === true) return value;

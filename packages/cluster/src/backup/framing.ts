@@ -14,6 +14,8 @@ import { ClusterError } from "../errors.ts";
 
 const MAGIC = new TextEncoder().encode("KHONSUBK");
 const FORMAT = 1;
+/** Adds definitions, and values in several entries. */
+export const TABLES_FORMAT = 2;
 const HEADER_BYTES = 8;
 /** The largest frame. A greater length is damage, and the reader must not wait for that many bytes. */
 const FRAME_BYTES_MAX = 2 ** 30;
@@ -34,10 +36,10 @@ export function digestAfter(digest: number, checksum: number): number {
 }
 
 /** The bytes before the first frame. */
-export function preamble(): Uint8Array {
+export function preamble(format = FORMAT): Uint8Array {
   const bytes = new Uint8Array(MAGIC.length + 4);
   bytes.set(MAGIC);
-  new DataView(bytes.buffer).setUint32(MAGIC.length, FORMAT, true);
+  new DataView(bytes.buffer).setUint32(MAGIC.length, format, true);
   return bytes;
 }
 
@@ -60,6 +62,8 @@ export function seal(
 export interface ReadFrame {
   readonly payload: Uint8Array;
   readonly checksum: number;
+  /** That of the backup. */
+  readonly format: number;
 }
 
 /**
@@ -75,7 +79,8 @@ export async function* readFrames(
   if (start === undefined || !MAGIC.every((byte, at) => start[at] === byte))
     throw corrupt("it is no backup of Khonsu");
   const format = new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length, true);
-  if (format !== FORMAT) throw corrupt(`its format is ${format}, this version reads ${FORMAT}`);
+  if (format !== FORMAT && format !== TABLES_FORMAT)
+    throw corrupt(`its format is ${format}, this version reads those up to ${TABLES_FORMAT}`);
   for (let index = 0; ; index++) {
     const header = await reader.take(HEADER_BYTES);
     if (header === undefined) return;
@@ -86,7 +91,7 @@ export async function* readFrames(
     if (payload.length < length || xxHash32(payload, index) >>> 0 !== checksum) {
       throw corrupt(`the checksum of frame ${index} does not hold`);
     }
-    yield { payload, checksum };
+    yield { payload, checksum, format };
   }
 }
 

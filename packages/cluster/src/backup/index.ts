@@ -9,8 +9,9 @@ export {
   type BackupOptions,
   type BackupProgress,
   backupFrames,
+  tablesToBackUp,
 } from "./backup-frames.ts";
-export { piecesOf } from "./pieces.ts";
+export { type BackupValue, readValues } from "./backup-values.ts";
 export { type BackupEntry, readBackup, verifyBackup } from "./read-backup.ts";
 export { type RestoreOptions, restore } from "./restore.ts";
 export { openStoppedNode, type StoppedNode, type StoppedNodeOptions } from "./stopped-node.ts";

@@ -3,16 +3,26 @@
  * without a manifest, or with bytes after it, is not complete.
  */
 import { fromBinary } from "@bufbuild/protobuf";
+import { decodeDefinition } from "@khonsu/core/tables";
+import { concatWidening, decodeBatches, encodeBatches } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import { type Frame, FrameSchema, type Manifest } from "../gen/khonsu/backup/v1/backup_pb.ts";
 import { malformed } from "../wire/fields.ts";
 import { known, toInteger, toKey } from "../wire/generated-messages.ts";
 import type { BackupManifest } from "./backup-frames.ts";
-import { corrupt, digestAfter, readFrames } from "./framing.ts";
+import { corrupt, digestAfter, readFrames, TABLES_FORMAT } from "./framing.ts";
 
 export interface BackupEntry {
   readonly key: string;
   /** To be read with `decodeBatches` of `@khonsu/core/values`. */
   readonly value: Uint8Array;
+  /** Of a declared table: its primary key and indexes, as JSON. */
+  readonly definition?: string;
+}
+
+/** An entry as it is stored. A large value has several. */
+export interface StoredEntry extends BackupEntry {
+  readonly isContinuation: boolean;
 }
 
 /**
@@ -24,10 +34,53 @@ export interface BackupEntry {
 export async function* readBackup(
   source: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<readonly BackupEntry[], BackupManifest, undefined> {
+  const reading = readStored(source);
+  /** The last value, which the next frame may continue. */
+  const open: StoredEntry[] = [];
+  for (;;) {
+    const { done, value } = await reading.next();
+    if (done === true) {
+      if (open.length > 0) yield [joined(open)];
+      return value;
+    }
+    const entries: BackupEntry[] = [];
+    for (const entry of value.entries) {
+      if (!entry.isContinuation && open.length > 0) entries.push(joined(open.splice(0)));
+      open.push(entry);
+    }
+    if (value.format < TABLES_FORMAT && open.length > 0) entries.push(joined(open.splice(0)));
+    if (entries.length > 0) yield entries;
+  }
+}
+
+function joined(parts: readonly StoredEntry[]): BackupEntry {
+  const { isContinuation: _, ...first } = parts[0]!;
+  if (parts.length === 1) return first;
+  return { ...first, value: encodeBatches([concatWidening(parts.flatMap(batchesOf))]) };
+}
+
+/** @throws ClusterError `KHONSU_BACKUP_CORRUPT` */
+export function batchesOf({ key, value }: BackupEntry): RecordBatch[] {
+  try {
+    // Arrow reads the bytes in place and needs them to be aligned.
+    return decodeBatches(new Uint8Array(value));
+  } catch (cause) {
+    throw corrupt(`the rows of ${JSON.stringify(key)} cannot be decoded`, cause);
+  }
+}
+
+/** As `readBackup`, without joining the entries of a value. */
+export async function* readStored(
+  source: AsyncIterable<Uint8Array>,
+): AsyncGenerator<
+  { readonly format: number; readonly entries: readonly StoredEntry[] },
+  BackupManifest,
+  undefined
+> {
   const counted = { keys: 0, bytes: 0, frames: 0, digest: 0 };
   let manifest: BackupManifest | undefined;
   let last = "";
-  for await (const { payload, checksum } of readFrames(source)) {
+  for await (const { payload, checksum, format } of readFrames(source)) {
     if (manifest !== undefined) throw corrupt("something stands behind its manifest");
     const content = contentOf(payload);
     if ((content.case === "head") !== (counted.frames === 0))
@@ -39,18 +92,25 @@ export async function* readBackup(
     counted.frames += 1;
     counted.digest = digestAfter(counted.digest, checksum);
     if (content.case !== "entries") continue;
-    const entries = content.value.entries.map(({ key, value }) => ({
-      key: toText(key),
-      value,
-      bytes: key.length + value.length,
-    }));
-    for (const { key, bytes } of entries) {
-      if (key <= last) throw corrupt(`its keys do not rise at ${JSON.stringify(key)}`);
+    const definitions = new Map(
+      content.value.definitions.map(({ key, text }) => [toText(key), checkedDefinition(text)]),
+    );
+    const isNewer = definitions.size > 0 || content.value.entries.some(({ continuation }) => continuation);
+    if (isNewer && format < TABLES_FORMAT) throw corrupt(`it has records that format ${format} does not`);
+    const entries: StoredEntry[] = [];
+    for (const { key: bytes, value, continuation: isContinuation } of content.value.entries) {
+      const key = toText(bytes);
+      if (isContinuation ? key !== last : key <= last)
+        throw corrupt(`its keys do not rise at ${JSON.stringify(key)}`);
       last = key;
-      counted.keys += 1;
-      counted.bytes += bytes;
+      if (!isContinuation) counted.keys += 1;
+      counted.bytes += bytes.length + value.length;
+      const definition = isContinuation ? undefined : definitions.get(key);
+      if (definition !== undefined) definitions.delete(key);
+      entries.push({ key, value, isContinuation, ...(definition !== undefined && { definition }) });
     }
-    yield entries;
+    if (definitions.size > 0) throw corrupt("a table definition has no rows");
+    yield { format, entries };
   }
   if (manifest === undefined) throw corrupt("it ends before its manifest");
   return manifest;
@@ -64,6 +124,15 @@ function contentOf(payload: Uint8Array): Frame["content"] {
     return content;
   } catch (cause) {
     throw corrupt("a frame cannot be understood", cause);
+  }
+}
+
+function checkedDefinition(text: string): string {
+  try {
+    decodeDefinition(text);
+    return text;
+  } catch (cause) {
+    throw corrupt("a table definition cannot be understood", cause);
   }
 }
 
@@ -107,7 +176,7 @@ function checked(
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`; what `source` throws
  */
 export async function verifyBackup(source: AsyncIterable<Uint8Array>): Promise<BackupManifest> {
-  const reading = readBackup(source);
+  const reading = readStored(source);
   for (;;) {
     const { done, value } = await reading.next();
     if (done === true) return value;

@@ -3,19 +3,14 @@
  * to write some keys in each transaction. A restore that fails halfway leaves a part of the keys and reports
  * it. It can start again from the beginning, because writing a key again changes nothing (BK-3).
  *
- * A large value is written in pieces, each by a transaction of its own, while `LARGE_KEY` says so. Each piece
- * replaces the version of `LARGE_KEY` that the one before has written. So a piece of an earlier restore,
- * whose outcome was unknown, cannot be added later.
+ * A large value is uploaded, so that each value appears whole and with its definition (BK-4).
  */
-import type { CommitTimestamp } from "@khonsu/core";
-import { concatWidening, decodeBatches } from "@khonsu/core/values";
-import { Table, tableFromArrays } from "apache-arrow";
+import { type LoadOptions, loadRows, type TableDefinition } from "@khonsu/core/tables";
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
-import type { ClusterTransaction } from "../session/cluster-transaction.ts";
 import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
-import { PIECE_BYTES, piecesOf } from "./pieces.ts";
-import { type BackupEntry, readBackup, verifyBackup } from "./read-backup.ts";
+import { type BackupValue, readValues } from "./backup-values.ts";
+import { verifyBackup } from "./read-backup.ts";
 
 export interface RestoreOptions {
   /**
@@ -45,7 +40,8 @@ export async function restore(
   const manifest = await verifyBackup(open());
   if (options.resume !== true) await assertEmpty(session);
   const loader = new Loader(session, options);
-  for await (const entries of readBackup(open())) await loader.add(entries);
+  const onEntry = (bytes: number): void => loader.noteRead(bytes);
+  for await (const value of readValues(open(), { onEntry })) await loader.add(value);
   await loader.end();
   return manifest;
 }
@@ -65,14 +61,18 @@ async function assertEmpty(session: ClusterSession): Promise<void> {
   );
 }
 
-/** Present while a value is incomplete. */
-const LARGE_KEY = "khonsu.restore";
+type SmallValue = Extract<BackupValue, { kind: "small" }>;
 
-/** Writes the entries, several transactions at a time. */
+/** A transaction is written once its values have this size. */
+const TRANSACTION_BYTES = 2 ** 18;
+
+/** Writes the values, several transactions at a time. */
 class Loader {
   readonly #session: ClusterSession;
   readonly #options: RestoreOptions;
   readonly #writing = new Set<Promise<void>>();
+  #pending: SmallValue[] = [];
+  #pendingBytes = 0;
   #failure: unknown = undefined;
   #keys = 0;
   #bytes = 0;
@@ -82,81 +82,65 @@ class Loader {
     this.#options = options;
   }
 
-  async add(entries: readonly BackupEntry[]): Promise<void> {
-    const { keysPerTransaction = 200, transactionsMax = 4 } = this.#options;
-    const small = entries.filter(({ value }) => value.length <= PIECE_BYTES);
-    for (const entry of entries) if (entry.value.length > PIECE_BYTES) await this.#writeLarge(entry);
-    for (let at = 0; at < small.length; at += keysPerTransaction) {
-      while (this.#writing.size >= transactionsMax) await Promise.race(this.#writing);
-      this.#assertSound();
-      const writing = this.#write(small.slice(at, at + keysPerTransaction)).catch((error: unknown) => {
-        this.#failure ??= error;
-      });
-      this.#writing.add(writing);
-      void writing.finally(() => this.#writing.delete(writing));
+  noteRead(bytes: number): void {
+    this.#bytes += bytes;
+  }
+
+  async add(value: BackupValue): Promise<void> {
+    if (value.kind === "large") {
+      const upload = await this.#session.upload(value.key, value.batches, { inlineBytes: 0 });
+      await this.#session
+        .transact((tx) => tx.load(upload, howToWrite(value.definition)))
+        .finally(() => upload.drop());
+      this.#count(1);
+      return;
     }
+    this.#pending.push(value);
+    this.#pendingBytes += value.bytes;
+    const { keysPerTransaction = 200 } = this.#options;
+    if (this.#pending.length >= keysPerTransaction || this.#pendingBytes >= TRANSACTION_BYTES)
+      await this.#flush();
   }
 
   async end(): Promise<void> {
+    if (this.#pending.length > 0) await this.#flush();
     await Promise.all(this.#writing);
     this.#assertSound();
+  }
+
+  async #flush(): Promise<void> {
+    const values = this.#pending;
+    [this.#pending, this.#pendingBytes] = [[], 0];
+    while (this.#writing.size >= (this.#options.transactionsMax ?? 4)) await Promise.race(this.#writing);
+    this.#assertSound();
+    const writing = this.#write(values).catch((error: unknown) => {
+      this.#failure ??= error;
+    });
+    this.#writing.add(writing);
+    void writing.finally(() => this.#writing.delete(writing));
   }
 
   #assertSound(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  async #write(entries: readonly BackupEntry[]): Promise<void> {
-    const values = entries.map(({ key, value }) => [key, new Table(decodeBatches(value))] as const);
-    // Two transactions with the same key write the same rows, so that either may win. This happens after an
-    // unknown outcome.
-    await this.#session.transact(
-      (tx) => {
-        for (const [key, value] of values) tx.write(key, value);
-      },
-      { onConflict: "replace" },
-    );
-    this.#count(entries);
-  }
-
-  async #writeLarge(entry: BackupEntry): Promise<void> {
-    const { key, value } = entry;
-    const [first, ...others] = piecesOf(concatWidening(decodeBatches(value)));
-    let mark = await this.#mark(key, undefined, () => {});
-    mark = await this.#mark(key, mark, (tx) => tx.write(key, first!));
-    for (const rows of others) {
-      mark = await this.#mark(key, mark, (tx) => tx.append(key, rows, { keyColumn: null }));
-    }
-    await this.#session.transact((tx) => tx.delete(LARGE_KEY, { ifVersion: mark }));
-    this.#count([entry]);
-  }
-
-  /**
-   * Replaces the mark in one transaction with `change`.
-   *
-   * @param before the version of the mark; undefined to begin anew
-   * @returns the next version of the mark
-   */
-  async #mark(
-    key: string,
-    before: CommitTimestamp | undefined,
-    change: (tx: ClusterTransaction) => void,
-  ): Promise<CommitTimestamp> {
-    let after = before;
-    const options = before === undefined ? ({ onConflict: "replace" } as const) : { ifVersion: before };
+  async #write(values: readonly SmallValue[]): Promise<void> {
     await this.#session.transact((tx) => {
-      change(tx);
-      tx.write(LARGE_KEY, tableFromArrays({ key: [key] }), options);
-      tx.onCommit((timestamp) => {
-        after = timestamp;
-      });
+      for (const { key, batch, definition } of values) loadRows(tx, key, batch, howToWrite(definition));
     });
-    return after!;
+    this.#count(values.length);
   }
 
-  #count(entries: readonly BackupEntry[]): void {
-    this.#keys += entries.length;
-    this.#bytes += entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  #count(keys: number): void {
+    this.#keys += keys;
     this.#options.onProgress?.({ keys: this.#keys, bytes: this.#bytes });
   }
+}
+
+/**
+ * Two transactions with the same key write the same rows, so that either may win. This happens after an
+ * unknown outcome. The cluster has no other definitions, so a plain write is enough for an undeclared value.
+ */
+function howToWrite(definition: TableDefinition | undefined): LoadOptions {
+  return { mode: definition === undefined ? "write" : "replace", definition, onConflict: "replace" };
 }

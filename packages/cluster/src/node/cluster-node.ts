@@ -144,7 +144,7 @@ export class ClusterNode {
     const isUnknown =
       request.kind === "rules" &&
       (rules < ROWS_VERSION ||
-        (rules === ROWS_VERSION && (request.edition ?? request.atLeast) !== undefined));
+        (rules === ROWS_VERSION && (request.edition ?? request.atLeast ?? request.isPassive) !== undefined));
     if (isUnknown) {
       return Promise.reject(
         new ClusterError("KHONSU_REQUEST_MALFORMED", "This version knows no such question"),

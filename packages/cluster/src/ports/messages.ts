@@ -88,6 +88,8 @@ export type ShardRequest =
       readonly edition?: number | undefined;
       /** From the source shard of a key migration: its own version, to which the shard has to switch. */
       readonly atLeast?: number | undefined;
+      /** Whether the shard only reports its version, and does not try to raise it. */
+      readonly isPassive?: boolean | undefined;
     }
   /** A step of an upload, which only the leader takes (docs/spec/uploads.md). */
   | {

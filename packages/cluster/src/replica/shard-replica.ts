@@ -234,11 +234,19 @@ export class ShardReplica {
   }
 
   /** TX-38: answers with the feature version. A shard without single rows first tries to switch. */
-  async #rules({ atLeast, edition }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardAnswer> {
+  async #rules({
+    atLeast,
+    edition,
+    isPassive,
+  }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardAnswer> {
     const { consensus, log } = this.#options;
     if (atLeast !== undefined) {
       await this.#features.raiseTo(atLeast);
       await this.#features.attempt();
+      return { kind: "rules", version: log.machine.rules };
+    }
+    if (isPassive === true) {
+      await consensus.readBarrier();
       return { kind: "rules", version: log.machine.rules };
     }
     // At the start of a cluster this waits for a leader.

@@ -34,6 +34,7 @@ export {
   type ShardStatus,
 } from "./state-machine.ts";
 export type { FoundRows } from "./tables/table-queries.ts";
+export { summaryOf } from "./tables/table-summary.ts";
 export {
   type Commitment,
   LATEST_VERSION,

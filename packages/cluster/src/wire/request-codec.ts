@@ -34,6 +34,7 @@ import {
   checkKey,
   decodeSent,
   encode,
+  flag,
   keys,
   malformed,
   once,
@@ -221,6 +222,7 @@ const rules: Codec<Kind<"rules">> = record("a question for rules", {
   isOfNode: bool(1),
   edition: optional(presentUint(2)),
   atLeast: optional(presentUint(3)),
+  isPassive: flag(4),
 });
 
 const shiftEntry = optional(nested(1, commandCodec));

@@ -1,9 +1,13 @@
 /** What tools that load, list and restore whole tables need of a transaction, in every kind of store. */
 import type { RecordBatch, Schema } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
+import { toRecordBatch } from "../arrow/batch-input.ts";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { concatWidening } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
 
 export interface TableSummary {
   readonly key: string;
@@ -16,8 +20,15 @@ export interface TableSummary {
 
 export interface ListOptions {
   readonly prefix?: string | undefined;
+  /** In place of `prefix`: this key alone. */
+  readonly key?: string | undefined;
   /** Smaller values are listed only if they are declared. Default: 0. */
   readonly bytesMin?: number | undefined;
+}
+
+export function selectionOf({ key, prefix }: ListOptions): ScanOptions {
+  if (key !== undefined) return { from: key, to: `${key}\u0000` };
+  return prefix === undefined ? {} : { prefix };
 }
 
 export interface TableTransfer {
@@ -43,7 +54,7 @@ export interface LoadOptions extends WriteOptions {
    * the definition. Default: "write".
    */
   readonly mode?: "write" | "append" | "upsert" | "replace" | undefined;
-  /** @internal With "replace". Default: none. */
+  /** With "replace": the stored form of a definition, for the tools of this project. Default: none. */
   readonly definition?: TableDefinition | undefined;
 }
 
@@ -61,4 +72,58 @@ export function loadRows(
       "KHONSU_INVALID_OPTION",
       `mode is write, append, upsert or replace: ${String(mode)}`,
     );
+}
+
+/** The rows of one key, ready for a transaction: in memory, or uploaded to a cluster. */
+export interface StagedRows {
+  readonly numRows: number;
+  readonly schema: Schema;
+  /** @param tx of the store for which the rows were staged */
+  writeIn(tx: TransactionContext, options: LoadOptions): void;
+  /** Frees rows that were not committed. Never rejects. */
+  drop(): Promise<void>;
+}
+
+export interface UploadingStore {
+  upload?(
+    key: string,
+    batches: AsyncIterable<RecordBatch>,
+    options: { readonly signal?: AbortSignal | undefined },
+  ): Promise<StagedRows>;
+}
+
+/**
+ * Uploads the rows if the store can, and gathers them in memory otherwise.
+ *
+ * @param batches at least one, all with the same columns
+ */
+export async function stageRows(
+  store: UploadingStore,
+  key: string,
+  batches: AsyncIterable<RecordBatch>,
+  signal?: AbortSignal,
+): Promise<StagedRows> {
+  if (store.upload !== undefined) return store.upload(key, batches, { signal });
+  const all: RecordBatch[] = [];
+  for await (const batch of batches) all.push(toRecordBatch(batch));
+  const rows = concatWidening(all.splice(0));
+  return {
+    numRows: rows.numRows,
+    schema: rows.schema,
+    writeIn: (tx, options) => loadRows(tx, key, rows, options),
+    drop: async () => {},
+  };
+}
+
+/** The batches, or one without rows if there is none. */
+export async function* orEmpty(
+  batches: AsyncIterable<RecordBatch>,
+  schema: Schema,
+): AsyncGenerator<RecordBatch, void, undefined> {
+  let isEmpty = true;
+  for await (const batch of batches) {
+    isEmpty = false;
+    yield batch;
+  }
+  if (isEmpty) yield emptyBatchOf(ownSchema(schema));
 }

@@ -17,9 +17,9 @@ import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { toBatch, toTable } from "../table/stored-value.ts";
+import { chunksOf, toBatch, toTable } from "../table/stored-value.ts";
 import { type AlterOptions, alterOf, defineOf, type TableOptions } from "../table-rules/table-change.ts";
-import type { ListOptions, TableSummary } from "../table-rules/table-transfer.ts";
+import { type ListOptions, selectionOf, type TableSummary } from "../table-rules/table-transfer.ts";
 import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
@@ -257,13 +257,19 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /** @internal */
-  listTables({ prefix, bytesMin = 0 }: ListOptions = {}): TableSummary[] {
+  listTables(options: ListOptions = {}): TableSummary[] {
+    const { bytesMin = 0 } = options;
     const tables: TableSummary[] = [];
-    for (const [key, { data, numRows, schema }] of this.scan(prefix === undefined ? {} : { prefix })) {
-      const definition = definitionOf(readValue(this.#state, this.#scope, key));
-      const bytes = data.byteLength;
+    // A scan combines the chunks of each value, which is too slow for each append to a table.
+    const keys =
+      options.key === undefined ? Array.from(this.scan(selectionOf(options)), ([key]) => key) : [options.key];
+    for (const key of keys) {
+      const value = readValue(this.#state, this.#scope, key);
+      if (value === undefined) continue;
+      const definition = definitionOf(value);
+      const bytes = chunksOf(value).reduce((sum, { data }) => sum + data.byteLength, 0);
       if (definition !== undefined || bytes >= bytesMin)
-        tables.push({ key, rows: numRows, bytes, schema, definition });
+        tables.push({ key, rows: value.numRows, bytes, schema: value.schema, definition });
     }
     return tables;
   }

@@ -11,4 +11,4 @@ export { commonMetadata, withoutRowNumbers } from "./metadata.ts";
 export { fromJson, type Plain, toJson, toText } from "./plain.ts";
 export type { Reader } from "./read-value.ts";
 export { columnReaders, rowsOf } from "./rows.ts";
-export { parseSchema, schemaText } from "./type-text.ts";
+export { parseSchema, schemaText, typeText } from "./type-text.ts";

@@ -26,6 +26,8 @@ export interface SqlFlightsOptions {
   readonly product: Product;
   /** The most that rows which a client sends may take together, in bytes. */
   readonly bytesMax: number;
+  /** The same for the parameters of a statement. */
+  readonly parameterBytesMax: number;
   readonly onConnection: OnConnection;
 }
 
@@ -36,14 +38,16 @@ export class SqlFlights implements CommandFlights {
   readonly #catalog: Catalog;
   readonly #holdings: Holdings;
   readonly #bytesMax: number;
+  readonly #parameterBytesMax: number;
   readonly takes = isSqlCommand;
   readonly actions: readonly FlightAction[];
 
-  constructor({ database, product, bytesMax, onConnection }: SqlFlightsOptions) {
+  constructor({ database, product, bytesMax, parameterBytesMax, onConnection }: SqlFlightsOptions) {
     this.#holdings = new Holdings(onConnection);
     this.#sessions = new SqlSessions(database);
     this.#catalog = new Catalog(product, this.#sessions);
     this.#bytesMax = bytesMax;
+    this.#parameterBytesMax = parameterBytesMax;
     this.actions = sqlActions(this.#sessions, this.#holdings);
   }
 
@@ -77,7 +81,7 @@ export class SqlFlights implements CommandFlights {
     const command = commandOf(bytes);
     if (isMessage(command, pb.CommandStatementIngestSchema))
       return updated(await this.#ingest(command, rows, call));
-    const parameters = rows && (await parametersOf(rows, this.#bytesMax));
+    const parameters = rows && (await parametersOf(rows, this.#parameterBytesMax));
     const isEmpty = parameters?.numRows === 0;
     if (isMessage(command, pb.CommandStatementUpdateSchema)) {
       const statement = await this.#prepare(command, call);

@@ -8,6 +8,7 @@ import { filesGoals } from "../goals/files.ts";
 import { flightGoals } from "../goals/flight.ts";
 import type { GoalsOf } from "../goals/goal.ts";
 import { liveGoals } from "../goals/live.ts";
+import { loadGoals } from "../goals/load.ts";
 import { rowsGoals } from "../goals/rows.ts";
 import { sqlGoals } from "../goals/sql.ts";
 import { threadsGoals } from "../goals/threads.ts";
@@ -25,6 +26,7 @@ import { flight } from "./flight.ts";
 import { growth } from "./growth.ts";
 import { hashRing } from "./hash-ring.ts";
 import { live } from "./live.ts";
+import { load } from "./load.ts";
 import { memory } from "./memory.ts";
 import { paxos } from "./paxos.ts";
 import { paxosDurable } from "./paxos-durable.ts";
@@ -60,6 +62,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   durable: suite(durable, 1, 0.4, durableGoals),
   arrow: suite(arrow, 4, 1),
   files: suite(files, 2, 0.3, filesGoals),
+  load: suite(load, 5, 1, loadGoals),
   sql: suite(sql, 2, 0.5, sqlGoals),
   flight: suite(flight, 3, 1, flightGoals),
   "hash-ring": suite((options) => hashRing(options), 0.5, 0.2),

@@ -1,19 +1,20 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
-import { piecesOf } from "@khonsu/cluster";
+import { type BackupValue, backupFrames, tablesToBackUp } from "@khonsu/cluster";
 import type { TransactionContext } from "@khonsu/core";
+import { type LoadOptions, loadRows, stageRows } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import type { Phase, Progress } from "../../demo/progress.ts";
 import { putInPlace } from "../../durable-file.ts";
 import type { StoreClient } from "../store-client.ts";
-import { backupBytes, digestOf, readBackup } from "./backup-file.ts";
-import { type Imported, importParts, type Part } from "./import-parts.ts";
+import { checkBackup, readBackup } from "./backup-file.ts";
+import { Import, type Imported } from "./import-parts.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";
 
 /** The limits of a part in keys and bytes. A restore writes each part in one transaction. */
 const PART_KEYS = 64;
-const PART_BYTES = 2 ** 20;
+const PART_BYTES = 2 ** 18;
 
 /**
  * The file gets its name only once it is complete.
@@ -26,7 +27,10 @@ export async function backUp(store: StoreClient, path: string, progress: Progres
     return await writeSnapshot(store, {
       path,
       place,
-      write: (tx, counts) => writeFile(place, backupBytes(entriesOf(tx, counts, phase))),
+      write: async (tx, counts) => {
+        const options = { madeAtMs: Date.now(), tables: await tablesToBackUp(tx) };
+        await writeFile(place, backupFrames(entriesOf(tx, counts, phase), options));
+      },
       finish: () => putInPlace(place, path),
     });
   } finally {
@@ -54,33 +58,66 @@ export async function restore(
   options: { readonly exists: "fail" | "replace"; readonly restart?: true },
   progress: Progress,
 ): Promise<Imported> {
-  const phase = progress.begin(`Restoring ${path}`);
+  const manifest = await checkBackup(path);
+  const { digest, bytes, snapshot } = manifest;
+  // Earlier releases divided a backup into other parts, so their notes of progress must not match.
+  const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-tables`;
+  const run = new Import(store, source, { ...options, prefix: "" });
+  const phase = progress.begin(`Restoring ${path}`, bytes);
+  let read = 0;
+  const onEntry = (size: number): void => {
+    read += size;
+    phase.update(read);
+  };
   try {
-    // The first entry arrives only after the whole file has been checked.
-    const parts = gathered(readBackup(path));
-    return await importParts(store, parts, await digestOf(path), { ...options, prefix: "" });
+    await run.begin();
+    await writeValues(store, run, readBackup(path, manifest, onEntry), options.exists);
+    await run.end();
+    return run.result;
+  } catch (error) {
+    throw run.explain(error);
   } finally {
     phase.end();
   }
 }
 
-/** A value that is larger than a part is written in pieces, by several parts. */
-async function* gathered(entries: AsyncIterable<readonly [string, RecordBatch]>): AsyncGenerator<Part> {
-  let part = new Map<string, RecordBatch>();
+type SmallValue = Extract<BackupValue, { kind: "small" }>;
+
+/** BK-4: each value is written whole and with its definition. A large one is a part of its own. */
+async function writeValues(
+  store: StoreClient,
+  run: Import,
+  values: AsyncIterable<BackupValue>,
+  exists: "fail" | "replace",
+): Promise<void> {
+  const how = ({ definition }: BackupValue): LoadOptions =>
+    exists === "replace"
+      ? { mode: "replace", definition }
+      : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true };
+  let part: SmallValue[] = [];
   let bytes = 0;
-  for await (const [key, batch] of entries) {
-    const size = batch.numRows > 0 ? batch.data.byteLength : 0;
-    for (const piece of size > PART_BYTES ? piecesOf(batch) : [batch]) {
-      if (part.has(key)) {
-        yield part;
-        [part, bytes] = [new Map(), 0];
-      }
-      part.set(key, piece);
-      bytes += piece === batch ? size : PART_BYTES;
-      if (part.size < PART_KEYS && bytes < PART_BYTES) continue;
-      yield part;
-      [part, bytes] = [new Map(), 0];
+  const flush = async (): Promise<void> => {
+    const small = part;
+    [part, bytes] = [[], 0];
+    if (small.length === 0) return;
+    await run.addWhole(new Map(small.map(({ key, batch }) => [key, batch.numRows])), (tx) => {
+      for (const value of small) loadRows(tx, value.key, value.batch, how(value));
+    });
+  };
+  for await (const value of values) {
+    if (value.kind === "small") {
+      part.push(value);
+      bytes += value.bytes;
+      if (part.length >= PART_KEYS || bytes >= PART_BYTES) await flush();
+      continue;
     }
+    await flush();
+    const rows = run.isNextPartDone ? undefined : await stageRows(store, value.key, value.batches);
+    let count = rows?.numRows ?? 0;
+    if (rows === undefined) for await (const { numRows } of value.batches) count += numRows;
+    await run
+      .addWhole(new Map([[value.key, count]]), (tx) => rows!.writeIn(tx, how(value)))
+      .finally(() => rows?.drop());
   }
-  if (part.size > 0) yield part;
+  await flush();
 }

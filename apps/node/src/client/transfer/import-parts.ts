@@ -83,7 +83,7 @@ async function* ahead<T>(items: AsyncIterable<T>): AsyncGenerator<T, void, undef
   }
 }
 
-class Import {
+export class Import {
   readonly #store: StoreClient;
   readonly #source: string | undefined;
   readonly #options: ImportOptions;
@@ -129,7 +129,7 @@ class Import {
       try {
         for (const { part: piece, end } of piecesOf(part, this.#done.rows, this.#pieceBytes)) {
           const next = end === length ? { parts: this.#part + 1, rows: 0 } : { parts: this.#part, rows: end };
-          await this.#commit(piece, next);
+          await this.#commit([...piece.keys()], next, (tx, fits) => this.#write(tx, piece, fits));
           this.#done = next;
           for (const [key, { numRows }] of piece) this.#count(key, numRows);
         }
@@ -139,6 +139,30 @@ class Import {
       }
     }
     if (length > 0) this.#part++;
+  }
+
+  /** Whether an earlier run has committed the next part. */
+  get isNextPartDone(): boolean {
+    return this.#part < this.#done.parts;
+  }
+
+  /**
+   * Commits a part that must not be divided, unless an earlier run has.
+   *
+   * @param rows the number of its rows by key
+   */
+  async addWhole(rows: ReadonlyMap<string, number>, write: (tx: TransactionContext) => void): Promise<void> {
+    const isDone = this.isNextPartDone;
+    const next = { parts: this.#part + 1, rows: 0 };
+    if (!isDone) {
+      await this.#commit([...rows.keys()], next, write);
+      this.#done = next;
+    }
+    for (const [key, count] of rows) {
+      if (isDone) this.#skipped += count;
+      this.#count(key, count);
+    }
+    this.#part++;
   }
 
   /** Counts the rows before the position `end`, which an earlier run has committed. */
@@ -190,11 +214,17 @@ class Import {
   }
 
   /** @param next the position after these rows */
-  async #commit(part: Part, next: Position): Promise<void> {
+  async #commit(
+    keys: readonly string[],
+    next: Position,
+    write: (tx: TransactionContext, fits: boolean) => void | Promise<void>,
+  ): Promise<void> {
     let fits = true;
     for (let attempt = 1; ; attempt++) {
       try {
-        await this.#store.transact((tx) => this.#write(tx, part, next, fits));
+        await this.#store.transact(async (tx) => {
+          if (await this.#note(tx, next)) await write(tx, fits);
+        });
         return;
       } catch (error) {
         const code = codeOf(error);
@@ -202,7 +232,7 @@ class Import {
           fits = false;
           continue;
         }
-        if (code === "KHONSU_VERSION_MISMATCH") throw keyExists(part, error);
+        if (code === "KHONSU_VERSION_MISMATCH") throw keyExists(keys, error);
         // Without a note, nothing shows whether the part is in the store.
         if (
           this.#source === undefined ||
@@ -215,21 +245,25 @@ class Import {
     }
   }
 
+  /** Updates the note. @returns false if an earlier attempt, whose outcome was unknown, has committed */
+  async #note(tx: TransactionContext, next: Position): Promise<boolean> {
+    const { prefix } = this.#options;
+    if (this.#source === undefined) return true;
+    const note = await readNote(tx, prefix);
+    if (isNoteOf(note, this.#source, next)) return false;
+    const isFirst = this.#done.parts === 0 && this.#done.rows === 0;
+    const isNext = isFirst ? note === undefined : isNoteOf(note, this.#source, this.#done);
+    if (!isNext) throw otherImport(prefix);
+    writeNote(tx, prefix, { source: this.#source, ...next });
+    return true;
+  }
+
   /**
    * @param fits whether the rows have the column types of the keys that they are appended to. Otherwise the
    *   keys are read for their types.
    */
-  async #write(tx: TransactionContext, part: Part, next: Position, fits: boolean): Promise<void> {
-    const { prefix, exists } = this.#options;
-    if (this.#source !== undefined) {
-      const note = await readNote(tx, prefix);
-      // An earlier attempt, whose outcome was unknown, has committed.
-      if (isNoteOf(note, this.#source, next)) return;
-      const isFirst = this.#done.parts === 0 && this.#done.rows === 0;
-      const isNext = isFirst ? note === undefined : isNoteOf(note, this.#source, this.#done);
-      if (!isNext) throw otherImport(prefix);
-      writeNote(tx, prefix, { source: this.#source, ...next });
-    }
+  async #write(tx: TransactionContext, part: Part, fits: boolean): Promise<void> {
+    const { exists } = this.#options;
     for (const [key, rows] of part) {
       // Equal rows of a file are separate rows, so they are not merged by a key column.
       if (exists === "append" || this.#written.has(key)) {
@@ -245,8 +279,7 @@ function isNoteOf(note: ImportNote | undefined, source: string, { parts, rows }:
   return note !== undefined && note.source === source && note.parts === parts && note.rows === rows;
 }
 
-function keyExists(part: Part, cause: unknown): CommandError {
-  const keys = [...part.keys()];
+function keyExists(keys: readonly string[], cause: unknown): CommandError {
   const which =
     keys.length === 1
       ? JSON.stringify(keys[0])

@@ -1,6 +1,6 @@
 /**
- * The tables of nodes and of shards. On a narrow screen each row becomes a block in which every value has a
- * label, so that nothing is cut off.
+ * The tables of nodes, shards and stored tables. On a narrow screen each row becomes a block in which every
+ * value has a label, so that nothing is cut off.
  *
  * @typedef {import("../../report/cluster-report.ts").ClusterReport} ClusterReport
  * @typedef {import("../../report/cluster-report.ts").NodeReport} NodeReport
@@ -122,6 +122,30 @@ function shardRow(
     ${cell("Lag", lag === null ? "–" : count(lag), lag !== null && lag > 100 ? "number warn" : "number")}
     ${cell("In doubt", count(inDoubt), "number")}
   </tr>`;
+}
+
+/** @param {ClusterReport} report */
+export function storedTables({ tables = [] }) {
+  if (tables.length === 0) return html`<p class="empty">There are no tables yet.</p>`;
+  return table("stored", "Table of the largest tables", [
+    ["Name"],
+    ["Rows", "number"],
+    ["Size", "number"],
+    ["Primary key"],
+    ["Indexes"],
+    ["Shard", "number"],
+  ])(
+    tables.map(
+      (each) => html`<tr role="row">
+        <th role="rowheader" scope="row">${each.name}</th>
+        ${cell("Rows", count(each.rows), "number")}
+        ${cell("Size", bytes(each.bytes), "number")}
+        ${cell("Primary key", each.primaryKey.join(", ") || "–", "long")}
+        ${cell("Indexes", each.indexes.join(", ") || "–", "long")}
+        ${cell("Shard", String(each.shard), "number")}
+      </tr>`,
+    ),
+  );
 }
 
 /**

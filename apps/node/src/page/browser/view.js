@@ -22,7 +22,7 @@ import { nodeColors } from "./colors.js";
 import { conflicts } from "./conflicts.js";
 import { duration, milliseconds, rate } from "./format.js";
 import { ring } from "./ring.js";
-import { badge, nodesTable, shardsTable } from "./tables.js";
+import { badge, nodesTable, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
 
 const LEVELS = { well: "good", weakened: "warn", stopped: "bad" };
@@ -62,6 +62,7 @@ export function page(view, actions) {
       </div>
       ${shardsTable(report, colorOf, isTroubledOnly, selected)}
     </section>
+    <section class="card" aria-labelledby="tables-title"><h2 id="tables-title">Largest tables</h2>${storedTables(report)}</section>
     <section class="card" aria-labelledby="conflicts-title"><h2 id="conflicts-title">Refused attempts by kind</h2>${conflicts(report)}</section>
     <footer>
       As node ${report.seenBy} sees it. Khonsu ${report.version} · placement version ${report.placementVersion} ·

@@ -1,6 +1,6 @@
 /** Lists the committed tables of a cluster at the transaction's snapshot, without fetching their rows. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import { decodeDefinition, type ListOptions, type TableSummary } from "@khonsu/core/tables";
+import { decodeDefinition, type ListOptions, selectionOf, type TableSummary } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
 import { decodeBatches } from "@khonsu/core/values";
 import { Schema } from "apache-arrow";
@@ -9,16 +9,14 @@ import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { dividedBy, holds, type Part, partsOf } from "../parts.ts";
-import { versionOfShard } from "../row-rules.ts";
+import { reportedVersion, versionOfShard } from "../row-rules.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
 
-export async function listTables(
-  state: ClusterState,
-  { prefix, bytesMin = 0 }: ListOptions,
-): Promise<TableSummary[]> {
-  const { range } = scanPlan(prefix === undefined ? {} : { prefix });
+export async function listTables(state: ClusterState, options: ListOptions): Promise<TableSummary[]> {
+  const { bytesMin = 0 } = options;
+  const { range } = scanPlan(selectionOf(options));
   const { placement } = state.host.shards;
   const tables: TableSummary[] = [];
   const pending = partsOf(placement, range).map((part) => ({ part, range }));
@@ -61,14 +59,29 @@ async function fetchPage(
   bytesMin: number,
 ): Promise<RangeResult | undefined> {
   const page = { range, isReverse: false, limit: PAGE_KEYS, bytesMax: PAGE_BYTES };
-  const version = await versionOfShard(state.host.shards, state.host.runtime, part.shard, {
-    wanted: TABLES_VERSION,
-    mayAsk: true,
-    isExact: true,
-  });
-  const hasSummaries = (version ?? TABLES_VERSION) >= TABLES_VERSION;
+  const hasSummaries = await makesSummaries(state, part);
   if (!hasSummaries && bytesMin > 0) return undefined;
   const summariesFrom = hasSummaries ? Math.min(bytesMin, Number.MAX_SAFE_INTEGER) : undefined;
   const { ranges } = await state.fetch(part, { keys: [], ranges: [{ ...page, summariesFrom }] });
   return ranges[0];
+}
+
+async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
+  const { runtime, shards } = state.host;
+  if (state.consistency === "available" || reportedVersion(shards, part.shard) >= TABLES_VERSION) return true;
+  // The snapshot comes first, so that it has no table that was declared after the answer.
+  if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
+  // A list or a backup must not switch the feature version, which would keep older nodes from returning.
+  const request = { kind: "rules", isOfNode: false, isPassive: true } as const;
+  const answer = await shards.ask(part.shard, request).catch(() => undefined);
+  const version =
+    answer?.kind === "rules"
+      ? answer.version
+      : await versionOfShard(shards, runtime, part.shard, {
+          wanted: TABLES_VERSION,
+          mayAsk: true,
+          isExact: true,
+        });
+  // If the shard was removed or cannot be asked, the read reports that.
+  return answer?.kind === "moved" || (version ?? TABLES_VERSION) >= TABLES_VERSION;
 }

@@ -1,9 +1,10 @@
 /** The rows of one key, sent ahead of the transaction that commits them with `ClusterTransaction.load`. */
-import { type BatchInput, checkKey, KhonsuError } from "@khonsu/core";
-import { emptyBatchOf } from "@khonsu/core/tables";
+import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
+import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
+import type { ClusterTransaction } from "../cluster-transaction.ts";
 import { versionOfOwner } from "../row-rules.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
@@ -20,7 +21,7 @@ export interface SentRows {
 }
 
 /** Dispose of it after the transaction, so that the shard frees rows that were not committed at once. */
-export class Upload implements AsyncDisposable {
+export class Upload implements AsyncDisposable, StagedRows {
   readonly key: string;
   readonly numRows: number;
   /** @internal All rows, or none of them if they were sent. */
@@ -40,8 +41,18 @@ export class Upload implements AsyncDisposable {
     return this.batch.schema;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** The same as `tx.load`, for code that serves every kind of store. */
+  writeIn(tx: TransactionContext, options: LoadOptions): void {
+    (tx as ClusterTransaction).load(this, options);
+  }
+
+  /** Frees the rows in the shard unless they were committed. Never rejects. */
+  async drop(): Promise<void> {
     await this.sent?.uploader.drop();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.drop();
   }
 }
 

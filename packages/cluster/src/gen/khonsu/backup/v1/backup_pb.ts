@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file khonsu/backup/v1/backup.proto.
  */
 export const file_khonsu_backup_v1_backup: GenFile = /*@__PURE__*/
-  fileDesc("Ch1raG9uc3UvYmFja3VwL3YxL2JhY2t1cC5wcm90bxIQa2hvbnN1LmJhY2t1cC52MSKYAQoFRnJhbWUSJgoEaGVhZBgBIAEoCzIWLmtob25zdS5iYWNrdXAudjEuSGVhZEgAEiwKB2VudHJpZXMYAiABKAsyGS5raG9uc3UuYmFja3VwLnYxLkVudHJpZXNIABIuCghtYW5pZmVzdBgDIAEoCzIaLmtob25zdS5iYWNrdXAudjEuTWFuaWZlc3RIAEIJCgdjb250ZW50IioKBEhlYWQSDgoGc291cmNlGAEgASgJEhIKCm1hZGVfYXRfbXMYAiABKAQiMwoHRW50cmllcxIoCgdlbnRyaWVzGAEgAygLMhcua2hvbnN1LmJhY2t1cC52MS5FbnRyeSIjCgVFbnRyeRILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwiZwoITWFuaWZlc3QSEAoIc25hcHNob3QYASABKAQSDAoEa2V5cxgCIAEoBBIMCgRyb3dzGAMgASgEEg0KBWJ5dGVzGAQgASgEEg4KBmZyYW1lcxgFIAEoBBIOCgZkaWdlc3QYBiABKA1iBnByb3RvMw");
+  fileDesc("Ch1raG9uc3UvYmFja3VwL3YxL2JhY2t1cC5wcm90bxIQa2hvbnN1LmJhY2t1cC52MSKYAQoFRnJhbWUSJgoEaGVhZBgBIAEoCzIWLmtob25zdS5iYWNrdXAudjEuSGVhZEgAEiwKB2VudHJpZXMYAiABKAsyGS5raG9uc3UuYmFja3VwLnYxLkVudHJpZXNIABIuCghtYW5pZmVzdBgDIAEoCzIaLmtob25zdS5iYWNrdXAudjEuTWFuaWZlc3RIAEIJCgdjb250ZW50IioKBEhlYWQSDgoGc291cmNlGAEgASgJEhIKCm1hZGVfYXRfbXMYAiABKAQiZgoHRW50cmllcxIoCgdlbnRyaWVzGAEgAygLMhcua2hvbnN1LmJhY2t1cC52MS5FbnRyeRIxCgtkZWZpbml0aW9ucxgCIAMoCzIcLmtob25zdS5iYWNrdXAudjEuRGVmaW5pdGlvbiInCgpEZWZpbml0aW9uEgsKA2tleRgBIAEoDBIMCgR0ZXh0GAIgASgJIjkKBUVudHJ5EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIUCgxjb250aW51YXRpb24YAyABKAgiZwoITWFuaWZlc3QSEAoIc25hcHNob3QYASABKAQSDAoEa2V5cxgCIAEoBBIMCgRyb3dzGAMgASgEEg0KBWJ5dGVzGAQgASgEEg4KBmZyYW1lcxgFIAEoBBIOCgZkaWdlc3QYBiABKA1iBnByb3RvMw");
 
 /**
  * @generated from message khonsu.backup.v1.Frame
@@ -87,6 +87,13 @@ export type Entries = Message<"khonsu.backup.v1.Entries"> & {
    * @generated from field: repeated khonsu.backup.v1.Entry entries = 1;
    */
   entries: Entry[];
+
+  /**
+   * From format 2 on: those of the declared tables that start in this frame.
+   *
+   * @generated from field: repeated khonsu.backup.v1.Definition definitions = 2;
+   */
+  definitions: Definition[];
 };
 
 /**
@@ -95,6 +102,32 @@ export type Entries = Message<"khonsu.backup.v1.Entries"> & {
  */
 export const EntriesSchema: GenMessage<Entries> = /*@__PURE__*/
   messageDesc(file_khonsu_backup_v1_backup, 2);
+
+/**
+ * @generated from message khonsu.backup.v1.Definition
+ */
+export type Definition = Message<"khonsu.backup.v1.Definition"> & {
+  /**
+   * UTF-8.
+   *
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * JSON: the primary key, the indexes, and the names that were dropped.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message khonsu.backup.v1.Definition.
+ * Use `create(DefinitionSchema)` to create a new message.
+ */
+export const DefinitionSchema: GenMessage<Definition> = /*@__PURE__*/
+  messageDesc(file_khonsu_backup_v1_backup, 3);
 
 /**
  * @generated from message khonsu.backup.v1.Entry
@@ -113,6 +146,13 @@ export type Entry = Message<"khonsu.backup.v1.Entry"> & {
    * @generated from field: bytes value = 2;
    */
   value: Uint8Array;
+
+  /**
+   * From format 2 on: these are further rows of the entry before, which has the same key.
+   *
+   * @generated from field: bool continuation = 3;
+   */
+  continuation: boolean;
 };
 
 /**
@@ -120,7 +160,7 @@ export type Entry = Message<"khonsu.backup.v1.Entry"> & {
  * Use `create(EntrySchema)` to create a new message.
  */
 export const EntrySchema: GenMessage<Entry> = /*@__PURE__*/
-  messageDesc(file_khonsu_backup_v1_backup, 3);
+  messageDesc(file_khonsu_backup_v1_backup, 4);
 
 /**
  * The last frame: without it the backup is not whole.
@@ -172,5 +212,5 @@ export type Manifest = Message<"khonsu.backup.v1.Manifest"> & {
  * Use `create(ManifestSchema)` to create a new message.
  */
 export const ManifestSchema: GenMessage<Manifest> = /*@__PURE__*/
-  messageDesc(file_khonsu_backup_v1_backup, 4);
+  messageDesc(file_khonsu_backup_v1_backup, 5);
 

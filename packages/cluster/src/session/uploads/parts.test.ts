@@ -16,11 +16,15 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { backupFrames } from "./backup-frames.ts";
-import { piecesOf } from "./pieces.ts";
+import { backupFrames } from "../../backup/backup-frames.ts";
+import { encodeParts } from "./parts.ts";
 
 const COUNT = 3000;
 const numbers = Array.from({ length: COUNT }, (_, i) => i);
+
+function piecesOf(batch: RecordBatch, bytesMax: number): RecordBatch[] {
+  return [...encodeParts(batch, 0.875 * bytesMax, bytesMax)].flatMap(({ bytes }) => decodeBatches(bytes));
+}
 
 function rowsIn(batches: readonly RecordBatch[]): string[] {
   return batches.flatMap((batch) => batch.toArray().map(String));

@@ -1,0 +1,154 @@
+/** Writes the rows of files to one key, in one transaction of any size. */
+import type { CommitTimestamp, TableOptions } from "@khonsu/core";
+import {
+  applyTableChange,
+  defineOf,
+  definitionOf,
+  emptyBatchOf,
+  type LoadOptions,
+  stageRows,
+  type TableDefinition,
+  transferOf,
+} from "@khonsu/core/tables";
+import { type BatchesInput, batchesInput } from "@khonsu/files";
+import { printable } from "@khonsu/files/printable";
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { InputFlags } from "../../commands/options.ts";
+import type { TableFlags } from "../../commands/table-flags.ts";
+import type { Phase, Progress } from "../../demo/progress.ts";
+import { codeOf } from "../../failure.ts";
+import type { StoreClient } from "../store-client.ts";
+
+export interface LoadHow extends TableFlags, InputFlags {
+  readonly append?: boolean | undefined;
+  readonly upsert?: boolean | undefined;
+  readonly keyColumn?: string | false | undefined;
+  readonly ifAbsent?: boolean | undefined;
+  readonly ifVersion?: number | undefined;
+  /** Whether standard input and pipes are streamed. Otherwise they are kept in memory. */
+  readonly isReadOnce?: boolean | undefined;
+}
+
+export interface Loaded {
+  readonly rows: number;
+  readonly committed: CommitTimestamp;
+}
+
+/** Smaller files are loaded without a progress bar. */
+const PROGRESS_BYTES_MIN = 2 ** 23;
+
+/**
+ * Rows are converted to the types of an existing table if it keeps its columns. The table is asked for its
+ * types only if those of the files do not fit, or if the files cannot be read again.
+ *
+ * @param open is called once the first rows are read, so that a bad file creates no store
+ */
+export async function loadTable(
+  open: () => Promise<StoreClient>,
+  key: string,
+  paths: readonly string[],
+  how: LoadHow,
+  progress: Progress,
+): Promise<Loaded> {
+  let phase: Phase | undefined;
+  const input = batchesInput(paths, {
+    ...how,
+    onNote: (note) =>
+      process.stderr.write(`${printable(paths.length > 1 ? note : `${paths[0]}: ${note}`)}\n`),
+    onProgress: (bytes, total) => {
+      if ((total ?? bytes) >= PROGRESS_BYTES_MIN)
+        phase ??= progress.begin(printable(`Loading ${key}`), total);
+      phase?.update(bytes);
+    },
+  });
+  const rowsFor = async (table: Schema | undefined) => checked(key, input, table, how);
+  try {
+    const first = how.isReadOnce === true ? undefined : await rowsFor(undefined);
+    await using store = await open();
+    try {
+      return await commit(store, key, first ?? (await rowsFor(await keptSchema(store, key, how))), how);
+    } catch (error) {
+      if (first === undefined || codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
+      const table = await keptSchema(store, key, how);
+      if (table === undefined) throw error;
+      return await commit(store, key, await rowsFor(table), how);
+    }
+  } finally {
+    phase?.end();
+  }
+}
+
+interface CheckedRows {
+  readonly batches: AsyncIterable<RecordBatch>;
+  readonly definition: TableDefinition | undefined;
+}
+
+/** Reads the first batch, and checks the declared columns against it before anything is sent. */
+async function checked(
+  key: string,
+  input: BatchesInput,
+  table: Schema | undefined,
+  how: LoadHow,
+): Promise<CheckedRows> {
+  // An upsert would set missing columns to null in existing rows.
+  const iterator = input(table, how.upsert !== true)[Symbol.asyncIterator]();
+  const first: RecordBatch = (await iterator.next()).value;
+  const options = tableOptions(how, first.schema);
+  const declared = options && applyTableChange(emptyBatchOf(first.schema), defineOf(options), key);
+  async function* batches(): AsyncGenerator<RecordBatch, void, undefined> {
+    yield first;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  return { batches: batches(), definition: definitionOf(declared) };
+}
+
+function tableOptions(
+  { primaryKey, index = [], unique = [] }: TableFlags,
+  schema: Schema,
+): TableOptions | undefined {
+  if (primaryKey === undefined) return undefined;
+  const indexes = [
+    ...index.map(({ name, on }) => [name, { on }] as const),
+    ...unique.map(({ name, on }) => [name, { on, unique: true }] as const),
+  ];
+  return { schema, key: primaryKey, indexes: Object.fromEntries(indexes) };
+}
+
+/** The columns of the table, if the write keeps them. */
+async function keptSchema(store: StoreClient, key: string, how: LoadHow): Promise<Schema | undefined> {
+  const adds = how.append === true || how.upsert === true;
+  if (!adds && how.primaryKey !== undefined) return undefined;
+  const [table] = await store.transact((tx) => transferOf(tx).listTables({ key }), { readOnly: true });
+  return adds || table?.definition !== undefined ? table?.schema : undefined;
+}
+
+async function commit(
+  store: StoreClient,
+  key: string,
+  { batches, definition }: CheckedRows,
+  how: LoadHow,
+): Promise<Loaded> {
+  const rows = await stageRows(store, key, batches);
+  const adds = how.append ? "append" : how.upsert ? "upsert" : undefined;
+  const options: LoadOptions = {
+    mode: adds ?? (definition === undefined ? "write" : "replace"),
+    definition,
+    ...(how.keyColumn !== undefined && { keyColumn: how.keyColumn || null }),
+    ...(how.ifAbsent && { ifAbsent: true }),
+    ...(how.ifVersion !== undefined && { ifVersion: how.ifVersion as CommitTimestamp }),
+  };
+  let committed = 0 as CommitTimestamp;
+  try {
+    await store.transact(async (tx) => {
+      const declaration = adds && tableOptions(how, rows.schema);
+      if (declaration !== undefined) await tx.defineTable(key, declaration);
+      rows.writeIn(tx, options);
+      tx.onCommit((timestamp) => {
+        committed = timestamp;
+      });
+    });
+  } finally {
+    await rows.drop();
+  }
+  return { rows: rows.numRows, committed };
+}

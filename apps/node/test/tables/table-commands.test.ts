@@ -1,0 +1,216 @@
+/** Tests put, import --table, tables, describe, backup and restore, on a directory and on a node. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type BackupEntry, readBackup } from "@khonsu/cluster";
+import { decodeBatches } from "@khonsu/core/values";
+import { writeBatches } from "@khonsu/files";
+import { batchOfRows, parseSchema } from "@khonsu/files/values";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { openEmbedded } from "../../src/client/embedded-store.ts";
+import type { StoreClient } from "../../src/client/store-client.ts";
+import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import type { ClusterReport } from "../../src/report/cluster-report.ts";
+import { CALM } from "../node/calm.ts";
+import { LocalCluster } from "../node/local-cluster.ts";
+import { quickKhonsu } from "../quick-khonsu.ts";
+import { testPath } from "../run-khonsu.ts";
+
+const directory = new TemporaryDirectory("khonsu-tables-");
+const place = (name: string): string => join(directory.path, name);
+let cluster: LocalCluster;
+
+function file(name: string, text: string): string {
+  writeFileSync(place(name), text);
+  return place(name);
+}
+
+/** About 5 MB of columns, in several batches: more than a message and than a part of a backup. */
+const LARGE_ROWS = 100_000;
+const large = file(
+  "large.csv",
+  `id,n,note\n${Array.from({ length: LARGE_ROWS }, (_, i) => `${i},${i % 7},${"x".repeat(24)}${i}\n`).join("")}`,
+);
+const lines = file("lines.csv", "order,position,item,code\n1,1,tea,a\n1,2,milk,b\n2,1,tea,c\n");
+
+beforeAll(async () => {
+  cluster = await LocalCluster.open(1, { ...CALM, limits: { messageBytes: 2 ** 20 } });
+});
+afterAll(async () => {
+  await cluster.close();
+  directory[Symbol.dispose]();
+});
+
+describe.each(["directory", "node"])("in a %s", (kind) => {
+  const env = () =>
+    kind === "node" ? { KHONSU_ADDRESS: cluster.node(1).address } : { KHONSU_DIR: place("store") };
+  const run = (...args: string[]) => quickKhonsu({ env: env() }, ...args);
+  async function must(...args: string[]): Promise<string> {
+    const { status, stdout, stderr } = await run(...args);
+    expect(status, stderr).toBe(0);
+    return stdout;
+  }
+  const transact: StoreClient["transact"] = async (body) => {
+    if (kind === "node") return cluster.node(1).transact(body);
+    await using store = await openEmbedded(place("store"), false);
+    return await store.transact(body);
+  };
+  const described = (key: string) => transact((tx) => tx.describeTable(key));
+
+  test("put declares a table with a composite key and indexes, which tables and describe show", async () => {
+    await must(
+      "put",
+      "lines",
+      lines,
+      "--primary-key",
+      "order,position",
+      "--index",
+      "item,order",
+      "--unique",
+      "byCode=code",
+    );
+    expect(await must("tables")).toMatch(
+      /^table,rows,bytes,columns,primary_key,indexes\nlines,3,\d+,4,"order, position","item_order, byCode"\n$/,
+    );
+    expect((await must("describe", "lines")).split("\n")).toEqual([
+      "column,type,nullable,primary_key,indexes",
+      'order,int64,false,1,"item_order (item, order)"',
+      "position,int64,false,2,",
+      'item,utf8,true,,"item_order (item, order)"',
+      "code,utf8,true,,byCode unique (code)",
+      "",
+    ]);
+    expect(await transact((tx) => tx.table("lines").by("byCode").get("b"))).toMatchObject({ item: "milk" });
+  });
+
+  test("later writes obey the definition, and a refused one changes nothing", async () => {
+    const again = await run("put", "lines", lines, "--append");
+    expect([again.status, again.stderr]).toEqual([1, expect.stringContaining("KHONSU_CONSTRAINT_VIOLATED")]);
+    await must("put", "lines", file("more.csv", "order,position,item,code\n1,2,7,b\n3,1,8,d\n"), "--upsert");
+    expect(await transact((tx) => tx.table("lines").get([1n, 2n]))).toMatchObject({ item: "7" });
+    await must("put", "lines", place("more.csv"));
+    expect(await described("lines")).toMatchObject({ rowCount: 2, key: ["order", "position"] });
+  });
+
+  test("mistakes in a declaration are named", async () => {
+    expect((await run("put", "t", lines, "--primary-key", "nope")).stderr).toMatch(
+      /KEY_COLUMN_MISSING.*nope/,
+    );
+    expect((await run("put", "t", lines, "--primary-key", "code", "--index", "nope")).stderr).toContain(
+      "nope",
+    );
+    expect((await run("put", "t", lines, "--primary-key", "item")).stderr).toMatch(
+      /CONSTRAINT_VIOLATED.*tea/,
+    );
+    expect((await run("describe", "t")).stderr).toContain("KHONSU_KEY_ABSENT");
+  });
+
+  test("import --table loads a file above the message limit, and asks before it replaces", async () => {
+    await must("import", large, "--table", "large", "--primary-key", "id", "--index", "n");
+    expect(
+      await transact((tx) =>
+        tx
+          .table("large")
+          .by("n")
+          .count({ prefix: [3n] }),
+      ),
+    ).toBe(14_286);
+    expect((await run("import", large, "--table", "large")).stderr).toContain("KHONSU_KEY_EXISTS");
+    const twice = await run("import", large, "--table", "large", "--exists", "append");
+    expect(twice.stderr).toContain("KHONSU_CONSTRAINT_VIOLATED");
+    const input = "id,n,note\n-1,0,12\n";
+    await quickKhonsu({ env: env(), input }, "import", "-", "--table", "large", "--exists", "append");
+    expect(await described("large")).toMatchObject({ rowCount: LARGE_ROWS + 1 });
+  });
+
+  test("tx.table reads and changes what put has loaded, whatever its types", async () => {
+    const schema = parseSchema(
+      "id: int32, at: timestamp[ns, UTC], day: date32, price: decimal(9, 2), kind: dictionary<utf8>, bytes: binary, stops: list<struct<name: utf8, late: bool>>",
+    );
+    const row = {
+      at: "2026-01-02T10:00:00.000000001Z",
+      day: "2026-01-02",
+      price: "1.50",
+      kind: "bus",
+      bytes: null,
+      stops: [{ name: "Oslo", late: true }],
+    };
+    await writeBatches(place("typed.parquet"), [batchOfRows([{ id: 1, ...row }], schema)]);
+    await must("put", "typed", place("typed.parquet"));
+    const before = await must("get", "typed");
+    await transact(async (tx) => {
+      expect(await tx.table("typed").get(1)).toMatchObject({ kind: "bus" });
+      await tx.table("typed").update(1, { kind: "tram" } as never);
+    });
+    expect(await must("get", "typed")).toBe(before.replace("bus", "tram"));
+  });
+
+  test("BK-4: a restore replaces rows and definitions, with the names that were dropped", async () => {
+    await transact((tx) => tx.alterTable("lines", { dropIndexes: ["byCode"] }));
+    const before = await Promise.all(["large", "lines", "typed"].map(async (key) => must("describe", key)));
+    const rows = await must("get", "large");
+    const backup = place(`${kind}.khonsu`);
+    await must("backup", backup);
+    expect(readFileSync(backup).readUInt32LE(8)).toBe(2);
+    await must("put", "large", lines, "--primary-key", "code");
+    await must("put", "typed", lines, "--primary-key", "code");
+    await must("delete", "lines");
+    await must("restore", backup, "--exists", "replace");
+    expect(await Promise.all(["large", "lines", "typed"].map(async (key) => must("describe", key)))).toEqual(
+      before,
+    );
+    expect((await must("get", "large")) === rows).toBe(true);
+    const indexes = { byCode: { on: ["code"], unique: true } };
+    await transact((tx) => tx.defineTable("lines", { key: ["order", "position"], indexes }));
+    expect(Object.keys((await described("lines"))!.indexes)).toEqual(["item_order"]);
+  });
+});
+
+test("readBackup gives a divided value as one entry, with its definition", async () => {
+  async function* bytes(): AsyncGenerator<Uint8Array> {
+    yield readFileSync(place("node.khonsu"));
+  }
+  const entries: BackupEntry[] = [];
+  for await (const frame of readBackup(bytes())) entries.push(...frame);
+  expect(
+    entries.map(({ key, value, definition }) => [
+      key,
+      decodeBatches(new Uint8Array(value))[0]!.numRows,
+      definition !== undefined,
+    ]),
+  ).toEqual([
+    ["large", LARGE_ROWS + 1, true],
+    ["lines", 2, true],
+    ["typed", 1, false],
+  ]);
+});
+
+test("the report of a node lists its largest tables", async () => {
+  const response = await fetch(`http://${cluster.node(1).address}/cluster.json`);
+  const { tables } = (await response.json()) as ClusterReport;
+  expect(tables).toHaveLength(3);
+  expect(tables![0]).toMatchObject({
+    name: "large",
+    rows: LARGE_ROWS + 1,
+    primaryKey: ["id"],
+    indexes: ["n"],
+  });
+  expect(tables![0]!.bytes).toBeGreaterThan(4e6);
+});
+
+test("a stored backup of format 2 is restored, and one without declared tables keeps format 1", async () => {
+  const env = { KHONSU_DIR: place("stored") };
+  await quickKhonsu({ env }, "restore", testPath("tables/format-2.khonsu"));
+  expect((await quickKhonsu({ env }, "describe", "lines")).stdout).toContain(
+    "code,utf8,true,,byCode unique (code)",
+  );
+  expect((await quickKhonsu({ env }, "get", "lines")).stdout).toBe(readFileSync(lines, "utf8"));
+  await quickKhonsu({ env }, "delete", "lines");
+  await quickKhonsu({ env }, "put", "plain", lines);
+  await quickKhonsu({ env }, "backup", place("plain.khonsu"));
+  expect(readFileSync(place("plain.khonsu")).readUInt32LE(8)).toBe(1);
+});
+
+test("a declaration that does not fit the file creates no store", async () => {
+  await quickKhonsu({ env: { KHONSU_DIR: place("none") } }, "put", "t", lines, "--primary-key", "nope");
+  expect(existsSync(place("none"))).toBe(false);
+});

@@ -1,0 +1,72 @@
+/** Reads the values of a backup for a restore, with one frame in memory at a time. */
+import { decodeDefinition, type TableDefinition } from "@khonsu/core/tables";
+import { concatWidening } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import type { BackupManifest } from "./backup-frames.ts";
+import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
+
+interface ValueHead {
+  readonly key: string;
+  readonly definition: TableDefinition | undefined;
+}
+
+export type BackupValue = ValueHead &
+  (
+    | { readonly kind: "small"; readonly batch: RecordBatch; readonly bytes: number }
+    /** The caller reads `batches` before it asks for the next value. It should upload them. */
+    | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
+  );
+
+const SMALL_BYTES_MAX = 2 ** 19;
+
+export interface ValueOptions {
+  /** Gets the size of the key and the rows of each entry that is read. */
+  readonly onEntry?: (bytes: number) => void;
+  readonly onManifest?: (manifest: BackupManifest) => void;
+}
+
+/** @throws as `readBackup` */
+export async function* readValues(
+  source: AsyncIterable<Uint8Array>,
+  options: ValueOptions = {},
+): AsyncGenerator<BackupValue, void, undefined> {
+  const entries = entriesOf(source, options);
+  let next = (await entries.next()).value;
+  async function* batches(first: StoredEntry): AsyncGenerator<RecordBatch, void, undefined> {
+    yield* batchesOf(first);
+    while (next?.isContinuation === true) {
+      yield* batchesOf(next);
+      next = (await entries.next()).value;
+    }
+  }
+  while (next !== undefined) {
+    const entry = next;
+    next = (await entries.next()).value;
+    const { key, value } = entry;
+    const definition = entry.definition === undefined ? undefined : decodeDefinition(entry.definition);
+    if (value.length > SMALL_BYTES_MAX || next?.isContinuation === true) {
+      yield { kind: "large", key, definition, batches: batches(entry) };
+      if (next?.isContinuation === true) throw new Error("Invariant: a large value is read to its end");
+    } else {
+      yield { kind: "small", key, definition, batch: concatWidening(batchesOf(entry)), bytes: value.length };
+    }
+  }
+}
+
+async function* entriesOf(
+  source: AsyncIterable<Uint8Array>,
+  { onEntry, onManifest }: ValueOptions,
+): AsyncGenerator<StoredEntry, undefined, undefined> {
+  const reading = readStored(source);
+  for (;;) {
+    const { done, value } = await reading.next();
+    if (done === true) {
+      onManifest?.(value);
+      return undefined;
+    }
+    for (const entry of value.entries) {
+      onEntry?.(entry.key.length + entry.value.length);
+      yield entry;
+    }
+  }
+}
