@@ -78,10 +78,10 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "up-7-copies",
-    description: "The pieces stay separate batches, which a declared table copies.",
+    description: "The parts of a write are copied into one stream, beside their log entries.",
     file: cluster("shard/uploads/uploads.ts"),
-    search: "encodeBatches([concatWidening(batches)])",
-    replace: "encodeBatches(batches)",
+    search: "!isReplacing || hasDictionaries(schema)",
+    replace: "true",
   },
   {
     name: "up-8-split",

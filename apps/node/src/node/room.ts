@@ -36,7 +36,7 @@ const NATIVE_BYTES = 64 * 2 ** 20;
 /** About what a write takes in memory beside its key and rows. */
 const WRITE_BYTES = 512;
 
-/** The commit of an upload combines its pieces and encodes the result, before it frees the pieces. */
+/** The commit of an upload may combine its pieces and encode the result. A read copies them too. */
 const COMMIT_COPIES = 2;
 
 export class Room {

@@ -268,7 +268,7 @@ function resultOf(
     case "merge":
       return merged(base, write, operation.steps, rules);
     case "put": {
-      if (!isConflict || onConflict !== "append") return replaced(base, write, operation.value);
+      if (!isConflict || onConflict !== "append") return replaced(base, write, operation);
       const by = base?.definition === undefined ? mergeBy : { keyColumn: base.keyColumn!, isRequired: true };
       return withRows(base, operation.value, by, key, rules);
     }

@@ -31,7 +31,7 @@ export type Command =
    */
   | { readonly kind: "rules"; readonly version: number }
   /** Stores a piece of an upload. */
-  | ({ readonly kind: "piece" } & UploadPiece)
+  | ({ readonly kind: "piece"; readonly padding?: Uint8Array | undefined } & UploadPiece)
   /** Drops an upload, unless a prepared transaction refers to it. */
   | { readonly kind: "dropUpload"; readonly upload: number }
   | ShiftCommand;

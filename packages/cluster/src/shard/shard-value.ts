@@ -45,6 +45,7 @@ import {
   readTableChunk,
   tableChunk,
 } from "./table-chunks.ts";
+import { tableOfChunks } from "./tables/chunked-table.ts";
 import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
 import { partsByRows, partsBySize } from "./tables/table-parts.ts";
 import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
@@ -337,10 +338,20 @@ export class ShardValue {
     const isAsStored =
       (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.#usesDictionaries());
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
-    const declared = this.chunkCount === 2 ? streamOfDeclared(this.chunks()) : undefined;
-    const rows = declared ?? this.#rows ?? encodeBatches([toBatch(this.decode())]);
+    const streams = this.#streamsOfDeclared();
+    if (streams !== undefined) return streams;
+    const rows = this.#rows ?? encodeBatches([toBatch(this.decode())]);
     if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
     return [rows];
+  }
+
+  /** The chunks before the last one, if they have all rows and the last one only declares them. */
+  #streamsOfDeclared(): readonly Uint8Array[] | undefined {
+    const [last] = this.#chunksAfter(this.chunkCount - 1);
+    if (plainDefinition(last!) === undefined) return undefined;
+    const streams = this.chunks().slice(0, -1);
+    const areAsStored = streams.every((chunk) => readTableChunk(chunk) === undefined);
+    return areAsStored && (streams.length === 1 || !this.#usesDictionaries()) ? streams : undefined;
   }
 
   /** The chunks that follow those of `older`, if appends or changes made this value from it. */
@@ -381,9 +392,9 @@ export class ShardValue {
     return this.#decoded;
   }
 
-  /** As `decode`, but a small value keeps nothing: its decoded rows take more memory than its bytes. */
+  /** As `decode`, but a value that was only written keeps nothing, because decoded rows take memory. */
   peek(): StoredValue {
-    const isKept = this.#decoded !== undefined || this.isTable || this.byteLength > CACHED_BYTES_MAX;
+    const isKept = this.#decoded !== undefined || this.isTable;
     return isKept ? this.decode() : this.#decodeAfresh();
   }
 
@@ -485,8 +496,11 @@ function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]
     leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
     definition ??= read?.definition;
   }
-  let rows = leading.length === 0 ? base : fromChunks(leading);
-  if (definition !== undefined) rows = withDefinition(rows!, decodeDefinition(definition), "");
+  const following = leading.length > 0 && leading.length < chunks.length ? chunks[leading.length] : undefined;
+  definition ??= following && plainDefinition(following);
+  let rows = base;
+  if (definition !== undefined) rows = tableOfChunks(leading, decodeDefinition(definition), "");
+  else if (leading.length > 0) rows = fromChunks(leading);
   return chunks.slice(leading.length).reduce<Decoded>(withChunk, { rows, released: undefined }).rows!;
 }
 
@@ -559,11 +573,10 @@ function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
   }
 }
 
-/** The first chunk, if it has all rows as they are and the second one only declares them. */
-function streamOfDeclared([first, second]: readonly Uint8Array[]): Uint8Array | undefined {
-  const read = readTableChunk(second!);
-  const isOnlyDeclared = read?.kind === "definition" && read.change === undefined;
-  return isOnlyDeclared && readTableChunk(first!) === undefined ? first : undefined;
+/** The definition of a chunk that declares a table and leaves its columns as they are. */
+function plainDefinition(chunk: Uint8Array): string | undefined {
+  const read = readTableChunk(chunk);
+  return read?.kind === "definition" && read.change === undefined ? read.definition : undefined;
 }
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {

@@ -26,7 +26,7 @@ export class Superseded {
     const { value } = version;
     const next = version.newer?.value;
     const isReplaced =
-      next === undefined || (next !== value && (next.chunkCount === 1 || isCompacted(value, next)));
+      next === undefined || (next !== value && (next.chunkCount === 1 || hasOtherChunks(value, next)));
     const size = isReplaced ? (value?.byteLength ?? 0) : 0;
     this.#versions.push(version);
     this.#sizes.push(size);
@@ -62,9 +62,9 @@ export class Superseded {
   }
 }
 
-/** Whether `next` has the rows of the table in new chunks. */
-function isCompacted(value: ShardValue | undefined, next: ShardValue): boolean {
-  return value !== undefined && next.isTable && next.chunksBehind(value) === undefined;
+/** Whether `next` has none of the chunks of `value`, as after a compaction or an upload. */
+function hasOtherChunks(value: ShardValue | undefined, next: ShardValue): boolean {
+  return value !== undefined && next.chunksBehind(value) === undefined;
 }
 
 /**

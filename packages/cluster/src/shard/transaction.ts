@@ -57,7 +57,8 @@ export interface RowsStep extends Omit<RowsChange, "keyColumn" | "origin"> {
 }
 
 export type Operation =
-  | { readonly kind: "put"; readonly value: Uint8Array }
+  /** `further` is never encoded: a shard sets it to the uploaded parts that follow `value` (UP-7). */
+  | { readonly kind: "put"; readonly value: Uint8Array; readonly further?: readonly Uint8Array[] }
   | { readonly kind: "delete" }
   /** Appends and upserts in this order, at least one. They can be ordered after any other write. */
   | { readonly kind: "merge"; readonly steps: readonly MergeStep[] }

@@ -40,7 +40,8 @@ export const uploadPiece: Codec<Extract<Command, { kind: "piece" }>> = record("a
   kind: constant("piece"),
   upload: uint(1),
   piece: uint32(2),
-  parts: repeated(presentBytes(3)),
+  padding: optional(presentBytes(3)),
+  parts: repeated(presentBytes(4)),
 });
 
 export const dropUpload: Codec<Extract<Command, { kind: "dropUpload" }>> = record("the end of an upload", {

@@ -245,7 +245,7 @@ export const configSchema = z
           .max(64 * MIB)
           .default(8 * MIB)
           .describe(
-            "The largest message of a client or a peer, and with it the largest transaction, in bytes.",
+            "The largest message of a client or a peer, and with it the largest single row, in bytes.",
           ),
         requestsInFlight: z
           .int()

@@ -7,7 +7,8 @@ import type { Consensus } from "../../ports/consensus.ts";
 import type { ShardAnswer, ShardRequest } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
-import { encodeCommand } from "../../wire/command-codec.ts";
+import type { UploadPiece } from "../../shard/uploads/uploads.ts";
+import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
 import type { ShardLog } from "../shard-log.ts";
 
 export interface UploadLimits {
@@ -66,7 +67,8 @@ export class UploadService {
       refusal = `Cannot upload a piece of ${bytes} bytes: the limit is ${pieceBytesMax}`;
     // UP-5: an entry that is in the log is never refused.
     else if (total > held) refusal = this.#limits.refusal(total - held, total);
-    if (step === "add" && refusal === undefined) await this.#propose({ kind: "piece", upload, piece, parts });
+    if (step === "add" && refusal === undefined)
+      await consensus.propose(alignedEntry({ upload, piece, parts }));
     if (step === "drop") await this.#propose({ kind: "dropUpload", upload });
     const { uploads } = log.machine;
     const fetched = (step === "fetch" ? uploads.partsOf(upload, piece) : undefined) ?? [];
@@ -98,4 +100,20 @@ export class UploadService {
   #propose(command: Command): Promise<unknown> {
     return this.#options.consensus.propose(encodeCommand(command));
   }
+}
+
+/** Arrow reads buffers in place only at multiples of this, and copies others. */
+const ALIGNMENT = 8;
+/** The tag and the length of the padding. */
+const PADDING_HEAD_BYTES = 2;
+
+/** UP-7: an entry whose largest part can be decoded without a copy. */
+function alignedEntry(piece: UploadPiece): Uint8Array {
+  const plain = encodeCommand({ kind: "piece", ...piece });
+  const { parts } = decodeCommand(plain) as UploadPiece;
+  const largest = parts.reduce((a, b) => (b.length > a.length ? b : a), plain.subarray(0, 0));
+  const offset = largest.byteOffset % ALIGNMENT;
+  if (offset === 0) return plain;
+  const padding = new Uint8Array((2 * ALIGNMENT - PADDING_HEAD_BYTES - offset) % ALIGNMENT);
+  return encodeCommand({ kind: "piece", ...piece, padding });
 }

@@ -104,7 +104,7 @@ export class CommitUploads {
     const payloads: Payload[] = [];
     /** The rows of `load` are the last payload of their key. */
     const loaded = new Map<SentRows, number>();
-    mapPayloads(request.writes, (bytes, position, key) => {
+    mapPayloads(request.writes, (bytes, position, { key }) => {
       const uploaded = this.#tx.writes.get(key)?.uploaded;
       if (uploaded !== undefined) loaded.set(uploaded, position);
       else if (this.#isTooLarge && bytes.length > 0) payloads.push({ key, position, bytes });

@@ -21,7 +21,9 @@ export function* encodeParts(
   let rows = Math.max(1, Math.floor((batch.numRows * targetBytes) / Math.max(1, batch.data.byteLength)));
   let start = 0;
   do {
-    const length = Math.min(rows, batch.numRows - start);
+    // A table shares the memory of a part only from a multiple of its own chunk size, a power of two.
+    const step = 2 ** Math.max(0, Math.floor(Math.log2(rows)) - 2);
+    const length = Math.min(rows - (rows % step), batch.numRows - start);
     const slice = length === batch.numRows ? batch : batch.slice(start, start + length);
     // The first part has the order of all values of an ordered dictionary.
     const bytes = encodeBatches([withUsedValues(slice, { keepsOrdered: start === 0 })]);

@@ -12,7 +12,17 @@ export interface ValueSummary {
   readonly columns: Uint8Array;
 }
 
+/** The status page asks again every few seconds, and decoding passes over all bytes. */
+const KEPT_BYTES_MIN = 2 ** 16;
+const kept = new WeakMap<ShardValue, ValueSummary>();
+
 export function summaryOf(value: ShardValue): ValueSummary {
+  const summary = kept.get(value) ?? summarize(value);
+  if (summary.bytes >= KEPT_BYTES_MIN) kept.set(value, summary);
+  return summary;
+}
+
+function summarize(value: ShardValue): ValueSummary {
   const { byteLength: bytes, definition } = value;
   try {
     const { numRows, schema } = value.peek();

@@ -8,7 +8,6 @@ import {
   checkKeyColumn,
   conformRows,
   conformWhole,
-  declaredTable,
   decodeDefinition,
   decodeTableChange,
   definitionOf,
@@ -28,7 +27,15 @@ import {
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
 import { changedRows, decodeRows, type Origin, type RowsChange } from "../rows-change.ts";
 import { aboutRows, type RowRules, ShardValue } from "../shard-value.ts";
-import { type MergeBy, type MergeStep, type RowsStep, TABLES_VERSION, type Write } from "../transaction.ts";
+import {
+  type MergeBy,
+  type MergeStep,
+  type Operation,
+  type RowsStep,
+  TABLES_VERSION,
+  type Write,
+} from "../transaction.ts";
+import { tableOfChunks } from "./chunked-table.ts";
 
 /** More rows at once count as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
@@ -42,20 +49,28 @@ export interface WriteRules extends RowRules {
 export function replaced(
   base: ShardValue | undefined,
   { key, definition }: Write,
-  bytes: Uint8Array,
+  { value, further = [] }: Extract<Operation, { kind: "put" }>,
 ): ShardValue {
-  if (definition === "" || (definition ?? base?.definition) === undefined) return ShardValue.of(bytes);
-  const [before, given] = [definition === undefined ? base!.decode() : undefined, ShardValue.of(bytes)];
+  const given = ShardValue.of(value).continuedBy(further);
+  if (definition === "" || (definition ?? base?.definition) === undefined) return given;
+  const before = definition === undefined ? base!.decode() : undefined;
   return aboutRows(() => {
-    const rows = toBatch(decodeRows(bytes));
-    const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
     // The rows of the table are views of the stored bytes, so that the replica holds them once (UP-7).
-    const stored = fitting === rows ? given : ShardValue.of(encodeBatches([fitting]));
-    const own = fitting === rows ? rows : stored.decode();
-    return ShardValue.declared(
-      stored,
-      declaredTable(own, definitionOf(before) ?? decodeDefinition(definition!), key),
-    );
+    const parts = [value, ...further].map((bytes) => {
+      const rows = toBatch(decodeRows(bytes));
+      const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
+      if (fitting === rows) return { bytes, rows };
+      const encoded = encodeBatches([fitting]);
+      return { bytes: encoded, rows: toBatch(decodeRows(encoded)) };
+    });
+    const own = definitionOf(before) ?? decodeDefinition(definition!);
+    const table = tableOfChunks(
+      parts.map(({ rows }) => rows),
+      own,
+      key,
+    ).verify(key);
+    const stored = before === undefined ? given : ShardValue.ofChunks(parts.map(({ bytes }) => bytes));
+    return ShardValue.declared(stored, table);
   });
 }
 

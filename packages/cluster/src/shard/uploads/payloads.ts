@@ -4,12 +4,12 @@ import type { Operation, ShardTransaction, Write } from "../transaction.ts";
 /** Visits the payloads in a fixed order, and returns the writes with the results in their place. */
 export function mapPayloads(
   writes: readonly Write[],
-  replace: (payload: Uint8Array, position: number, key: string) => Uint8Array,
+  replace: (payload: Uint8Array, position: number, write: Write) => Uint8Array,
 ): Write[] {
   let position = 0;
   return writes.map((write) => ({
     ...write,
-    operation: mapOperation(write.operation, (payload) => replace(payload, position++, write.key)),
+    operation: mapOperation(write.operation, (payload) => replace(payload, position++, write)),
   }));
 }
 

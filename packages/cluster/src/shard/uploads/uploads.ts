@@ -2,14 +2,18 @@
  * The uploads of a shard: rows that arrive in several log entries before the commit that refers to them
  * (docs/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
  */
+import { KhonsuError } from "@khonsu/core";
 import {
   assertRowsFit,
   checkRows,
   concatWidening,
   decodeBatches,
   encodeBatches,
+  hasDictionaries,
+  hasRoomFor,
   xxHash32,
 } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import type { Refusal } from "../refusal.ts";
 import { aboutRows, RowError } from "../shard-value.ts";
 import type { ShardTransaction, UploadReference } from "../transaction.ts";
@@ -121,10 +125,20 @@ export class Uploads {
     }
     let current = "";
     try {
-      const writes = mapPayloads(transaction.writes, (payload, position, key) => {
+      const further = new Map<string, readonly Uint8Array[]>();
+      const filled = mapPayloads(transaction.writes, (payload, position, { key, onConflict, operation }) => {
         current = key;
         const parts = partsAt.get(position);
-        return parts === undefined ? payload : aboutRows(() => combine(parts, key));
+        if (parts === undefined) return payload;
+        const isReplacing = operation.kind === "put" && onConflict !== "append";
+        const [first, ...others] = aboutRows(() => chunksOf(parts, key, isReplacing));
+        if (others.length > 0) further.set(key, others);
+        return first!;
+      });
+      const writes = filled.map((write) => {
+        const { key, operation } = write;
+        const isDivided = operation.kind === "put" && further.has(key);
+        return isDivided ? { ...write, operation: { ...operation, further: further.get(key)! } } : write;
       });
       const resolved = { ...transaction, writes };
       this.#resolved.set(transaction, resolved);
@@ -147,16 +161,26 @@ export class Uploads {
 }
 
 /**
- * UP-7: one stream with one batch. The decoded rows are then views of the stored bytes, so a replica holds
- * the table once, and can send it without encoding it again.
+ * UP-7: the parts of a write become the chunks of its value, so that the log, the value and its decoded rows
+ * share one copy. Rows that are merged, or whose dictionaries have to be united, become one stream.
  */
-function combine(parts: readonly Uint8Array[], key: string): Uint8Array {
+function chunksOf(parts: readonly Uint8Array[], key: string, isReplacing: boolean): readonly Uint8Array[] {
   // Copied, so that a small value does not keep the whole log entry.
-  if (parts.length === 1) return new Uint8Array(parts[0]!);
+  if (parts.length === 1) return [new Uint8Array(parts[0]!)];
   const batches = parts.flatMap((part) => decodeBatches(part));
+  const { schema } = batches[0]!;
   for (const batch of batches) {
-    assertRowsFit(batches[0]!.schema, batch.schema, key);
+    assertRowsFit(schema, batch.schema, key);
     checkRows(batch);
   }
-  return encodeBatches([concatWidening(batches)]);
+  if (!isReplacing || hasDictionaries(schema)) return [encodeBatches([concatWidening(batches)])];
+  assertFitsOneBatch(batches, key);
+  return parts;
+}
+
+/** Readers combine the chunks of a value, so text and lists are limited by their offsets. */
+function assertFitsOneBatch([first, ...others]: readonly RecordBatch[], key: string): void {
+  if (hasRoomFor(first!, () => others)) return;
+  const message = `Cannot write ${JSON.stringify(key)}: a column has more than its offsets can hold`;
+  throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message);
 }

@@ -3,8 +3,8 @@
 import { ClusterSession, KeyMap, type ShardAccess, type ShardStateMachine } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { transferOf } from "@khonsu/core/tables";
-import { toBatch } from "@khonsu/core/values";
-import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
+import { chunksOf } from "@khonsu/core/values";
+import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { COLUMN_KINDS, TableGenerator } from "../../../values/index.ts";
 import { EVEN, inCluster, ODD, shift } from "../in-cluster.ts";
@@ -105,17 +105,26 @@ test("UP-7: columns of every kind keep their values through the pieces", () =>
     expect(generator.check(found!)).toEqual(rows);
   }));
 
-test("UP-7: the rows of a declared table, its stored bytes and its response are one copy", () =>
-  withUploads({ shards: 1, restores: 0 }, async (cluster) => {
+test("UP-7: the log entries, the chunks, the rows and the response of a declared table are one copy", () =>
+  withUploads({ shards: 1, restores: 0, messageBytes: 2 ** 20 }, async (cluster) => {
+    const { runtime } = cluster;
     const session = sessionOf(cluster);
-    await cluster.runtime.settle(session.transact((tx) => tx.defineTable("t", Note)));
-    await cluster.runtime.settle(session.transact((tx) => tx.write("t", BATCH)));
-    expect(await heldBytes(cluster)).toBe(0);
-    for (const { versions } of machines(cluster)) {
-      const value = versions.newest("t")!.value!;
-      const columns = toBatch(value.decode()).data.children.map(({ values }) => values.buffer);
-      expect(new Set([value.chunks()[0]!.buffer, value.rows()[0]!.buffer, ...columns]).size).toBe(1);
-    }
+    const id = Int32Array.from({ length: 2 ** 18 }, (_, i) => i);
+    const upload = await runtime.settle(
+      session.upload("t", [tableFromArrays({ id, v: Float64Array.from(id) })], SENT),
+    );
+    const { uploads, versions } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!.log.machine;
+    const entries = new Set(uploads.pieces().flatMap(({ parts }) => parts.map(({ buffer }) => buffer)));
+    const definition = { key: ["id"], indexes: [], retiredColumns: [], retiredIndexes: [] };
+    await runtime.settle(session.transact((tx) => tx.load(upload, { mode: "replace", definition })));
+    const value = versions.newest("t")!.value!;
+    const columns = chunksOf(value.decode()).flatMap(({ data }) => data.children.map(({ values }) => values));
+    const copied = [...value.rows(), ...columns].filter(({ buffer }) => !entries.has(buffer));
+    expect([entries.size > 2, value.decode().numRows, copied.length]).toEqual([true, id.length, 0]);
+    expect(await runtime.settle(session.transact((tx) => tx.table("t").get(200_000)))).toEqual({
+      id: 200_000,
+      v: 200_000,
+    });
   }));
 
 test("UP-1, UP-3: an upload is invisible, outlives a refused commit, and is consumed once", () =>
