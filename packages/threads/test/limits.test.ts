@@ -19,6 +19,7 @@ test("an evicted member keeps its snapshots, ends its watches, and reloads", asy
   await using slow = await SharedKhonsu.join(db.handle);
   const watch = slow.watch({ key: "gone" });
   const reader = slow.begin();
+  const current = slow.begin({ isolation: "read-committed" });
   const writer = slow.begin({ isolation: "repeatable-read" });
   writer.write("protected", filled(1));
   flood(db);
@@ -26,6 +27,8 @@ test("an evicted member keeps its snapshots, ends its watches, and reloads", asy
   void commitNow(db, (tx) => tx.delete("gone"));
   flood(db);
   expect(() => slow.begin()).toThrow(code("REPLICA_BEHIND"));
+  expect(() => current.has("gone")).toThrow(code("REPLICA_BEHIND"));
+  current.rollback();
   expect(await balances(slow)).toEqual([700, 100]);
   expect(await look(slow, "gone")).toBeUndefined();
   expect(slow.stats().lastCommit).toBe(db.stats().lastCommit);

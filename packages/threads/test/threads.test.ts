@@ -9,7 +9,7 @@ import { sql } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
 import { expect, onTestFinished, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
-import { Account, balances, createAccounts, deposit, filled, look } from "./data.ts";
+import { Account, balances, createAccounts, deposit, filled, look, numberAt } from "./data.ts";
 import { Thread } from "./thread.ts";
 
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b);
@@ -36,6 +36,17 @@ test("retry and watch see the commits of other threads", async () => {
   for await (const { changes } of watch) if (seen.push(changes[0]!.batch!.get(0)!.value) === 50) break;
   expect(seen).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   await turns;
+});
+
+test("a live query follows the commits of another thread", async () => {
+  await using db = await SharedKhonsu.open();
+  await using writer = await Thread.joining(db.handle);
+  const seen: (number | undefined)[] = [];
+  for await (const value of db.live((tx) => numberAt(tx, "key"))) {
+    if (seen.push(value) === 3) break;
+    await writer.run("write", "key", seen.length, 1);
+  }
+  expect(seen).toEqual([undefined, 1, 2]);
 });
 
 test("a thread that computes blocks no writer, keeps its snapshot, and outlives the writer", async () => {

@@ -27,9 +27,21 @@ export interface KeyVersion {
 
 /** Each operation first replays the log, so that it reads the commits of all replicas. */
 class ReadCommittedState extends TransactionState {
+  #isEnding = false;
+
   override checkUsable(scope: number): void {
-    if (this.status === "open") (this.host as ReplicaHost).catchUp();
+    if (this.status === "open" && !this.#isEnding) (this.host as ReplicaHost).catchUp();
     super.checkUsable(scope);
+  }
+
+  /** A rollback must also work while the replica cannot replay. */
+  override checkByHand(scope: number, what: string): void {
+    this.#isEnding = true;
+    try {
+      super.checkByHand(scope, what);
+    } finally {
+      this.#isEnding = false;
+    }
   }
 }
 

@@ -14,6 +14,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,
+  threads: async () => (await import("../../mutants/threads.ts")).threadsMutants,
   values: async () => (await import("../../mutants/values.ts")).valuesMutants,
 };
 

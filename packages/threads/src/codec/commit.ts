@@ -7,10 +7,21 @@ import { decodeTableChange, encodeTableChange } from "@khonsu/core/tables";
 import { RowsOperation } from "@khonsu/core/transactions";
 import type { Rows } from "@khonsu/core/values";
 import type { Reader, Writer } from "./bytes.ts";
-import { arePlainRows, readPlainRows, readRows, writePlainRows, writeRows } from "./rows.ts";
+import { arePlainRows, keptChanges, readPlainRows, readRows, writePlainRows, writeRows } from "./rows.ts";
 import { readValue, writeValue } from "./values.ts";
 
 const Kind = { plainRows: 1, rows: 2, put: 3, delete: 4, ensure: 5, merge: 6, added: 7, change: 8 } as const;
+
+/** As `writeCommit`, for effects that are known to be plain rows. */
+export function writeRowCommit(writer: Writer, effects: readonly Entry[]): void {
+  writer.integer(effects.length);
+  for (let i = 0; i < effects.length; i++) {
+    const { key, operation, base } = effects[i]!;
+    writer.text(key);
+    writer.byte(Kind.plainRows);
+    writePlainRows(writer, (operation as RowsOperation).effective(), base as Rows);
+  }
+}
 
 /** @param effects each has its `base` */
 export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
@@ -20,7 +31,7 @@ export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
     writer.text(key);
     if (operation instanceof RowsOperation && base !== undefined && arePlainRows(operation, base as Rows)) {
       writer.byte(Kind.plainRows);
-      writePlainRows(writer, operation, base as Rows);
+      writePlainRows(writer, keptChanges(operation), base as Rows);
     } else if (operation instanceof RowsOperation) {
       writeStep(writer, operation);
     } else if (operation instanceof MergeOperation) {

@@ -16,9 +16,8 @@ export function arePlainRows(operation: RowsOperation, table: Rows): boolean {
   return true;
 }
 
-export function writePlainRows(writer: Writer, operation: RowsOperation, table: Rows): void {
+export function writePlainRows(writer: Writer, changes: readonly RowChange[], table: Rows): void {
   const { fields } = table.schema;
-  const changes = keptChanges(operation);
   writer.integer(changes.length);
   for (let i = 0; i < changes.length; i++) {
     const change = changes[i]!;
@@ -69,7 +68,8 @@ export function readRows(reader: Reader, name: string): RowsOperation {
   return new RowsOperation(name, keyColumn, batch.schema, changes);
 }
 
-function keptChanges(operation: RowsOperation): readonly RowChange[] {
+/** The changes that no conflict resolution has dropped. */
+export function keptChanges(operation: RowsOperation): readonly RowChange[] {
   const changes = operation.effective();
   return operation.hasIgnored ? changes.filter(({ isIgnored }) => !isIgnored) : changes;
 }

@@ -17,6 +17,8 @@ export interface Payload {
 /** The store's contents before a position of the log. */
 export interface Checkpoint extends Payload {
   readonly position: number;
+  /** Why the sender could not make the checkpoint, which is empty then. */
+  readonly failure?: string;
 }
 
 /** Copies of the entries from `from` to `to`, each preceded by its writer and its number of words. */
@@ -41,13 +43,20 @@ interface Envelope {
 }
 
 const ballast = new WeakMap<ArrayBufferLike, ArrayBuffer>();
+/** The allocator may serve a smaller request from resident memory, and clear it. */
+const BALLAST_BYTES_MIN = 2 ** 25;
+let unweighedBytes = 0;
 
 /**
- * V8 does not count shared buffers towards a garbage collection. It counts an ordinary buffer of equal size,
- * whose pages are never touched.
+ * V8 does not count shared buffers towards a garbage collection. It counts ordinary buffers of the same total
+ * size that are tied to them, and whose pages are never touched.
  */
 export function weigh<B extends ArrayBufferLike>(buffer: B): B {
-  ballast.set(buffer, new ArrayBuffer(buffer.byteLength));
+  unweighedBytes += buffer.byteLength;
+  if (unweighedBytes < BALLAST_BYTES_MIN) return buffer;
+  const bytes = unweighedBytes;
+  unweighedBytes = 0;
+  ballast.set(buffer, new ArrayBuffer(bytes));
   return buffer;
 }
 

@@ -9,9 +9,12 @@
 import { type Mailbox, type Message, type Spill, weigh } from "./mailbox.ts";
 import { Control, Field, OPENER, SEGMENTS, type SharedMemory, Status } from "./shared-memory.ts";
 
-/** A slot is `lap * ADDRESSES + address`. An address counts pairs of words, and the first lap is 1. */
-const ADDRESSES = 2 ** 28;
-const LAPS = 2 ** 25;
+/** A slot has two halves: the lap of its entry, from 1, and the entry's index in `memory.entries`. */
+const slot = new BigInt64Array(1);
+const halves = new Int32Array(slot.buffer);
+const LAP = 0;
+const ADDRESS = 1;
+
 const SPILLED_ENTRIES_MAX = 4096;
 /** Idle members are woken this often, so that they rarely need spilled entries. */
 const NOTIFIED_ENTRIES_MAX = 1024;
@@ -65,12 +68,11 @@ export class Ring {
   /** Copies the entry at `position` to `entry`. It stays the next one until `advance`. */
   read(): ReadResult {
     const { position } = this;
-    const slot = Number(Atomics.load(this.#memory.slots, position % this.#slotCount));
-    const lap = Math.floor(slot / ADDRESSES);
+    const lap = this.#load(position);
     if (lap === this.#lapBefore(position)) return "end";
     if (lap === this.#lapBefore(position + this.#slotCount)) {
       const { entries } = this.#memory;
-      const at = 2 * (slot - lap * ADDRESSES);
+      const at = halves[ADDRESS]!;
       this.#copy(entries, at + 1, entries[at]!);
       this.writer = Math.floor(at / this.#spaceWords);
       // TH-5: the copy is whole only if the horizon has not passed it meanwhile.
@@ -90,19 +92,16 @@ export class Ring {
 
   /** Whether the slot of `position` is still free. */
   isAtEnd(): boolean {
-    const slot = Number(Atomics.load(this.#memory.slots, this.position % this.#slotCount));
-    return Math.floor(slot / ADDRESSES) === this.#lapBefore(this.position);
+    return this.#load(this.position) === this.#lapBefore(this.position);
   }
 
   /** A position that the log has reached, and that follows all entries which were there at the call. */
   findEnd(): number {
-    const { slots } = this.#memory;
     // No entry is a whole lap beyond the horizon.
     let [low, high] = [this.position, this.#loadHorizon() + this.#slotCount];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      const lap = Math.floor(Number(Atomics.load(slots, middle % this.#slotCount)) / ADDRESSES);
-      if (lap === this.#lapBefore(middle)) high = middle;
+      if (this.#load(middle) === this.#lapBefore(middle)) high = middle;
       else low = middle + 1;
     }
     return low;
@@ -110,31 +109,33 @@ export class Ring {
 
   /** Copies an entry of at most `entry.length` words to this member's entry space. */
   stage(words: Int32Array, count: number): void {
-    if (this.#free + count + 2 > this.#limit) this.#nextSegment();
+    if (this.#free + count + 1 > this.#limit) this.#nextSegment();
     const { entries } = this.#memory;
     const at = this.#free;
     entries[at] = count;
     if (count > 64) entries.set(words.subarray(0, count), at + 1);
     else for (let i = 0; i < count; i++) entries[at + 1 + i] = words[i]!;
-    this.#stagedWords = (count + 2) & ~1;
+    this.#stagedWords = count + 1;
   }
 
   /** Tries to append the staged entry at `position`. This is the commit point. */
   claim(): boolean {
     const { position } = this;
     const { slots, control } = this.#memory;
-    const index = position % this.#slotCount;
+    const index = position & (this.#slotCount - 1);
     if (position - this.#slotCount >= this.#horizon) this.#raiseHorizon(position - this.#slotCount + 1);
-    const before = Atomics.load(slots, index);
-    // TH-2: a writer that was paused for a whole lap must not replace a later entry.
-    if (Math.floor(Number(before) / ADDRESSES) !== this.#lapBefore(position)) return false;
+    // TH-2: the swap expects the word of the lap before, so a writer that was paused replaces no later entry.
+    const before = slots[index]!;
+    slot[0] = before;
+    if (halves[LAP] !== this.#lapBefore(position)) return false;
     this.#segmentEnds[this.#segment] = position + 1;
-    const slot = this.#lapBefore(position + this.#slotCount) * ADDRESSES + this.#free / 2;
-    if (Atomics.compareExchange(slots, index, before, BigInt(slot)) !== before) return false;
+    halves[LAP]++;
+    halves[ADDRESS] = this.#free;
+    if (Atomics.compareExchange(slots, index, before, slot[0]) !== before) return false;
     this.#free += this.#stagedWords;
     this.advance();
     const isAwaited = Atomics.load(control, Control.armed) === 1;
-    if (isAwaited || position % this.#notifiedEntries === 0) this.#memory.notify();
+    if (isAwaited || (position & (this.#notifiedEntries - 1)) === 0) this.#memory.notify();
     return true;
   }
 
@@ -160,8 +161,14 @@ export class Ring {
     });
   }
 
+  /** Loads a slot into `halves`, and returns its lap. */
+  #load(position: number): number {
+    slot[0] = Atomics.load(this.#memory.slots, position & (this.#slotCount - 1));
+    return halves[LAP]!;
+  }
+
   #lapBefore(position: number): number {
-    return Math.floor(position / this.#slotCount) % LAPS;
+    return (position / this.#slotCount) | 0;
   }
 
   /** The position near this member's own that has these low 32 bits. */
@@ -223,11 +230,11 @@ export class Ring {
   }
 
   #copyEntries(from: number, to: number): Int32Array {
-    const { slots, entries } = this.#memory;
-    const starts = Array.from(
-      { length: to - from },
-      (_, i) => 2 * (Number(Atomics.load(slots, (from + i) % this.#slotCount)) % ADDRESSES),
-    );
+    const { entries } = this.#memory;
+    const starts = Array.from({ length: to - from }, (_, i) => {
+      this.#load(from + i);
+      return halves[ADDRESS]!;
+    });
     const counts = starts.map((at) => Math.max(0, Math.min(entries[at]!, this.entry.length)));
     const size = counts.reduce((sum, count) => sum + count + 2, 0);
     const words = new Int32Array(weigh(new SharedArrayBuffer(4 * size)));

@@ -2,9 +2,10 @@
  * The commit log as one member uses it: entries with their attachments, checkpoints for members that join or
  * were evicted, and the end of the store. It does not interpret the body of a commit.
  */
+import { messageOf } from "@khonsu/core/errors";
 import { Reader, Writer } from "../codec/bytes.ts";
 import { ThreadsError } from "../errors.ts";
-import { Mailbox, type Payload, weigh } from "./mailbox.ts";
+import { type Checkpoint, Mailbox, type Payload, weigh } from "./mailbox.ts";
 import type { Membership } from "./membership.ts";
 import { Ring } from "./ring.ts";
 import { Control, OPENER, type SharedMemory } from "./shared-memory.ts";
@@ -150,19 +151,25 @@ export class SharedLog {
     if (!membership.isActive) membership.activate(membership.member, position);
   }
 
-  sendCheckpoint(members: readonly number[], { body, buffers }: Payload): void {
-    const shared = new Uint8Array(weigh(new SharedArrayBuffer(body.length)));
-    shared.set(body);
+  /** An error of `write` goes to the members that need the checkpoint. This one is not affected. */
+  sendCheckpoint(members: readonly number[], write: () => Payload): void {
     const { position } = this;
-    for (const member of members) {
-      this.#mailbox.post(member, { kind: "checkpoint", position, body: shared, buffers }, 0);
+    let checkpoint: Checkpoint;
+    try {
+      const { body, buffers } = write();
+      checkpoint = { position, body: new Uint8Array(weigh(new SharedArrayBuffer(body.length))), buffers };
+      checkpoint.body.set(body);
+    } catch (error) {
+      checkpoint = { position, body: new Uint8Array(0), buffers: NO_BUFFERS, failure: messageOf(error) };
     }
+    for (const member of members) this.#mailbox.post(member, { kind: "checkpoint", ...checkpoint }, 0);
   }
 
   /** Continues after the newest checkpoint that has arrived, unless it is older than the position. */
   skipToCheckpoint(): Reader | undefined {
     const checkpoint = this.#mailbox.takeCheckpoint();
     if (checkpoint === undefined || checkpoint.position <= this.position) return undefined;
+    if (checkpoint.failure !== undefined) throw new Error(`Cannot get a checkpoint: ${checkpoint.failure}`);
     this.#ring.moveTo(checkpoint.position);
     return new Reader(checkpoint);
   }

@@ -15,7 +15,7 @@ import {
 } from "@khonsu/core/replication";
 import type { Reader } from "../codec/bytes.ts";
 import { readCheckpoint, writeCheckpoint } from "../codec/checkpoint.ts";
-import { readCommit, writeCommit } from "../codec/commit.ts";
+import { readCommit, writeCommit, writeRowCommit } from "../codec/commit.ts";
 import { replicaBehind, storeClosed, ThreadsError } from "../errors.ts";
 import type { Membership } from "../log/membership.ts";
 import { Priority } from "../log/priority.ts";
@@ -161,7 +161,7 @@ export class Replica extends ReplicaHost {
   /** Returns whether the commit is in the log. Either way, all commits that it has read are replayed. */
   #appendRows(state: TransactionState): boolean {
     const log = this.#log;
-    writeCommit(log.compose(), state.writes.entries);
+    writeRowCommit(log.compose(), state.writes.entries);
     if (!log.isInline()) return false;
     log.stage();
     if (log.claim()) return true;
@@ -300,7 +300,7 @@ export class Replica extends ReplicaHost {
     if (members.length === 0) return;
     const log = this.#log;
     for (const member of members) log.membership.activate(member, log.position);
-    if (this.#appendMarker("fence")) log.sendCheckpoint(members, writeCheckpoint(this.manager));
+    if (this.#appendMarker("fence")) log.sendCheckpoint(members, () => writeCheckpoint(this.manager));
   }
 
   #requestCheckpoint(): false {
@@ -372,7 +372,7 @@ export class Replica extends ReplicaHost {
 
   /** TH-14: a replica that cannot apply an entry stops. It never skips one. */
   #fail(cause: unknown): KhonsuError {
-    const message = "This thread could not apply a commit from the log, and has left the store";
+    const message = "This thread could not apply a commit or a checkpoint, and has left the store";
     const error = new ThreadsError("KHONSU_REPLICA_FAILED", message, { cause }) as unknown as KhonsuError;
     if (this.#isOpener && this.#storage !== undefined) {
       publishFailure(this.#log.memory, "the thread that owned its storage could not apply a commit");
@@ -407,6 +407,6 @@ export class Replica extends ReplicaHost {
     const members = await log.membership.livingEvicted();
     if (members.length === 0) return;
     for (const member of members) log.membership.activate(member, log.position);
-    log.sendCheckpoint(members, writeCheckpoint(this.manager));
+    log.sendCheckpoint(members, () => writeCheckpoint(this.manager));
   }
 }

@@ -26,9 +26,13 @@ export function isRowCommit({ active, writes, rowReads }: TransactionState, mana
     const { operation } = entry;
     if (!(operation instanceof RowsOperation) || entry.expected !== undefined) return false;
     const table = manager.store.find(entry.key)!.value as Rows;
-    if (!arePlainRows(operation, table) || !table.takesAnyRows(SPARE_BYTES_MIN)) return false;
+    if (!table.fits(operation.schema) || !table.takesAnyRows(SPARE_BYTES_MIN)) return false;
     const changes = operation.effective();
-    if (changes.length > ROWS_MAX || changes.some(hasNoKey)) return false;
+    if (changes.length > ROWS_MAX || table.keyColumn !== operation.keyColumn) return false;
+    for (let j = 0; j < changes.length; j++) {
+      const { key, row } = changes[j]!;
+      if (key === null || row.row >= 0) return false;
+    }
     entry.base = table;
   }
   return true;
@@ -36,10 +40,6 @@ export function isRowCommit({ active, writes, rowReads }: TransactionState, mana
 
 function isRangeRead({ range }: TransactionState["rowReads"][number]): boolean {
   return range !== undefined;
-}
-
-function hasNoKey({ key }: { readonly key: unknown }): boolean {
-  return key === null;
 }
 
 /** Whether a commit only changes rows, none of which the transaction has read or written. */

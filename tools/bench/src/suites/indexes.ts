@@ -16,7 +16,8 @@ const Order = rowType(COLUMNS, {
 type OrderRow = RowOf<typeof Order>;
 
 const CUSTOMERS = 1000;
-const INDEXES = "CREATE INDEX by_customer ON orders (customer, at); CREATE UNIQUE INDEX by_number ON orders (number)";
+const INDEXES =
+  "CREATE INDEX by_customer ON orders (customer, at); CREATE UNIQUE INDEX by_number ON orders (number)";
 
 /** The numbers are distinct, and not in the order of the keys. */
 function orderOf(id: number): OrderRow {
@@ -43,9 +44,15 @@ async function khonsuOrders(rows: number): Promise<Orders> {
     addIndexes: () => db.transact((tx) => tx.defineTable("orders", Order)),
     find: (number) => db.transact((tx) => tx.table("orders", Order).by("byNumber").get(number)),
     insert: (row) => db.transact((tx) => tx.table("orders", Order).insert(row)),
-    move: (id, customer, number) => db.transact((tx) => tx.table("orders", Order).update(id, { customer, number })),
+    move: (id, customer, number) =>
+      db.transact((tx) => tx.table("orders", Order).update(id, { customer, number })),
     latest: (customer) =>
-      db.transact((tx) => tx.table("orders", Order).by("byCustomer").page({ prefix: [customer], reverse: true, limit: 20 })),
+      db.transact((tx) =>
+        tx
+          .table("orders", Order)
+          .by("byCustomer")
+          .page({ prefix: [customer], reverse: true, limit: 20 }),
+      ),
     close: () => db.close(),
   };
 }

@@ -237,7 +237,10 @@ export async function rows({ quick, progress }: SuiteOptions): Promise<SuiteResu
   // The garbage of the other cases would count as memory of the table.
   const memory = await memoryOfRows(1_000_000);
   const details = [...(await indexBuilds(1_000_000, used)), ...memory];
-  const cases = [...rowsCases(sizes, quick ? 0.4 : 1), ...indexCases(sizes.slice(1), quick ? 10_000 : 30_000)];
+  const cases = [
+    ...rowsCases(sizes, quick ? 0.4 : 1),
+    ...indexCases(sizes.slice(1), quick ? 10_000 : 30_000),
+  ];
   const measured = await compare(cases, { suite: "rows", rounds, progress });
   return {
     rows: measured,

@@ -88,9 +88,20 @@ export async function measureThreads({
 
 export async function memoryInThreads(mebibytes: number): Promise<Detail> {
   const program = await builtProgram("tools/bench", "src/threads/memory-probe.ts");
+  // glibc would otherwise keep freed columns, such as those from which the table was loaded.
+  const env = { ...process.env, MALLOC_MMAP_THRESHOLD_: "131072" };
   const used = async (threads: number) => {
-    const values = ["--expose-gc", program, `${mebibytes * 2 ** 20}`, `${threads}`];
-    return Math.round(Number((await promisify(execFile)(process.execPath, values)).stdout) / 2 ** 20);
+    // V8 would grow each young generation to a fixed size that has nothing to do with the table.
+    const values = [
+      "--expose-gc",
+      "--max-semi-space-size=4",
+      program,
+      `${mebibytes * 2 ** 20}`,
+      `${threads}`,
+    ];
+    return Math.round(
+      Number((await promisify(execFile)(process.execPath, values, { env })).stdout) / 2 ** 20,
+    );
   };
   const [one, four] = [await used(1), await used(4)];
   return { "table MiB": mebibytes, "MiB in one thread": one, "MiB in four threads": four };
@@ -110,7 +121,8 @@ export async function threads({ quick, progress }: SuiteOptions): Promise<SuiteR
     notes: [
       "A transaction reads two of 100,000 rows, and changes a number in both if it writes.",
       "node:sqlite uses a mapped file with a write-ahead log. Neither peer syncs.",
-      "The memory is resident memory above that of the idle threads, after one of 16 columns was changed in every row.",
+      "The memory is the resident memory above that of the idle threads, with young generations of 4 MiB.",
+      "One of its 16 columns was changed in every row, by key.",
     ],
   };
 }

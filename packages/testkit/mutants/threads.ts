@@ -1,0 +1,163 @@
+// Bugs in the store that threads share. Each is named after the invariant of docs/spec/threads.md it breaks.
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const core = (file: string) => `packages/core/src/${file}`;
+const threads = (file: string) => `packages/threads/src/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "th-1-swap-is-a-store",
+    description: "A writer takes its slot even if another one was first.",
+    file: threads("log/ring.ts"),
+    search: "slot[0]) !== before) return false;",
+    replace: "slot[0]) !== before) Atomics.store(slots, index, slot[0]);",
+  },
+  {
+    name: "th-2-any-lap",
+    description: "The swap accepts the word of any lap.",
+    file: threads("log/ring.ts"),
+    search: "if (halves[LAP] !== this.#lapBefore(position)) return false;",
+    replace: "halves[LAP] = this.#lapBefore(position);",
+  },
+  {
+    name: "th-3-stale-reads-commit",
+    description: "A serializable writer commits although something that it read has changed.",
+    file: core("isolation/transaction-manager.ts"),
+    search: 'if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);',
+    replace: "void stale;",
+  },
+  {
+    name: "th-3-replay-touches-no-rows",
+    description: "Open transactions do not learn which rows a replayed commit has changed.",
+    file: core("replication/replica-host.ts"),
+    search: "manager.isObserved ? namesTouchedBy(effects) : undefined",
+    replace: "undefined",
+  },
+  {
+    name: "th-4-attachments-after-swap",
+    description: "Attachments are sent after the swap, so a writer can die in between.",
+    file: threads("log/shared-log.ts"),
+    search: `position: this.position, buffers }, this.#attachedBytes);
+    return this.#ring.claim();`,
+    replace: "position: this.position - 1, buffers }, this.#attachedBytes);\n    return true;",
+    also: [
+      {
+        file: threads("log/shared-log.ts"),
+        search: "    // TH-4:",
+        replace: "    if (!this.#ring.claim()) return false;\n    //",
+      },
+    ],
+  },
+  {
+    name: "th-5-copy-not-validated",
+    description: "A reader uses an entry that may have been overwritten.",
+    file: threads("log/ring.ts"),
+    search: 'if (this.#loadHorizon() <= position) return "entry";',
+    replace: 'return "entry";',
+  },
+  {
+    name: "th-6-nothing-spilled",
+    description: "Entries are overwritten without being sent to members that still need them.",
+    file: threads("log/ring.ts"),
+    search: "if (this.#membersBefore(to).length > 0) {",
+    replace: "if (this.#membersBefore(to).length < 0) {",
+  },
+  {
+    name: "th-6-owner-evicted",
+    description: "The owner of the storage is evicted like any other member.",
+    file: threads("log/shared-log.ts"),
+    search: "new Ring(memory, this.#mailbox, member, hasStorage)",
+    replace: "new Ring(memory, this.#mailbox, member, false)",
+  },
+  {
+    name: "th-7-no-fence",
+    description: "A member is admitted without making a swap in progress fail.",
+    file: threads("replica/replica.ts"),
+    search: 'if (this.#appendMarker("fence")) log.sendCheckpoint',
+    replace: 'if (log.position > 3 || this.#appendMarker("fence")) log.sendCheckpoint',
+  },
+  {
+    name: "th-7-old-transactions-certified",
+    description: "A transaction from before a reload commits, although commits are unknown.",
+    file: threads("replica/replica.ts"),
+    search: "this.#reloadedAfter = this.manager.transactions.lastSequence;",
+    replace: "",
+  },
+  {
+    name: "th-8-begin-does-not-replay",
+    description: "A transaction misses commits that other threads have acknowledged.",
+    file: core("replication/replica-host.ts"),
+    search: "this.catchUp();\n    return super.begin(",
+    replace: "return super.begin(",
+  },
+  {
+    name: "th-8-no-poll",
+    description: "A waiting member relies on the notification of a writer that may have died.",
+    file: threads("log/wakeups.ts"),
+    search: "      this.#run();\n      if (!this.#isStopped) this.#sleeper.poll();",
+    replace: "      if (!this.#isStopped) this.#sleeper.poll();",
+  },
+  {
+    name: "th-10-no-priority",
+    description: "A commit that keeps losing never takes the priority.",
+    file: threads("replica/replica.ts"),
+    search: "if (start !== undefined) this.#priority.take(performance.now() - start);",
+    replace: "void start;",
+  },
+  {
+    name: "th-11-writer-keeps-its-copy",
+    description: "The writer installs the caller's buffers, so they exist twice.",
+    file: threads("replica/replica.ts"),
+    search: "if (attached !== undefined) return this.#replayCommit(attached);",
+    replace: "void attached;",
+  },
+  {
+    name: "th-12-acknowledged-before-durable",
+    description: "A member does not wait for the owner of the storage.",
+    file: threads("replica/storages.ts"),
+    search: "if (timestamp <= this.#memory.durable) return undefined;",
+    replace: "if (timestamp > 0) return undefined;",
+  },
+  {
+    name: "th-13-passes-a-write",
+    description: "The shortcut passes a commit of a row that the transaction writes.",
+    file: threads("replica/row-commit.ts"),
+    search: "if (own?.find(key) !== undefined) return writeConflict(nameOfRow(table, key));",
+    replace: "",
+  },
+  {
+    name: "th-13-passes-a-read",
+    description: "The shortcut passes a commit of a row that the transaction has read.",
+    file: threads("replica/row-commit.ts"),
+    search: 'state.active.level === "serializable" ? state.rowReads : []',
+    replace: "state.rowReads.slice(0, 0)",
+  },
+  {
+    name: "th-13-skips-unique-indexes",
+    description: "The shortcut appends rows that a unique index has not checked.",
+    file: core("table/rows.ts"),
+    search: "return definition === undefined || !definition.indexes.some(({ unique }) => unique);",
+    replace: "return definition !== null;",
+  },
+];
+
+export const threadsMutants: MutantSuite = {
+  packages: ["core", "threads"],
+  trial: {
+    kind: "command",
+    command: [
+      "sh",
+      "-c",
+      // The quick files come first.
+      ["races limits replicas", "histories threads.test transaction-suite"]
+        .map(
+          (files) =>
+            `node_modules/.bin/vitest run --root packages/threads --bail=1 --testTimeout=60000 ${files}`,
+        )
+        .join(" && "),
+    ],
+    minutesMax: 5,
+  },
+  mutants,
+};
