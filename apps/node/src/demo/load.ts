@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
-import type { Khonsu } from "@khonsu/core";
+import { isKhonsuError, type Khonsu, type Transaction } from "@khonsu/core";
 import { tableFromArrays, tableFromIPC } from "apache-arrow";
 import { CommandError } from "../failure.ts";
 import {
@@ -59,7 +59,7 @@ async function writeFlights(
     await db.transact((tx) => {
       for (const [i, batch] of batches.entries()) {
         tx.write(slotKey(first + i), batch);
-        tx.defineTable(slotKey(first + i), Flight);
+        declare(tx, slotKey(first + i));
       }
     });
     totals = batches.reduce(addFlights, totals);
@@ -69,6 +69,15 @@ async function writeFlights(
   const row = tableFromArrays({ flights: [flights], distance: [distance], delay: [delay] });
   await db.transact((tx) => tx.write(LOADED_KEY, row));
   return totals;
+}
+
+/** A storage from `--storage` may keep no definitions. The demo also runs on undeclared tables. */
+function declare(tx: Transaction, key: string): void {
+  try {
+    tx.defineTable(key, Flight);
+  } catch (error) {
+    if (!isKhonsuError(error, "KHONSU_STORAGE_FORMAT")) throw error;
+  }
 }
 
 /** Reads `rows` flights, spread evenly over the data set, grouped by slot. */

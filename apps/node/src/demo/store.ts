@@ -70,6 +70,10 @@ class CountingStorage implements Storage {
     this.#inner = inner;
   }
 
+  get takesDefinitions(): boolean {
+    return this.#inner.takesDefinitions === true;
+  }
+
   get takesRows(): boolean {
     return this.#inner.takesRows === true;
   }

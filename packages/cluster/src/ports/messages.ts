@@ -69,6 +69,8 @@ export type ShardRequest =
       readonly edition?: Edition;
       /** The time from which the watch was told of changes, if it takes changes of single rows. */
       readonly toldFrom?: CommitTimestamp | undefined;
+      /** Whether the watch can apply every change of rows. Only from `TABLES_VERSION` on. */
+      readonly knowsTables?: boolean | undefined;
     }
   /** The answer comes once something that was read has changed, or after a while. */
   | { readonly kind: "awaitChange"; readonly validation: Validation }

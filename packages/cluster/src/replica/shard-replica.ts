@@ -456,6 +456,7 @@ export class ShardReplica {
     range,
     edition,
     toldFrom,
+    knowsTables,
   }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardAnswer> {
     const { log, consensus, runtime, patience } = this.#options;
     if (after === undefined) {
@@ -468,13 +469,13 @@ export class ShardReplica {
         : { kind: "changes", commits: [], upTo: log.machine.watermark };
     }
     await this.#awaitEdition(edition, this.#deadline());
-    let result = changesAfter(log.machine, after, range, edition, toldFrom);
+    let result = changesAfter(log.machine, after, range, edition, toldFrom, knowsTables);
     let checked = after;
     const isTelling = () => {
       // TX-28: no commit is installed at or below `upTo` any more, so each commit is looked at once.
       if (result.kind === "changes" && result.commits.length === 0) {
         checked = result.upTo;
-        result = changesAfter(log.machine, checked, range, edition, toldFrom);
+        result = changesAfter(log.machine, checked, range, edition, toldFrom, knowsTables);
       }
       return result.kind !== "changes" || result.commits.length > 0;
     };

@@ -89,8 +89,9 @@ export async function commitWrites(
 ): Promise<Commitment> {
   const { runtime } = tx.host;
   let deadline: number | undefined;
+  let namesViolations = false;
   for (;;) {
-    let requests: ReadonlyMap<number, ShardTransaction> = await shardTransactions(tx);
+    let requests: ReadonlyMap<number, ShardTransaction> = await shardTransactions(tx, namesViolations);
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
       attempt.uploads ??= new CommitUploads(tx, session);
       requests = await attempt.uploads.apply(requests);
@@ -136,6 +137,13 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
+    const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
+    if (isViolation && refusal.index === undefined && !namesViolations) {
+      // Plain writes have the encoding that every release reads, whose refusal lacks the index and the value.
+      await tx.tables.keepsDefinitions(refusal.key);
+      namesViolations = true;
+      continue;
+    }
     if (refusal?.kind === "unmergeable" && refusal.index !== undefined) {
       const { key: table, index, value } = refusal;
       const { code, message } = constraintViolated(table, index, value === "null" ? undefined : value);

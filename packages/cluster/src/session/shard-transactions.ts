@@ -22,8 +22,15 @@ import {
   type WriteIntent,
 } from "./write-buffer.ts";
 
-/** What each participant certifies: the writes, and under serializable the reads. */
-export async function shardTransactions(tx: ClusterState): Promise<Map<number, ShardTransaction>> {
+/**
+ * What each participant certifies: the writes, and under serializable the reads.
+ *
+ * @param namesViolations whether plain writes too get the encoding whose refusal names a violated index
+ */
+export async function shardTransactions(
+  tx: ClusterState,
+  namesViolations = false,
+): Promise<Map<number, ShardTransaction>> {
   const { clock, shards } = tx.host;
   const keys = tx.followKeys();
   const placement = keys ?? shards.placement;
@@ -48,7 +55,7 @@ export async function shardTransactions(tx: ClusterState): Promise<Map<number, S
       : (made as Write[]);
     if (writes.length > 1) writes.sort((a, b) => byCodeUnits(a.key, b.key));
     // Other transactions keep the encoding that every release reads.
-    const isPlain = tx.reads.rowsOf(shard) === undefined && writes.every(isOfWholeValue);
+    const isPlain = !namesViolations && tx.reads.rowsOf(shard) === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
       isolation: tx.isolation,
       snapshot,

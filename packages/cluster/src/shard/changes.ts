@@ -5,12 +5,14 @@
  * therefore continue from any timestamp at or above the floor, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
+import { columnsOfKey } from "@khonsu/core/tables";
+import { hasDictionaries } from "@khonsu/core/values";
 import type { EditionRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import { readTableChunk } from "./table-chunks.ts";
-import { byCodeUnits } from "./transaction.ts";
+import { byCodeUnits, TABLES_VERSION } from "./transaction.ts";
 
 export interface ChangedKey {
   readonly key: string;
@@ -60,6 +62,7 @@ export function changesAfter(
   range: KeyRange,
   edition?: number,
   toldFrom?: CommitTimestamp,
+  knowsTables = false,
 ): ChangesResult {
   const refusal = shard.shifting.refuse(edition);
   if (refusal !== undefined) return refusal;
@@ -71,7 +74,9 @@ export function changesAfter(
     // An `ensure` installs the same value again, and deleting an absent key installs nothing. Neither is a
     // change.
     if (timestamp > watermark || value === older?.value) continue;
-    const change = toldFrom === undefined ? { key: version.key, value } : describe(version, toldFrom);
+    let change: ChangedKey =
+      toldFrom === undefined ? { key: version.key, value } : describe(version, toldFrom);
+    if (!knowsTables && shard.rules >= TABLES_VERSION) change = forEarlierClient(change, value);
     const changes = byTimestamp.get(timestamp);
     if (changes === undefined) byTimestamp.set(timestamp, [change]);
     else changes.push(change);
@@ -95,6 +100,13 @@ function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTi
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
   const isTold = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
   return { key, value: isTold ? undefined : value, rows };
+}
+
+/** Earlier releases find rows by one column only, and cannot widen a dictionary when they apply a change. */
+function forEarlierClient(change: ChangedKey, value: ShardValue | undefined): ChangedKey {
+  if (change.rows === undefined || value === undefined) return change;
+  if (columnsOfKey(value.keyColumn!).length > 1) return { key: change.key, value };
+  return hasDictionaries(value.decode().schema) ? { ...change, value } : change;
 }
 
 /**

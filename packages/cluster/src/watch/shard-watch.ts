@@ -2,14 +2,16 @@
  * The part of a watch that follows one shard. It has one stream of requests, so that the shard's commits keep
  * their order even if its keys came from several shards (SH-18).
  */
+
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
 import { WATCH_PATIENCE_MS } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { holds } from "../session/parts.ts";
-import { takesRows } from "../session/row-rules.ts";
+import { versionOfShard } from "../session/row-rules.ts";
 import type { ChangeSet, ChangesResult } from "../shard/changes.ts";
+import { ROWS_VERSION, TABLES_VERSION } from "../shard/transaction.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 
@@ -59,8 +61,12 @@ export class ShardWatch {
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
     const runtime = this.#runtime;
-    const hasRows = runtime !== undefined && (await takesRows(this.#access, runtime, this.shard));
-    let changes = await this.#ask(hasRows ? this.#followedFrom : undefined);
+    const request = { wanted: TABLES_VERSION, mayAsk: true };
+    const version = (runtime && (await versionOfShard(this.#access, runtime, this.shard, request))) ?? 0;
+    let changes = await this.#ask(
+      version >= ROWS_VERSION ? this.#followedFrom : undefined,
+      version >= TABLES_VERSION || undefined,
+    );
     if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
       // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
       // response can end at an earlier commit.
@@ -74,9 +80,15 @@ export class ShardWatch {
     return Math.min(...this.#cursors.map(({ after }) => after)) as CommitTimestamp;
   }
 
-  #ask(toldFrom: CommitTimestamp | undefined): Promise<Changes | undefined> {
+  #ask(toldFrom: CommitTimestamp | undefined, knowsTables?: boolean): Promise<Changes | undefined> {
     const { edition, shard } = this;
-    return askForChanges(this.#access, shard, { after: this.#after, range: this.#range, edition, toldFrom });
+    return askForChanges(this.#access, shard, {
+      after: this.#after,
+      range: this.#range,
+      edition,
+      toldFrom,
+      knowsTables,
+    });
   }
 
   #unreported(commits: readonly ChangeSet[]): readonly ChangeSet[] {
@@ -99,6 +111,7 @@ interface ChangesRequest {
   readonly range: KeyRange;
   readonly edition: number | undefined;
   readonly toldFrom?: CommitTimestamp | undefined;
+  readonly knowsTables?: boolean | undefined;
 }
 
 /**

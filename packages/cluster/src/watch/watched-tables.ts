@@ -3,7 +3,9 @@
  * so that it can show the whole table with every change.
  */
 import type { ChangedRows } from "@khonsu/core";
+import { columnsOfKey } from "@khonsu/core/tables";
 import { findRows, fromChunks, toBatch } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import type { ChangeSet } from "../shard/changes.ts";
 import { decodeRows, type RowsChange } from "../shard/rows-change.ts";
 import { ShardValue } from "../shard/shard-value.ts";
@@ -51,6 +53,12 @@ export function changedRows(table: ShardValue, changes: readonly RowsChange[]): 
   const { keyColumn } = changes[0]!;
   return {
     put: put.length === 0 ? findRows(table.decode(), [], keyColumn, "") : toBatch(fromChunks(put)),
-    deletedKeys: deleted.flatMap((batch) => [...batch.getChild(keyColumn)!]),
+    deletedKeys: deleted.flatMap((batch) => plainKeysIn(batch, keyColumn)),
   };
+}
+
+/** A composite key is an array, as `tx.table` takes it. */
+function plainKeysIn(batch: RecordBatch, keyColumn: string): unknown[] {
+  const parts = columnsOfKey(keyColumn).map((name) => [...batch.getChild(name)!]);
+  return parts.length === 1 ? parts[0]! : parts[0]!.map((_, row) => parts.map((part) => part[row]));
 }

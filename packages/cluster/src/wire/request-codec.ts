@@ -2,6 +2,7 @@
  * Encodes and decodes the requests to a shard and its answers (proto/khonsu/shard/v1/request.proto). The rows
  * in them stay encoded.
  */
+
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { CommitRequest, DigestRequest, ReadTime, ShardAnswer, ShardRequest } from "../ports/messages.ts";
 import type { ShiftCommand } from "../shard/command.ts";
@@ -190,6 +191,7 @@ const changes: Codec<Kind<"changes">> = record("a question for changes", {
   range: nested(2, range),
   edition: optional(uint32(3)),
   toldFrom: optional(presentTimestamp(4)),
+  knowsTables: flag(5),
 } as Fields<Kind<"changes">>);
 
 const validation: Codec<Validation> = checked(

@@ -62,6 +62,7 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       const message = create(pb.ChangesRequestSchema, {
         range: fromRange(request.range),
         edition: request.edition ?? 0,
+        knowsTables: request.knowsTables ?? false,
       });
       if (request.after !== undefined) message.after = BigInt(request.after);
       if (request.toldFrom !== undefined) message.toldFrom = BigInt(request.toldFrom);

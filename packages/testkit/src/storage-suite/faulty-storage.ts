@@ -23,6 +23,10 @@ export class FaultyStorage implements Storage {
     this.#fault = fault;
   }
 
+  get takesDefinitions(): boolean {
+    return this.#inner.takesDefinitions === true;
+  }
+
   get takesRows(): boolean {
     return this.#inner.takesRows === true;
   }

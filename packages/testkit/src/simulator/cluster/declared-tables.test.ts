@@ -146,3 +146,36 @@ test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and spl
     expect(cluster.problems).toEqual([]);
   }),
 );
+
+test("a watch gets the deleted composite keys, and one of an earlier release gets whole tables", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const { runtime } = cluster;
+    const Pair = rowType({ a: new Int32(), b: new Int32() }, { key: ["a", "b"] });
+    const session = cluster.node(1).session();
+    const change = (body: (tx: TransactionContext) => unknown) => runtime.settle(session.transact(body));
+    await change((tx) => tx.defineTable("pairs", Pair));
+    const after = session.observed;
+    const watch = session.watch({ key: "pairs", fromTimestamp: after });
+    for (const b of [1, 2]) await change((tx) => tx.table("pairs", Pair).insert({ a: 7, b }));
+    await change((tx) => tx.table("pairs", Pair).delete([7, 1]));
+    const seen: unknown[] = [];
+    while (seen.length < 3) {
+      const { batch: whole, rows } = (await runtime.settle(watch.next())).value!.changes[0]!;
+      seen.push([whole!.numRows, rows?.deletedKeys]);
+    }
+    expect(seen).toEqual([
+      [1, []],
+      [2, []],
+      [1, [[7, 1]]],
+    ]);
+
+    const range = { low: "", high: undefined, isHighIncluded: false };
+    const request = { kind: "changes", after, range, toldFrom: after } as const;
+    const answer = await runtime.settle(cluster.node(1).router.ask(0, request));
+    const changes = answer.kind === "changes" ? answer.commits.flatMap((commit) => commit.changes) : [];
+    expect(changes.map(({ rows, value }) => [rows, value?.decode().numRows])).toEqual([
+      [undefined, 1],
+      [undefined, 2],
+      [undefined, 1],
+    ]);
+  }));

@@ -47,6 +47,13 @@ export const CONSTRAINT_CASES: Cases = {
     assert.deepEqual(await allOrders(stores), [order(1), order(2)]);
   },
 
+  "TB-6: a client that has only written whole values learns the index and the value": async (stores) => {
+    await openOrders(stores);
+    const rows = Order.toBatch([order(1, 1, "twice"), order(2, 1, "twice")]);
+    const writing = stores.settle(stores.second.transact((tx) => tx.write("orders", rows)));
+    await assert.rejects(writing, { code: VIOLATED, index: "byNumber", message: /twice/ });
+  },
+
   "TB-2: write keeps the definition, and delete drops it": async (stores) => {
     await openOrders(stores, [order(1)]);
     await run(stores, (tx) => tx.write("orders", Order.toBatch([order(5)])));
