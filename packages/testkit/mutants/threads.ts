@@ -143,7 +143,7 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const threadsMutants: MutantSuite = {
-  packages: ["core", "threads"],
+  packages: ["core", "sql", "storage-level", "threads"],
   trial: {
     kind: "command",
     command: [

@@ -6,7 +6,7 @@ import { FLIGHTS_MAX } from "../demo/options.ts";
 import { CommandError } from "../failure.ts";
 
 /** A commit waits for the network and the disks, so only many transactions in flight fill a cluster. */
-const CLUSTER_WORKERS = 96;
+const CLUSTER_WORKERS = 64;
 const EMBEDDED_WORKERS = 16;
 const THREADS_DEFAULT_MAX = 4;
 const THREADS_MAX = 64;
