@@ -4,7 +4,8 @@
  * options.
  */
 
-export { type LiveHost, live, type ReadWatch } from "./live/live-query.ts";
+export { awaitChange, type LiveHost } from "./live/live-host.ts";
+export { live } from "./live/live-query.ts";
 export { rowOf } from "./row-api/row-access.ts";
 export { checkKeyUnchanged } from "./row-api/row-changes.ts";
 export { type Baselines, RowChange, RowsOperation } from "./row-api/rows-operation.ts";

@@ -25,6 +25,10 @@ export class IntervalTree<T> {
   #root: Tree<T> = undefined;
   #lastId = 0;
 
+  get isEmpty(): boolean {
+    return this.#root === undefined;
+  }
+
   add(range: KeyRange, value: T): Interval<T> {
     const id = ++this.#lastId;
     const priority = hash(id);

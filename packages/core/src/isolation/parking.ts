@@ -6,25 +6,23 @@
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
 import { type Interval, IntervalTree } from "./interval-tree.ts";
+import { describeName, type RowKey } from "./row-names.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export interface Parked {
-  /** Resolves when a key or range that the transaction has read has changed. */
-  readonly woken: Promise<void>;
+  /** Called within each commit that changes what the transaction has read. It must not use the store. */
+  readonly wake: () => void;
 }
 
 class ParkedTransaction<V> implements Parked {
   readonly chains: readonly VersionChain<V>[];
   readonly ranges: Interval<() => void>[] = [];
-  readonly woken: Promise<void>;
-  wake: () => void = () => {};
+  readonly wake: () => void;
 
-  constructor(transaction: ActiveTransaction<V>) {
+  constructor(transaction: ActiveTransaction<V>, wake: () => void) {
     const reads = transaction.reads;
     this.chains = [...new Set(reads?.versions.map((version) => version.chain))];
-    this.woken = new Promise((resolve) => {
-      this.wake = resolve;
-    });
+    this.wake = wake;
   }
 }
 
@@ -33,17 +31,29 @@ export class ParkingLot<V> {
   /** The ranges that parked transactions have read, each with the function that wakes its reader. */
   readonly #ranges = new IntervalTree<() => void>();
 
+  /**
+   * The chains of row names that have waiters, by table and row. Building and hashing a name would cost half
+   * as much as a small commit.
+   */
+  readonly #rows = new Map<string, Map<string, VersionChain<V>>>();
+
   get size(): number {
     return this.#parked.size;
   }
 
-  park(transaction: ActiveTransaction<V>): Parked {
-    const parked = new ParkedTransaction<V>(transaction);
+  get hasRanges(): boolean {
+    return !this.#ranges.isEmpty;
+  }
+
+  /** @param wake no other parked transaction has this function */
+  park(transaction: ActiveTransaction<V>, wake: () => void): Parked {
+    const parked = new ParkedTransaction<V>(transaction, wake);
     this.#parked.add(parked);
     for (const range of transaction.reads?.ranges ?? [])
       parked.ranges.push(this.#ranges.add(range, parked.wake));
     for (const chain of parked.chains) {
       chain.pins++;
+      if (chain.waiters === undefined) this.#indexRow(chain, true);
       chain.waiters ??= new Set();
       chain.waiters.add(parked.wake);
     }
@@ -57,17 +67,33 @@ export class ParkingLot<V> {
     for (const chain of parked.chains) {
       chain.pins--;
       chain.waiters?.delete(parked.wake);
-      if (chain.waiters?.size === 0) chain.waiters = undefined;
+      if (chain.waiters?.size !== 0) continue;
+      chain.waiters = undefined;
+      this.#indexRow(chain, false);
     }
-    // Settles the promise for callers that still wait for it.
-    parked.wake();
     return parked.chains;
   }
 
-  /** Wakes the transactions that wait for the key of `chain`, which has just changed. */
-  wake(chain: VersionChain<V>): void {
-    if (chain.waiters !== undefined) for (const wake of chain.waiters) wake();
-    this.#ranges.eachContaining(chain.key, call);
+  /** Wakes the transactions that have read this row by its key. */
+  wakeRow(table: string, row: RowKey): void {
+    this.#rows.get(table)?.get(String(row))?.waiters?.forEach(call);
+  }
+
+  #indexRow(chain: VersionChain<V>, hasWaiters: boolean): void {
+    if (!chain.isName) return;
+    const { key } = describeName(chain.key);
+    const row = chain.key.slice(key.length + 1);
+    const rows = this.#rows.get(key) ?? new Map<string, VersionChain<V>>();
+    if (hasWaiters) rows.set(row, chain);
+    else rows.delete(row);
+    if (rows.size > 0) this.#rows.set(key, rows);
+    else this.#rows.delete(key);
+  }
+
+  /** Wakes the transactions that wait for `key`, which has just changed. */
+  wake(key: string, chain: VersionChain<V> | undefined): void {
+    if (chain?.waiters !== undefined) for (const wake of chain.waiters) wake();
+    this.#ranges.eachContaining(key, call);
   }
 }
 

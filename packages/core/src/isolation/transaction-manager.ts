@@ -17,6 +17,7 @@ import { dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-s
 import { OpenTransactions } from "./open-transactions.ts";
 import { type Parked, ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
+import type { RowKey } from "./row-names.ts";
 import { Snapshots } from "./snapshot.ts";
 import { type CommitTimestamp, next, TIMESTAMP_MAX } from "./timestamp.ts";
 import { TrackedReads } from "./tracked-reads.ts";
@@ -57,9 +58,28 @@ export class TransactionManager<V, P> {
    * Whether nothing was committed since `transaction` began, and nobody else is open or waits. Its commit can
    * conflict with nobody then, and nobody will have to know of the names that it has read or written (RW-10).
    */
-  isAlone({ snapshot }: ActiveTransaction<V>): boolean {
+  isAlone(transaction: ActiveTransaction<V>): boolean {
+    return this.isOnlyOpen(transaction) && this.#parking.size === 0;
+  }
+
+  /** As `isAlone`, but other transactions may be parked. */
+  isOnlyOpen({ snapshot }: ActiveTransaction<V>): boolean {
     const isOnlyReader = this.snapshots.oldest === snapshot && snapshot.readers === 1;
-    return isOnlyReader && snapshot.timestamp === this.lastCommit && this.#parking.size === 0;
+    return isOnlyReader && snapshot.timestamp === this.lastCommit;
+  }
+
+  get hasParkedRanges(): boolean {
+    return this.#parking.hasRanges;
+  }
+
+  /** As `wake` for the name of a row, but not for the readers of ranges. */
+  wakeRow(table: string, row: RowKey): void {
+    this.#parking.wakeRow(table, row);
+  }
+
+  /** Wakes the parked readers of a name that a commit has touched without installing a version of it. */
+  wake(name: string): void {
+    this.#parking.wake(name, this.store.find(name)?.chain);
   }
 
   /** Whether an open or parked transaction has to learn of the names that a commit touches. */
@@ -87,9 +107,9 @@ export class TransactionManager<V, P> {
    *
    * @returns undefined if something has changed already.
    */
-  park(transaction: ActiveTransaction<V>): Parked | undefined {
+  park(transaction: ActiveTransaction<V>, wake: () => void): Parked | undefined {
     const isCurrent = firstOutdatedRead(transaction, this.ranges) === undefined;
-    const parked = isCurrent ? this.#parking.park(transaction) : undefined;
+    const parked = isCurrent ? this.#parking.park(transaction, wake) : undefined;
     if (parked !== undefined) this.onPark?.();
     return parked;
   }
@@ -264,7 +284,7 @@ export class TransactionManager<V, P> {
       this.snapshots.supersede(old);
     }
     if (isAbsent) this.snapshots.retire(old.chain);
-    if (this.#parking.size > 0) this.#parking.wake(old.chain);
+    if (this.#parking.size > 0) this.#parking.wake(entry.key, old.chain);
   }
 
   /**

@@ -62,7 +62,11 @@ describe("LQ-1: a live query runs again only after a change of", () => {
     ],
     ["a full page", (tx) => items(tx).page({ limit: 2 }), put(3, 3), put(0, 3)],
   ];
-  test.each(cases)("%s", async (_, body, other, own) => {
+  // A commit wakes readers in another way while it is the only open transaction (RW-10).
+  const bothWays = cases.flatMap(([name, ...rest]) =>
+    [false, true].map((isBusy) => [name, isBusy, ...rest] as const),
+  );
+  test.each(bothWays)("%s; another transaction is open: %s", async (_, isBusy, body, other, own) => {
     const { db, idle, follow } = await open();
     await db.transact((tx) => {
       tx.defineTable("items", Item);
@@ -70,6 +74,7 @@ describe("LQ-1: a live query runs again only after a change of", () => {
     });
     const { results } = follow(body);
     await idle();
+    using _open = isBusy ? db.begin() : undefined;
     await db.transact(other);
     await idle();
     expect(results).toHaveLength(1);

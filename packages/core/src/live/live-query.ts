@@ -9,21 +9,9 @@ import { AbortScope } from "../transaction/abort-scope.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
 import { pause, type TransactHost, transactWithin } from "../transaction/transact.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
+import type { LiveHost } from "./live-host.ts";
 import type { LiveOptions, LiveQuery } from "./live-options.ts";
-
-/** A wait for a change of the keys, rows and ranges that a transaction has read. */
-export interface ReadWatch {
-  /** Resolves after a change, and after `cancel`. It never rejects: the next run reports a failed store. */
-  readonly changed: Promise<void>;
-  cancel(): void;
-}
-
-export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, TransactOptions> {
-  /** Watches the reads of an open transaction, also beyond its end. Undefined if it has read nothing. */
-  watchReads(state: S): ReadWatch | undefined;
-  /** Reports changes of the connection until the returned function is called. Only remote stores have it. */
-  watchConnection?(listener: (connected: boolean) => void): () => void;
-}
+import { NextTurn } from "./next-turn.ts";
 
 const OPTIONS = ["signal", "interval", "onConnectionChange"];
 const RUN: TransactOptions = {
@@ -73,7 +61,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
       queueMicrotask(() => options.onConnectionChange?.(connected));
     });
     this.#abort.listen(() => {
-      this.#host.watch?.cancel();
+      this.#host.watch?.end();
       this.#abort[Symbol.dispose]();
       unwatch?.();
     });
@@ -111,10 +99,10 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     try {
       if (last !== undefined) {
         // The result of a body without reads never changes.
-        if (watch === undefined) throw RETURNED;
+        if (watch?.unwatch === undefined) throw RETURNED;
         await watch.changed;
-        // LQ-3: commits that follow each other without a turn of the event loop cause one run.
-        await pause(runtime, Math.max(1, last + this.#interval - runtime.now()), this.#abort);
+        const early = last + this.#interval - runtime.now();
+        if (early > 0) await pause(runtime, early, this.#abort);
       }
       this.#startedAt = runtime.now();
       const value = await transactWithin(this.#host, this.#body, RUN, this.#abort);
@@ -127,6 +115,35 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
       throw error;
     }
   }
+}
+
+/** The reads of one run, from its commit until the turn after their first change. */
+class ReadWatch {
+  /** Also resolves after `end`. */
+  readonly changed: Promise<void>;
+  #resolve: () => void = ignore;
+  #isDue = false;
+  readonly #turn: NextTurn;
+  /** Undefined if the run has read nothing. */
+  unwatch: (() => void) | undefined = undefined;
+
+  constructor(turn: NextTurn) {
+    this.#turn = turn;
+    this.changed = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
+  }
+
+  /** LQ-3: commits that follow each other without a turn of the event loop cause one run. */
+  readonly onChange = (): void => {
+    if (!this.#isDue) this.#turn.add(this.end);
+    this.#isDue = true;
+  };
+
+  readonly end = (): void => {
+    this.unwatch?.();
+    this.#resolve();
+  };
 }
 
 /** Tracks the reads of every attempt, and watches them before the commit releases them. */
@@ -145,13 +162,14 @@ class WatchingHost<S extends ScopedState, T> implements TransactHost<S, T, Trans
   }
 
   begin(options: TransactOptions, _hasWaited: boolean, abort: AbortScope | undefined): S | Promise<S> {
-    this.watch?.cancel();
+    this.watch?.end();
     return this.#host.begin(options, true, abort);
   }
 
   commit(state: S, abort: AbortScope | undefined): unknown {
     state.checkUsable(0);
-    this.watch = this.#host.watchReads(state);
+    this.watch = new ReadWatch(NextTurn.of(this.runtime));
+    this.watch.unwatch = this.#host.watchReads(state, this.watch.onChange);
     return this.#host.commit(state, abort);
   }
 

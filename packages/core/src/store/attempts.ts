@@ -3,10 +3,9 @@
  * how long `transact` pauses after a conflict.
  */
 
-import { KhonsuError } from "../errors.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { LiveHost, ReadWatch } from "../live/live-query.ts";
+import { awaitChange, type LiveHost } from "../live/live-host.ts";
 import { lookUpReads } from "../row-api/row-names.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { Conflict } from "../transaction/transact.ts";
@@ -18,7 +17,6 @@ import type { StoreHost } from "./store-host.ts";
 
 const IMMEDIATE_RETRIES = 8;
 const BACKOFF_CAP_MS = 50;
-const CHANGED: ReadWatch = { changed: Promise.resolve(), cancel: () => {} };
 
 export class Attempts implements LiveHost<TransactionState, Transaction> {
   readonly runtime: Runtime;
@@ -80,38 +78,28 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
     return this.#store.commit(state);
   }
 
-  async waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
+  waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
     // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and waits
     // then.
     if (state.active.reads === undefined || state.status !== "open") {
       state.rollback(undefined);
-      return;
+      return Promise.resolve();
     }
-    const watch = this.watchReads(state);
-    try {
-      state.rollback(undefined);
-      if (watch === undefined)
-        throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
-      await (abort === undefined ? watch.changed : abort.race(watch.changed));
-    } finally {
-      watch?.cancel();
-    }
+    return awaitChange(this, state, abort);
   }
 
-  watchReads(state: TransactionState): ReadWatch | undefined {
+  watchReads(state: TransactionState, onChange: () => void): (() => void) | undefined {
     const { manager, ending } = this.#store;
     lookUpReads(state);
     const { versions, ranges } = state.active.reads!;
     if (versions.length === 0 && ranges === undefined) return undefined;
-    const parked = manager.park(state.active);
-    if (parked === undefined) return CHANGED;
-    const unpark = () => manager.unpark(parked);
-    const forget = ending.listen(unpark);
-    const cancel = () => {
+    const parked = manager.park(state.active, onChange);
+    if (parked === undefined) onChange();
+    const forget = ending.listen(onChange);
+    return () => {
       forget();
-      unpark();
+      if (parked !== undefined) manager.unpark(parked);
     };
-    return { changed: parked.woken.then(cancel), cancel };
   }
 
   isConflict(error: unknown): boolean {

@@ -12,6 +12,7 @@ import { MemoryVersionStore } from "../isolation/version-store.ts";
 import { keepDefinitions, keepDefinitionsAndTouch } from "../row-api/index-names.ts";
 import { certifiedEntries } from "../row-api/row-names.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
+import { onlyWakesReaders, wakeReaders } from "../row-api/wake-readers.ts";
 import { loadStorage } from "../storage/load-storage.ts";
 import type { Storage } from "../storage/storage.ts";
 import { Rows } from "../table/rows.ts";
@@ -264,13 +265,13 @@ export class StoreHost implements TransactionHost {
   /** The commit point. Returns undefined if no write was left to install. */
   protected commitWrites(state: TransactionState): CommitTimestamp | undefined {
     const { active, writes } = state;
-    const written = this.manager.commit(
-      active,
-      certifiedEntries(state),
-      resolveConflict,
-      this.#finisher(state),
-    );
+    const { manager } = this;
+    const onlyWakes = onlyWakesReaders(state);
+    const written = onlyWakes
+      ? manager.commit(active, writes.entries, resolveConflict)
+      : manager.commit(active, certifiedEntries(state), resolveConflict, this.#finisher(state));
     if (written === undefined) return undefined;
+    if (onlyWakes) wakeReaders(manager, writes.entries);
     if (!this.hasTables && writes.entries.some(isNewTable)) this.hasTables = true;
     this.publish(written, writes.entries);
     return written;

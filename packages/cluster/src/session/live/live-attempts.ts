@@ -3,8 +3,8 @@
  * that was acknowledged before. Later ones read a snapshot at or after the change that the session has seen.
  * They never conflict with writers, and never delay them.
  */
-import { KhonsuError, type TransactOptions } from "@khonsu/core";
-import type { AbortScope, LiveHost, ReadWatch } from "@khonsu/core/transactions";
+import type { TransactOptions } from "@khonsu/core";
+import { type AbortScope, awaitChange, type LiveHost } from "@khonsu/core/transactions";
 import { ClusterError } from "../../errors.ts";
 import { backoff } from "../../time/pause.ts";
 import { Attempts } from "../attempts.ts";
@@ -49,16 +49,12 @@ export class LiveAttempts extends Attempts implements LiveHost<ClusterState, Clu
     return backoff(this.runtime, retry, this.#isAnswered ? 1 : RECONNECT_MIN_MS, RECONNECT_MAX_MS);
   }
 
-  override async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
-    state.rollback(undefined);
-    const watch = this.watchReads(state);
-    if (watch === undefined)
-      throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
+  override waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
     this.#setAnswered(true);
-    await (abort?.race(watch.changed) ?? watch.changed).finally(watch.cancel);
+    return awaitChange(this, state, abort);
   }
 
-  watchReads(state: ClusterState): ReadWatch | undefined {
+  watchReads(state: ClusterState, onChange: () => void): (() => void) | undefined {
     const waits = new Map<number, ShardWait>();
     for (const [shard, validation] of state.validations()) {
       const open = this.#waits.get(shard);
@@ -67,16 +63,10 @@ export class LiveAttempts extends Attempts implements LiveHost<ClusterState, Clu
     }
     this.#waits = waits;
     if (waits.size === 0) return undefined;
-    let resolve = () => {};
-    const changed = new Promise<void>((settle) => {
-      resolve = settle;
-    });
-    const cancel = () => {
-      for (const wait of waits.values()) if (wait.onChange === cancel) wait.onChange = undefined;
-      resolve();
+    for (const wait of waits.values()) wait.onChange = onChange;
+    return () => {
+      for (const wait of waits.values()) if (wait.onChange === onChange) wait.onChange = undefined;
     };
-    for (const wait of waits.values()) wait.onChange = cancel;
-    return { changed, cancel };
   }
 
   watchConnection(listener: (connected: boolean) => void): () => void {

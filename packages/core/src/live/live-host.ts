@@ -1,0 +1,39 @@
+/** What `retry` and live queries need of a store: a watch on the reads of a transaction. */
+import { KhonsuError } from "../errors.ts";
+import type { TransactOptions } from "../store/options.ts";
+import type { AbortScope } from "../transaction/abort-scope.ts";
+import type { ScopedState } from "../transaction/scoped-state.ts";
+import type { TransactHost } from "../transaction/transact.ts";
+
+export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, TransactOptions> {
+  /**
+   * Watches the keys, rows and ranges that an open transaction has read, also beyond its end.
+   *
+   * @param onChange called after a change, and if the store stops. It may be called at once, within a commit
+   *   and more than once, so it only takes note.
+   * @returns a function that ends the watch; undefined if the transaction has read nothing
+   */
+  watchReads(state: S, onChange: () => void): (() => void) | undefined;
+  /** Reports changes of the connection until the returned function is called. Only remote stores have it. */
+  watchConnection?(listener: (connected: boolean) => void): () => void;
+}
+
+/** Implements `TransactHost.waitForChange`. */
+export async function awaitChange<S extends ScopedState>(
+  host: Pick<LiveHost<S, unknown>, "watchReads">,
+  state: S,
+  abort: AbortScope | undefined,
+): Promise<void> {
+  let unwatch: (() => void) | undefined;
+  const changed = new Promise<void>((resolve) => {
+    unwatch = host.watchReads(state, resolve);
+  });
+  try {
+    state.rollback(undefined);
+    if (unwatch === undefined)
+      throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
+    await (abort === undefined ? changed : abort.race(changed));
+  } finally {
+    unwatch?.();
+  }
+}
