@@ -879,9 +879,6 @@ importers:
       effect:
         specifier: ^4.1.0
         version: 4.1.0
-      esbuild:
-        specifier: ^0.28.2
-        version: 0.28.2
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2
@@ -891,6 +888,9 @@ importers:
       lmdb:
         specifier: ^3.5.6
         version: 3.5.6
+      vite:
+        specifier: ^8.3.8
+        version: 8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
     devDependencies:
       '@types/cli-progress':
         specifier: ^3.11.6

@@ -4,7 +4,8 @@
  * have changed are found by comparing the committed table with the one that this transaction saw.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
-import { encodeBatches } from "../ipc/ipc.ts";
+import { sameSchema } from "../arrow/same-schema.ts";
+import { identityReader } from "../arrow/value-identity.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { Rows } from "../table/rows.ts";
@@ -53,6 +54,8 @@ function isSameRow(
   if (before === undefined || before.numRows === 0 || after.numRows === 0) {
     return (before?.numRows ?? 0) === after.numRows;
   }
-  const [a, b] = [encodeBatches([before]), encodeBatches([after])];
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  return (
+    sameSchema(before.schema, after.schema) &&
+    identityReader(before.data)(0) === identityReader(after.data)(0)
+  );
 }

@@ -1,8 +1,11 @@
-/** The size of what an application ships to browsers: minified by esbuild, and compressed by gzip. */
+/** The size of what an application ships to browsers: built by Vite, and compressed by gzip. */
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { build } from "esbuild";
+import { build, type Rolldown } from "vite";
 
 const CORE = 'export { Khonsu, rowType } from "@khonsu/core"; export { Float64, Utf8 } from "apache-arrow";';
+/** It exists only in the plugin. Imports are resolved from its folder. */
+const ENTRY = join(import.meta.dirname, "entry.js");
 
 export const CORE_BUNDLE = "core with Arrow";
 const BUNDLES = {
@@ -13,17 +16,26 @@ const BUNDLES = {
 };
 
 export async function bundleSizes(): Promise<{ bundle: string; "gzipped kB": number }[]> {
-  const sizes = Object.entries(BUNDLES).map(async ([bundle, contents]) => {
-    const { outputFiles } = await build({
-      stdin: { contents, resolveDir: import.meta.dirname },
-      bundle: true,
-      minify: true,
-      write: false,
-      format: "esm",
-      target: "es2022",
-      external: ["react"],
-    });
-    return { bundle, "gzipped kB": Math.round(gzipSync(outputFiles[0]!.contents).length / 100) / 10 };
+  const sizes = Object.entries(BUNDLES).map(async ([bundle, source]) => {
+    const bytes = gzipSync(await bundled(source)).length;
+    return { bundle, "gzipped kB": Math.round(bytes / 100) / 10 };
   });
   return Promise.all(sizes);
+}
+
+async function bundled(source: string): Promise<string> {
+  const entry = {
+    name: "entry",
+    resolveId: (id: string) => (id === ENTRY ? id : undefined),
+    load: (id: string) => (id === ENTRY ? source : undefined),
+  };
+  const rolldownOptions = { input: ENTRY, external: ["react"], preserveEntrySignatures: "strict" as const };
+  const { output } = (await build({
+    root: import.meta.dirname,
+    configFile: false,
+    logLevel: "error",
+    plugins: [entry],
+    build: { write: false, rolldownOptions },
+  })) as Rolldown.RolldownOutput;
+  return output[0].code;
 }

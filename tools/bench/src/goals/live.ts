@@ -3,7 +3,7 @@ import { CORE_BUNDLE } from "../browser/bundle-size.ts";
 import { SUBJECTS } from "../suites/live.ts";
 import { type Goal, type GoalsOf, ratioGoal, rowOf } from "./goal.ts";
 
-/** The same bundle before tables had definitions and indexes, and before live queries. */
+/** The same bundle before declared tables, indexes and live queries. */
 const FORMER_CORE_KB = 60;
 
 export const liveGoals: GoalsOf = ({ rows, details }) => {
