@@ -19,6 +19,7 @@ import {
 import {
   appendRows,
   assertSchemaFits,
+  chunksOf,
   decodeBatches,
   deleteRows,
   encodeBatches,
@@ -340,7 +341,9 @@ export class ShardValue {
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
     const streams = this.#streamsOfDeclared();
     if (streams !== undefined) return streams;
-    const rows = this.#rows ?? encodeBatches([toBatch(this.decode())]);
+    // A table keeps the batch that combines its rows, which would be a second copy of a large one.
+    const isCombined = this.byteLength <= CACHED_BYTES_MAX || this.#usesDictionaries();
+    const rows = this.#rows ?? encodeBatches(isCombined ? [toBatch(this.decode())] : chunksOf(this.decode()));
     if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
     return [rows];
   }

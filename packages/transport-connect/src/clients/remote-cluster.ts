@@ -96,7 +96,9 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   ask(shard: number, request: ShardRequest, patienceMs = 0): Promise<Answer> {
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
     const answer = this.#ask(shard, request, patienceMs, isWait);
-    return isWait ? answer : this.#watched(answer);
+    // Renewals continue while the shard applies a large commit, and nobody waits for them.
+    const isRenewal = request.kind === "upload" && request.step === "renew";
+    return isWait || isRenewal ? answer : this.#watched(answer);
   }
 
   #watched<T>(work: Promise<T>): Promise<T> {
