@@ -1,5 +1,5 @@
 /**
- * Runs the code in the READMEs of the repository, of core and of the node. Each block is a program, and must
+ * Runs the code in three READMEs and in two chapters of the manual. Each block is a program, and must
  * print what the comments after `console.log(…);` and on the lines below it say. Other packages test their
  * own READMEs.
  */
@@ -12,7 +12,13 @@ import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { freePorts } from "./node/free-ports.ts";
 import { testPath } from "./run-khonsu.ts";
 
-const READMES = ["README.md", "packages/core/README.md", "apps/node/README.md"];
+const READMES = [
+  "README.md",
+  "packages/core/README.md",
+  "apps/node/README.md",
+  "docs/transactions.md",
+  "docs/tables.md",
+];
 
 /** The code blocks of a README. */
 function blocksOf(readme: string): readonly { readonly name: string; readonly code: string }[] {

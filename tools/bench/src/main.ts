@@ -10,8 +10,8 @@ import { isAffordable, planOf } from "./plan.ts";
 import { BarProgress } from "./progress.ts";
 import { keep } from "./report/keep.ts";
 import { watchLoad } from "./report/machine-load.ts";
-import { sameColumns } from "./report/page.ts";
 import { type Provenance, provenance } from "./report/provenance.ts";
+import { sameColumns } from "./report/results.ts";
 import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
 import { suites } from "./suites/index.ts";
 import type { Suite } from "./suites/suite.ts";
@@ -42,7 +42,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--docs <directory>",
-      "where chart and table go; docs/benchmarks if left out, or nowhere if --quick",
+      "where the chart and the data file go; docs/benchmarks if left out, or nowhere if --quick",
     ),
   )
   .addOption(new Option("--quick", "fewer rounds and operations: a look, not a figure to quote"))
@@ -94,7 +94,7 @@ async function runSuite(suite: string, { measure, goalsOf }: Suite, options: Ben
     const goals = goalsOf?.(result) ?? [];
     if (json !== "-") print(suite, result, from, goals);
     const directory = docs ?? (quick ? undefined : DOCS);
-    if (directory !== undefined) await keep(directory, suite, result, from, goals);
+    if (directory !== undefined) await keep(directory, suite, result, from);
     return result.rows.map(jsonRow);
   } catch (error) {
     progress.note(`${suite} failed: ${error instanceof Error ? error.stack : String(error)}`);

@@ -1,6 +1,6 @@
 /** Runs a program on a store, and compares every result, the tables and a watch with the model. */
 import assert from "node:assert/strict";
-import type { TransactionContext, Watch } from "@khonsu/core";
+import type { TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { Random } from "@khonsu/testkit/values";
 import {
@@ -13,7 +13,7 @@ import {
   type WholeRow,
 } from "./program.ts";
 import { SqliteModel, VIOLATED } from "./sqlite-model.ts";
-import type { Subject } from "./subjects.ts";
+import type { Commit, Events, Subject } from "./subjects.ts";
 import { Narrow, TableValues } from "./table-values.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
@@ -40,7 +40,7 @@ class Run {
   readonly #model = new SqliteModel();
   /** The tables as a consumer of the watch knows them. */
   readonly #watched = new Map<string, Map<unknown, WholeRow>>();
-  #watch: Watch | undefined;
+  #watch: Events | undefined;
 
   constructor(subject: Subject, seed: number) {
     this.#subject = subject;
@@ -166,7 +166,7 @@ class Run {
   }
 
   async #startWatch(): Promise<void> {
-    const watch: Watch & { readonly started?: Promise<void> } = this.#subject.store.watch({ prefix: "t/" });
+    const watch = this.#subject.store.watch({ prefix: "t/" });
     this.#watch = watch;
     await this.#subject.settle(Promise.resolve(watch.started));
   }
@@ -176,7 +176,7 @@ class Run {
     await this.#transact((tx) => tx.write(MARKER, Narrow.toBatch([])));
     for (;;) {
       const { value } = await this.#subject.settle(this.#watch!.next());
-      for (const change of value!.changes) {
+      for (const change of (value as Commit).changes) {
         if (change.key === MARKER) return;
         const { key, rows } = change;
         if (rows === undefined) this.#watched.set(key, new Map());

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { Khonsu, type Watch } from "@khonsu/core";
+import { type Change, Khonsu } from "@khonsu/core";
 import { concatWidening, encodeBatches } from "@khonsu/core/values";
 import type { SqlStore } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -21,8 +21,19 @@ import { quickKhonsu } from "../quick-khonsu.ts";
 import type { BatchMode } from "./program.ts";
 import { VIOLATED } from "./sqlite-model.ts";
 
+/** What the watches of all stores have in common. */
+export interface Events {
+  readonly started?: Promise<void>;
+  next(): Promise<{ readonly value: unknown }>;
+  return(): Promise<unknown>;
+}
+
+export interface Commit {
+  readonly changes: readonly Change[];
+}
+
 export interface Subject {
-  readonly store: SqlStore & { watch(options: { prefix: string }): Watch };
+  readonly store: SqlStore & { watch(options: { prefix: string }): Events };
   readonly blobBytesMax?: number;
   /** Waits for a promise. `needsRealTime`: it waits for another thread too. */
   settle<T>(promise: Promise<T>, needsRealTime?: boolean): Promise<T>;

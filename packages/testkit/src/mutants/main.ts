@@ -34,7 +34,7 @@ const program = new Command("mutants")
   .option("--base <text>", "what seeds are derived from", "mutant")
   .option("--control <n>", "seeds that the unchanged product must pass first", "100")
   .option("--minutes <m>", "at most so many for each mutant (default: as the suite says)")
-  .option("--markdown", "print the result as a table for docs/mutants.md")
+  .option("--markdown", "print the result as a Markdown table")
   .option("--json", "print the result as JSON")
   .action(main);
 

@@ -1,12 +1,10 @@
-/** Saves the results of a suite: its page, its chart, and its goals in the table of the notes. */
+/** Saves the results of a suite: a data file and a chart. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Goal } from "../goals/goal.ts";
 import { chartOf } from "./chart.ts";
 import { curvesOf } from "./curves.ts";
-import { keepGoals } from "./goals-in-notes.ts";
-import { pageOf } from "./page.ts";
 import type { Provenance } from "./provenance.ts";
+import { resultsOf } from "./results.ts";
 import type { SuiteResult } from "./row.ts";
 
 export async function keep(
@@ -14,13 +12,14 @@ export async function keep(
   suite: string,
   result: SuiteResult,
   from: Provenance,
-  goals: readonly Goal[],
 ): Promise<void> {
   await mkdir(directory, { recursive: true });
   const chart = pictureOf(suite, result, from);
   if (chart !== undefined) await writeFile(join(directory, `${suite}.svg`), chart);
-  await writeFile(join(directory, `${suite}.md`), pageOf(suite, result, from, goals));
-  await keepGoals(directory);
+  await writeFile(
+    join(directory, `${suite}.json`),
+    `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`,
+  );
 }
 
 function pictureOf(suite: string, result: SuiteResult, from: Provenance): string | undefined {

@@ -1,5 +1,5 @@
-/** The charts, tables and pages that are made from a suite's rows, and the measured load of the machine. */
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+/** The charts, and data files that are made from a suite's rows, and the measured load of the machine. */
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -8,8 +8,8 @@ import { curvesOf } from "./curves.ts";
 import { keep } from "./keep.ts";
 import { byTimes, timesFrom, watchLoad } from "./machine-load.ts";
 import { madeUpRow } from "./made-up-row.ts";
-import { pageOf } from "./page.ts";
 import { type Provenance, provenance } from "./provenance.ts";
+import { resultsOf } from "./results.ts";
 import { jsonRow, type MeasuredRow } from "./row.ts";
 
 const from: Provenance = {
@@ -73,7 +73,7 @@ test("also where rates lie around one, every bar begins at the axis", () => {
   expect(starts.map((match) => match[1])).toEqual(["330", "330", "330"]);
 });
 
-test("curves are a line for each series, drawn alike each time, and the page shows them", () => {
+test("curves are a line for each series, drawn alike each time", () => {
   const curves = { x: "commits", y: "heap MiB", series: "phase" };
   const details = ["one", "two"].flatMap((phase) =>
     [1, 2, 3].map((commits) => ({ phase, commits, "heap MiB": 5 })),
@@ -84,52 +84,29 @@ test("curves are a line for each series, drawn alike each time, and the page sho
   expect(svg.match(/stroke="#c8782a" stroke-width="2"/g)?.length).toBeGreaterThan(0);
   expect(svg.match(/stroke="#4a6f8a" stroke-width="2"/g)?.length).toBeGreaterThan(0);
   expect(curvesOf("memory", details, curves, from)).toBe(svg);
-  const page = pageOf("memory", { rows: [], details, curves }, from);
-  expect(page).toContain("![heap MiB by commits](memory.svg)");
 });
 
-test("the page has the table of rows and one table for the details of each form", () => {
-  const details = [{ keys: 3, MiB: 1.5 }, { keys: 4, MiB: 2 }, { note: "a|b" }];
-  const page = pageOf("core", { rows, details }, from);
-  expect(page).toContain("| reads  | khonsu   | 250,000 (249,999–250,001) |");
-  expect(page).toContain("| keys | MiB |\n| ---: | --: |\n|    3 | 1.5 |\n|    4 |   2 |");
-  expect(page).toContain("| a\\|b |");
-  expect(page).not.toContain("busy");
-  const busy = { ...from, load: { text: "much", isBusy: true } };
-  expect(pageOf("core", { rows, details }, busy)).toContain("busy");
-});
-
-test("the page says what has to be known, and which goals are met", () => {
-  const goals = [
-    { goal: "10 ×", figure: "12 ×", isMet: true },
-    { goal: "20 ×", figure: "12 ×", isMet: false },
-  ];
-  const page = pageOf("core", { rows, details: [], notes: ["Warm."] }, from, goals);
-  expect(page).toContain("\n\nWarm.\n\n");
-  expect(page).toContain("| 10 × | 12 ×   | yes |\n| 20 × | 12 ×   | no  |");
-});
-
-test("the notes have the goals of all pages in one table, and everything else stays as it is", async () => {
+test("the data file has the rows, a table for each form of details, the notes and the provenance", async () => {
   const directory = await mkdtemp(join(tmpdir(), "bench-keep-"));
   try {
-    const notes = "# N\n\n<!-- goals, from the pages -->\n\nold\n\n<!-- end of goals -->\n\nrest\n";
-    await writeFile(join(directory, "notes.md"), notes);
-    const goal = (figure: string, isMet: boolean) => ({ goal: "at least 10 × a | b", figure, isMet });
-    await keep(directory, "core", { rows, details: [] }, from, [goal("12 ×", true)]);
-    await keep(directory, "arrow", { rows, details: [] }, from, []);
-    const command = "npx -y pnpm@12 bench core --quick";
-    await keep(directory, "cluster", { rows, details: [] }, { ...from, command }, [goal("2 ×", false)]);
-    const made = await readFile(join(directory, "notes.md"), "utf8");
-    expect(made).toMatch(/^# N\n\n<!-- goals, from the pages -->\n\n\| suite/);
-    expect(made).toContain("| [core](core.md)       |");
-    expect(made).toMatch(
-      /\[cluster\]\(cluster.md\) \| at least 10 × a .*b \| 2 × +\| no +\| `bench core --quick`/,
-    );
-    expect(made).not.toContain("old");
-    expect(made).toMatch(/\n\n<!-- end of goals -->\n\nrest\n$/);
+    const details = [{ keys: 3, MiB: 1.5 }, { keys: 4, MiB: 2 }, { note: "a|b" }];
+    await keep(directory, "core", { rows, details, notes: ["Warm."] }, from);
+    const results = JSON.parse(await readFile(join(directory, "core.json"), "utf8"));
+    expect(results).toMatchObject({ ...from, load: from.load.text, notes: ["Warm."] });
+    expect(results.tables[0][0]).toMatchObject({
+      case: "reads",
+      "operations/s": "250,000 (249,999–250,001)",
+    });
+    expect(results.tables.slice(1)).toEqual([details.slice(0, 2), details.slice(2)]);
+    expect(await readFile(join(directory, "core.svg"), "utf8")).toBe(chartOf("core", rows, from));
   } finally {
     await rm(directory, { recursive: true });
   }
+});
+
+test("the results of a busy machine say so", () => {
+  const busy = { ...from, load: { text: "much", isBusy: true } };
+  expect(resultsOf("core", { rows, details: [] }, busy).notes[0]).toContain("busy");
 });
 
 test("what the suite and its processes do is not others' work; what waits for the disk is nobody's", () => {
