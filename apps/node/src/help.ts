@@ -16,7 +16,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu start", "khonsu start --join"],
   },
   serve: {
-    summary: "runs a node as its configuration says",
+    summary: "runs a node from a configuration file",
     examples: ["khonsu serve --config khonsu.config.yaml"],
   },
   put: {
@@ -74,11 +74,11 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu delete accounts/basel"],
   },
   backup: {
-    summary: "writes everything into one file, as of one moment",
+    summary: "writes a snapshot of all keys into one file",
     examples: ["khonsu backup all.khonsu"],
   },
   restore: {
-    summary: "writes back what a backup holds",
+    summary: "restores a backup",
     examples: ["khonsu restore all.khonsu --exists replace"],
   },
   status: {
@@ -86,7 +86,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu status"],
   },
   members: {
-    summary: "shows and changes who is in the cluster",
+    summary: "shows and changes the members of the cluster",
     examples: ["khonsu members list"],
   },
   "members list": {
@@ -98,7 +98,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu members add 127.0.0.1:50053"],
   },
   "members weight": {
-    summary: "sets how many replicas a node takes, beside others",
+    summary: "sets a node's share of the replicas",
     examples: ["khonsu members weight 2 1.5"],
   },
   "members replicas": {
@@ -106,11 +106,11 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu members replicas 1"],
   },
   "members remove": {
-    summary: "has a node leave, also a dead one",
+    summary: "removes a node, even a dead one",
     examples: ["khonsu members remove 2"],
   },
   shards: {
-    summary: "shows, divides and merges shards",
+    summary: "shows, splits and merges shards",
     examples: ["khonsu shards list"],
   },
   "shards list": {
@@ -126,19 +126,19 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu shards merge 1 --into 0", "khonsu shards merge --all"],
   },
   "shards cancel": {
-    summary: "gives up the shift that is under way",
+    summary: "cancels the key migration in progress",
     examples: ["khonsu shards cancel"],
   },
   "shards auto": {
-    summary: "sets whether shards are divided and merged by themselves",
+    summary: "sets whether shards are split and merged automatically",
     examples: ["khonsu shards auto off"],
   },
   "shards limit": {
-    summary: "sets the size above which a shard is divided",
+    summary: "sets the size above which a shard is split",
     examples: ["khonsu shards limit --bytes 2GiB"],
   },
   certificates: {
-    summary: "makes what mutual TLS needs, for nodes and clients",
+    summary: "creates certificates for mutual TLS",
     examples: ["khonsu certificates --node 1=10.0.0.1,db-1.example --node 2=10.0.0.2 --client loader"],
   },
   demo: {
@@ -146,7 +146,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu demo --embedded --rows 1000 --seconds 1"],
   },
   completion: {
-    summary: "prints a script that completes commands at the tab key",
+    summary: "prints a completion script for a shell",
     examples: ["khonsu completion bash"],
   },
   help: {

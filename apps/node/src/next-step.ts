@@ -5,7 +5,7 @@
 export const NEXT_STEPS: Readonly<Record<string, string>> = {
   KHONSU_CLUSTER_MISMATCH: "Give addresses of one cluster with --address",
   KHONSU_KEY_COLUMN_DUPLICATE: "Name a column that tells the rows apart with --key-column",
-  KHONSU_KEY_COLUMN_MISSING: "Name the column that tells rows apart with --key-column",
+  KHONSU_KEY_COLUMN_MISSING: "Name key column of --upsert with --key-column",
   KHONSU_LISTEN_FAILED: "Choose another port or address, or stop what has it",
   KHONSU_PROTOCOL_VERSION: "Install the same release here and on the nodes",
   KHONSU_RETRIES_EXHAUSTED: "Others write to the same keys: run the command again",

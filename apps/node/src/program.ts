@@ -52,7 +52,7 @@ const GROUPS: Readonly<Record<string, readonly (() => Command)[]>> = {
 
 export function createProgram(): Command {
   const program = new Command("khonsu")
-    .description("Software transactional memory for Apache Arrow RecordBatches.")
+    .description("Software transactional memory for Apache Arrow tables.")
     .version(VERSION, "-V, --version", "print the version")
     .showHelpAfterError("(--help shows what is possible)")
     .helpCommand(false)

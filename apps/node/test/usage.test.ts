@@ -1,4 +1,5 @@
 /** The messages for wrong arguments. Their exit status of 2 is tested with the whole command line. */
+
 import type { Command } from "commander";
 import { expect, test } from "vitest";
 import { deleteCommand } from "../src/commands/delete.ts";
@@ -11,6 +12,7 @@ import { scanCommand } from "../src/commands/scan.ts";
 import { statusCommand } from "../src/commands/status.ts";
 import { txnCommand } from "../src/commands/txn.ts";
 import { watchCommand } from "../src/commands/watch.ts";
+import { createProgram } from "../src/program.ts";
 
 const COMMANDS = [
   getCommand,
@@ -55,4 +57,15 @@ test("addresses add up, from one option or several, and replace the default", ()
   expect(addresses()).toEqual([DEFAULT_ADDRESS]);
   expect(addresses("--address", "a:1,[::1]:2", "--address", "c:3")).toEqual(["a:1", "[::1]:2", "c:3"]);
   expect(addresses("--address", "a:1", "b:2")).toEqual(["a:1", "b:2"]);
+});
+
+test("every command, argument and option has a description", () => {
+  const missing = (command: ReturnType<typeof createProgram>): string[] => [
+    ...(command.description() === "" ? [command.name()] : []),
+    ...[...command.registeredArguments, ...command.options]
+      .filter(({ description }) => !description)
+      .map((each) => `${command.name()} ${each.name()}`),
+    ...command.commands.flatMap(missing),
+  ];
+  expect(missing(createProgram())).toEqual([]);
 });

@@ -7,10 +7,10 @@ import { type ConnectionFlags, withConnection } from "./options.ts";
 export function backupCommand(): Command {
   const command = new Command("backup")
     .description(
-      "Writes all keys with their rows into one file, as of one moment, while everybody else works on. It takes its name once it is whole,\nand has a checksum over all of it. It can be restored to a cluster with other nodes and shards, or to a store in a directory.",
+      "Writes a snapshot of all keys into one file while other clients continue. The file has a checksum, and appears only when it is complete. It can be restored to any cluster, or to a store in a directory.",
     )
-    .argument("<file>")
-    .option("--quiet", "no progress")
+    .argument("<file>", "backup file to write")
+    .option("--quiet", "do not show progress")
     .action(backup);
   return withConnection(withConsistency(command));
 }

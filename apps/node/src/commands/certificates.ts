@@ -15,25 +15,27 @@ interface CertificateFlags {
 export function certificatesCommand(): Command {
   return new Command("certificates")
     .description(
-      `Makes certificates for mutual TLS: an authority for nodes and one for clients, and a certificate with its key for each
-node and client that is named. Prints what to write into the configurations. An authority that is there is kept.`,
+      `Creates certificates for mutual TLS: one CA for nodes, one for clients, and a certificate with its key for each named node and client. Existing CAs are kept. Prints the settings to add to the configuration.`,
     )
-    .argument("[folder]", "where they lie", "certificates")
+    .argument("[folder]", "directory for the certificates and keys", "certificates")
     .option(
       "--node <number=hosts>",
-      "a node and where it is reached, with commas; may be repeated",
+      "a node and its host names, separated by commas; may be repeated",
       collect(nodeOf, "Expected a number and hosts, such as 1=10.0.0.1,db-1.example."),
       [],
     )
     .option(
       "--client <name>",
-      "a client; may be repeated",
+      "name of a client; may be repeated",
       collect(clientOf, "Expected letters, digits, dots and dashes."),
       [],
     )
     .option("--config <file>", "a node's configuration: all nodes under `found` get a certificate")
-    .option("--days <days>", "how long they are valid", wholeNumber(1, 3650), 397)
-    .option("--renew", "replace what is there; without names, all nodes and clients in the folder")
+    .option("--days <days>", "validity of the certificates in days", wholeNumber(1, 3650), 397)
+    .option(
+      "--renew",
+      "replace existing certificates; without names, those of all nodes and clients in the folder",
+    )
     .action(certificates);
 }
 

@@ -18,9 +18,9 @@ fi
 export function completionCommand(): Command {
   return new Command("completion")
     .description(
-      "Prints a script that has a shell complete commands and options. For this session, in bash and zsh: source <(khonsu completion bash); in fish: khonsu completion fish | source. For good, put that line where the shell begins, such as ~/.bashrc.",
+      "Prints a completion script for a shell. To load it in bash and zsh: source <(khonsu completion bash); in fish: khonsu completion fish | source. To keep it, add that line to the shell's startup file, such as ~/.bashrc.",
     )
-    .addArgument(new Argument("<shell>", "which shell").choices(SHELLS))
+    .addArgument(new Argument("<shell>", "name of the shell").choices(SHELLS))
     .action(async (shell: string, _, command: Command) => {
       const { script } = await import("@bomb.sh/tab");
       const name = command.parent!.name();

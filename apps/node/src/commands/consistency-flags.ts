@@ -14,7 +14,7 @@ export function withConsistency(command: Command): Command {
     .addOption(
       new Option(
         "--consistency <kind>",
-        "available: what the nodes at hand have, also while most are gone, with its age",
+        "available reads from the reachable replicas, even without a majority, and prints the age of the data",
       ).choices(["strict", "available"]),
     )
     .addOption(

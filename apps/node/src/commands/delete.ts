@@ -4,9 +4,9 @@ import { type ConnectionFlags, withConnection } from "./options.ts";
 
 export function deleteCommand(): Command {
   const command = new Command("delete")
-    .description("Deletes keys, all in one transaction. Each has to be there, unless --missing-ok.")
-    .argument("<key...>")
-    .option("--missing-ok", "keys that are absent are no error")
+    .description("Deletes keys, all in one transaction. Each must exist, unless --missing-ok is given.")
+    .argument("<key...>", "keys to delete")
+    .option("--missing-ok", "ignore keys that do not exist")
     .action(deleteKeys);
   return withConnection(command);
 }

@@ -26,7 +26,7 @@ interface DemoFlags {
 export function demoCommand(): Command {
   return new Command("demo")
     .description(
-      "Starts three nodes on this machine, loads 200,000 real flights over them, runs serializable transactions through all of\nthem, kills the leader in the middle, starts it again, and checks on every node that nothing was lost.\nWith --embedded it does the like with one store in one process, without a cluster.\nThe exit status is 0 only if every check held.",
+      "Starts three nodes on this machine, loads 200,000 real flights, and runs serializable transactions through all nodes. It kills and restarts the leader, and checks on every node that nothing was lost. The exit status is 0 only if every check passes.",
     )
     .option("--embedded", "one embedded store instead of a cluster")
     .addOption(
@@ -45,14 +45,9 @@ export function demoCommand(): Command {
       `concurrent workers (default: ${CLUSTER_WORKERS}, with --embedded ${EMBEDDED_WORKERS}, with --threads 2 to ${THREADS_DEFAULT_MAX})`,
       wholeNumber(1, 1024),
     )
-    .option("--seconds <seconds>", "how long flights are rescheduled", seconds, 5)
-    .option(
-      "--rows <count>",
-      "how many of the flights are loaded",
-      wholeNumber(1000, FLIGHTS_MAX),
-      FLIGHTS_MAX,
-    )
-    .option("--seed <number>", "seed of everything that is drawn", wholeNumber(0, 2 ** 32 - 1), 1)
+    .option("--seconds <seconds>", "duration of the workload in seconds", seconds, 5)
+    .option("--rows <count>", "number of flights to load", wholeNumber(1000, FLIGHTS_MAX), FLIGHTS_MAX)
+    .option("--seed <number>", "seed of the random numbers", wholeNumber(0, 2 ** 32 - 1), 1)
     .option(
       "--storage <module>",
       "with --embedded: a module whose open(location) gives the Storage to use (default: LevelDB)",

@@ -8,29 +8,27 @@ import type { ExportFlags } from "./transfer-flags.ts";
 export function exportCommand(): Command {
   const command = new Command("export")
     .description(
-      "Writes the rows of the keys selected into one file, all as of one moment, and in place only once it is whole.\nWith --split each key becomes an Arrow file in a directory, of whatever columns; that goes on where it was interrupted.",
+      "Writes the rows of the selected keys from one snapshot into one file, which appears only when it is complete. With --split each key becomes an Arrow file in a directory, and an interrupted export resumes.",
     )
-    .argument("<file>", "- is standard output")
+    .argument("<file>", "output file or directory; - is standard output")
     .addOption(
-      new Option("--format <format>", "default: told by the name; CSV on standard output").choices([
-        "arrow",
-        "csv",
-        "json",
-        "parquet",
-      ]),
+      new Option(
+        "--format <format>",
+        "output format (default: by the file name; CSV on standard output)",
+      ).choices(["arrow", "csv", "json", "parquet"]),
     )
-    .option("--delimiter <character>", "between the cells of CSV")
+    .option("--delimiter <character>", "separator of CSV cells")
     .addOption(formulasOption())
     .addOption(compressionOption())
-    .option("--with-keys", "a column _key with the key of each row")
+    .option("--with-keys", "add a column _key with the key of each row")
     .addOption(
-      new Option("--split", "a directory, with a file a key").conflicts([
+      new Option("--split", "write a directory with one file per key").conflicts([
         "format",
         "withKeys",
         "compression",
       ]),
     )
-    .option("--quiet", "no progress")
+    .option("--quiet", "do not show progress")
     .action(exportFile);
   return withConnection(withConsistency(withSelection(command)));
 }

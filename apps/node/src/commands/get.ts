@@ -4,7 +4,10 @@ import { type ConsistencyFlags, readingOptions, withConsistency } from "./consis
 import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
 
 export function getCommand(): Command {
-  const command = new Command("get").description("Prints the rows of a key.").argument("<key>").action(get);
+  const command = new Command("get")
+    .description("Prints the rows of a key.")
+    .argument("<key>", "key to read")
+    .action(get);
   return withConnection(withConsistency(withOutput(command)));
 }
 

@@ -48,7 +48,7 @@ export function importCommand(): Command {
         .default("fail"),
     )
     .option("--restart", "start again, ignoring an interrupted import to this prefix")
-    .option("--quiet", "no progress")
+    .option("--quiet", "do not show progress")
     .action((files: readonly string[], flags: Flags) => {
       const { prefix, table } = flags;
       if (table !== undefined) return importTable(files, table, flags);

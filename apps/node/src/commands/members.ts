@@ -13,7 +13,7 @@ const DEFAULT_SECONDS = 600;
 
 export function membersCommand(): Command {
   return new Command("members")
-    .description("Shows and changes who is in the cluster.")
+    .description("Shows and changes the members of the cluster.")
     .addCommand(listCommand())
     .addCommand(addCommand())
     .addCommand(removeCommand())
@@ -23,8 +23,8 @@ export function membersCommand(): Command {
 
 function listCommand(): Command {
   const command = new Command("list")
-    .description("Lists the members, as the first node that answers knows them.")
-    .option("--json", "as JSON")
+    .description("Lists the members, as known to the first node that responds.")
+    .option("--json", "print JSON")
     .action(list);
   return withNodes(command);
 }
@@ -32,10 +32,10 @@ function listCommand(): Command {
 function addCommand(): Command {
   const command = new Command("add")
     .description(
-      "Waits until the node at this address is a member and serves. A node asks by itself to be let in: start it with\nkhonsu serve --join and members of the cluster, such as 1@10.0.0.1:50052, first.",
+      "Waits until the node at this address is a member and is ready. Start the node first, with khonsu serve --join and a member such as 1@10.0.0.1:50052.",
     )
     .argument("<address>", "host:port of the new node", addressOf)
-    .option("--timeout <seconds>", "how long to wait", wholeNumber(1, 86_400), DEFAULT_SECONDS)
+    .option("--timeout <seconds>", "timeout in seconds", wholeNumber(1, 86_400), DEFAULT_SECONDS)
     .action(add);
   return withAccess(command);
 }
@@ -43,11 +43,11 @@ function addCommand(): Command {
 function removeCommand(): Command {
   const command = new Command("remove")
     .description(
-      "Has a node leave: its replicas move to the others first, then it is let go and may be stopped for good. Works also for\na node that is dead. Returns once it is gone.",
+      "Removes a node, even a dead one. Its replicas move to the other nodes first. When the command returns, the node can be stopped permanently.",
     )
-    .argument("<node>", "its number", nodeNumber)
-    .option("--timeout <seconds>", "how long to wait", wholeNumber(1, 86_400), DEFAULT_SECONDS)
-    .option("--no-wait", "only begin it")
+    .argument("<node>", "number of the node", nodeNumber)
+    .option("--timeout <seconds>", "timeout in seconds", wholeNumber(1, 86_400), DEFAULT_SECONDS)
+    .option("--no-wait", "start the change and return at once")
     .action(remove);
   return withAccess(command);
 }
@@ -55,10 +55,10 @@ function removeCommand(): Command {
 function weightCommand(): Command {
   const command = new Command("weight")
     .description(
-      "Sets the share of replicas that a node takes, relative to the others; replicas move until it fits.",
+      "Sets the share of replicas that a node takes, relative to the others; replicas then move accordingly.",
     )
-    .argument("<node>", "its number", nodeNumber)
-    .argument("<weight>", "above 0, at most 1000", weightOf)
+    .argument("<node>", "number of the node", nodeNumber)
+    .argument("<weight>", "relative share, above 0 and at most 1000", weightOf)
     .action(async (node: number, weight: number, flags: ConnectionFlags) => {
       await change(flags, { kind: "update", node, weight });
       process.stderr.write(`node ${node} has weight ${weight}\n`);
@@ -68,8 +68,8 @@ function weightCommand(): Command {
 
 function replicasCommand(): Command {
   const command = new Command("replicas")
-    .description("Sets how many replicas each shard has; they come and go until it fits.")
-    .argument("<count>", "odd numbers stand the loss of most nodes for their cost", wholeNumber(1, 9))
+    .description("Sets the number of replicas per shard. Replicas are then added or removed.")
+    .argument("<count>", "replicas per shard; 3 tolerate one failure, 5 tolerate two", wholeNumber(1, 9))
     .action(async (replicas: number, flags: ConnectionFlags) => {
       await change(flags, { kind: "setReplicas", replicas });
       process.stderr.write(`shards are to have ${replicas} ${replicas === 1 ? "replica" : "replicas"}\n`);

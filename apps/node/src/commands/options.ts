@@ -41,7 +41,7 @@ export function withNodes(command: Command): Command {
   return withAccess(command).addOption(
     new Option(
       "--timeout <seconds>",
-      "how long to wait for an answer (default: 10, and 2 where no node can be reached)",
+      "request timeout in seconds (default: 10, and 2 where no node can be reached)",
     )
       .env("KHONSU_TIMEOUT")
       .argParser(seconds),
@@ -52,25 +52,26 @@ export function withNodes(command: Command): Command {
 export function withAccess(command: Command): Command {
   return command
     .addOption(
-      new Option("--address <host:port...>", "nodes of the cluster; the first that answers is asked")
+      new Option("--address <host:port...>", "addresses of nodes; the first that responds is used")
         .env("KHONSU_ADDRESS")
         .argParser(addresses)
         .default(DEFAULT_ADDRESSES, `what khonsu start runs here, or else ${DEFAULT_ADDRESS}`),
     )
     .addOption(
-      new Option("--token <token>", "bearer token; better in the environment than among the arguments").env(
-        "KHONSU_TOKEN",
-      ),
+      new Option(
+        "--token <token>",
+        "bearer token; prefer the environment, since other users can see arguments",
+      ).env("KHONSU_TOKEN"),
     )
     .addOption(new Option("--token-file <file>", "file with the bearer token").env("KHONSU_TOKEN_FILE"))
-    .addOption(new Option("--tls", "speak TLS; so do --ca and --certificate").env("KHONSU_TLS"))
-    .addOption(new Option("--ca <file>", "PEM file: whose certificates are believed").env("KHONSU_CA"))
+    .addOption(new Option("--tls", "use TLS; implied by --ca and --certificate").env("KHONSU_TLS"))
+    .addOption(new Option("--ca <file>", "CA certificate (PEM) used to verify nodes").env("KHONSU_CA"))
     .addOption(
-      new Option("--certificate <file>", "PEM file: what is shown to nodes that ask for it, with --key").env(
+      new Option("--certificate <file>", "client certificate (PEM) for mutual TLS; needs --key").env(
         "KHONSU_CERTIFICATE",
       ),
     )
-    .addOption(new Option("--key <file>", "PEM file: the private key of --certificate").env("KHONSU_KEY"));
+    .addOption(new Option("--key <file>", "private key (PEM) of --certificate").env("KHONSU_KEY"));
 }
 
 export interface InputFlags extends TextFlags {
@@ -81,12 +82,10 @@ export interface InputFlags extends TextFlags {
 export function withInput(command: Command): Command {
   const described = command
     .addOption(
-      new Option("--input-format <format>", "default: told by the first bytes, or by the name").choices([
-        "arrow",
-        "csv",
-        "json",
-        "parquet",
-      ]),
+      new Option(
+        "--input-format <format>",
+        "format of the input (default: detected from its content or name)",
+      ).choices(["arrow", "csv", "json", "parquet"]),
     )
     .option(
       "--schema <schema>",
@@ -108,10 +107,10 @@ export function withOutput(command: Command): Command {
     .addOption(
       new Option(
         "--format <format>",
-        "default: a table on a terminal, by the name of a file, otherwise CSV",
+        "output format (default: by the file name; a table on a terminal; otherwise CSV)",
       ).choices(["arrow", "csv", "json", "parquet", "table"]),
     )
-    .option("-o, --output <file>", "where the rows go; - is standard output", "-")
+    .option("-o, --output <file>", "output file; - is standard output", "-")
     .addOption(delimiterOption("a comma, a tab in .tsv"))
     .addOption(formulasOption())
     .addOption(compressionOption());
@@ -128,7 +127,7 @@ export function formulasOption(): Option {
 export function compressionOption(): Option {
   return new Option(
     "--compression <codec>",
-    "Parquet: snappy (default), zstd, gzip, lz4, none; Arrow: lz4, zstd; CSV and JSON lines: gzip, zstd, as .gz and .zst at the end of a name say too",
+    "Parquet: snappy (default), zstd, gzip, lz4, none; Arrow: lz4, zstd; CSV and JSON lines: gzip, zstd, also chosen by .gz or .zst in the file name",
   ).choices(["none", "gzip", "lz4", "snappy", "zstd"]);
 }
 
@@ -141,9 +140,9 @@ export interface SelectionFlags {
 /** Adds the options that select keys. */
 export function withSelection(command: Command): Command {
   return command
-    .addOption(new Option("--prefix <text>", "keys that begin so").conflicts(["from", "to"]))
-    .option("--from <key>", "keys from this one on")
-    .option("--to <key>", "keys below this one");
+    .addOption(new Option("--prefix <text>", "select keys with this prefix").conflicts(["from", "to"]))
+    .option("--from <key>", "select keys from this one, inclusive")
+    .option("--to <key>", "select keys up to this one, exclusive");
 }
 
 /** Combines several addresses, given with repeated options or separated by commas. */

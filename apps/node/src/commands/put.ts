@@ -17,7 +17,7 @@ export function putCommand(): Command {
     .description(
       "Sets the rows of a key to those of a file, or adds them to it, in one transaction of any size.",
     )
-    .argument("<key>")
+    .argument("<key>", "key to write")
     .argument(
       "<file>",
       "Parquet, Arrow, CSV, JSON, an Excel workbook, a ZIP archive or a folder; - is standard input",
@@ -29,7 +29,7 @@ export function putCommand(): Command {
         "update the rows with the same value in the key column, add the others",
       ).conflicts(["append"]),
     )
-    .option("--key-column <name>", 'the column that tells rows apart (default: "id")')
+    .option("--key-column <name>", 'key column of --upsert (default: "id")')
     .addOption(
       new Option("--if-absent", "only if the key is absent").conflicts(["append", "upsert", "ifVersion"]),
     )
@@ -38,7 +38,7 @@ export function putCommand(): Command {
         .argParser(wholeNumber(1, Number.MAX_SAFE_INTEGER))
         .conflicts(["append", "upsert"]),
     )
-    .option("--quiet", "no progress")
+    .option("--quiet", "do not show progress")
     .action(put);
   return withConnection(withInput(withDefinition(command)));
 }

@@ -12,16 +12,16 @@ interface RestoreFlags extends ConnectionFlags {
 export function restoreCommand(): Command {
   const command = new Command("restore")
     .description(
-      "Writes the keys of a backup. All of the file is checked before the first is written. One that was interrupted goes on where it was\nwhen it is run again. Keys that the backup does not have stay.",
+      "Restores the keys of a backup, after checking the whole file. An interrupted restore resumes when it is run again. Keys that are not in the backup are kept.",
     )
-    .argument("<file>", "made by backup")
+    .argument("<file>", "file written by khonsu backup")
     .addOption(
-      new Option("--exists <what>", "what becomes of a key that is there already")
+      new Option("--exists <what>", "what to do with existing keys")
         .choices(["fail", "replace"])
         .default("fail"),
     )
-    .option("--restart", "begin anew, though the restore of another backup was interrupted")
-    .option("--quiet", "no progress")
+    .option("--restart", "start again, ignoring an interrupted restore of another backup")
+    .option("--quiet", "do not show progress")
     .action(restoreFile);
   return withConnection(command);
 }

@@ -7,11 +7,11 @@ import type { ScanFlags } from "./transfer-flags.ts";
 export function scanCommand(): Command {
   const command = new Command("scan")
     .description(
-      "Prints the rows of the keys selected, with a column _key, all as of one moment. Rows are held in memory: export writes more.",
+      "Prints the rows of the selected keys from one snapshot, with a column _key. The rows are held in memory; use export for large results.",
     )
-    .option("--limit <count>", "at most so many keys", wholeNumber(1, Number.MAX_SAFE_INTEGER))
+    .option("--limit <count>", "maximum number of keys", wholeNumber(1, Number.MAX_SAFE_INTEGER))
     .option("--reverse", "from the last key to the first")
-    .option("--keys", "only the keys, with their rows counted and their versions")
+    .option("--keys", "print only the keys, with their row counts and versions")
     .action(scan);
   return withConnection(withConsistency(withOutput(withSelection(command))));
 }

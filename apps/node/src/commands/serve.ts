@@ -10,20 +10,20 @@ interface ServeFlags {
 /** Flags for the most common settings. `--set` covers all settings. */
 const SHORTHANDS: Readonly<Record<string, readonly [setting: string, description: string]>> = {
   node: ["node", "the number of this node"],
-  data: ["data", "the directory of everything that is durable"],
+  data: ["data", "data directory"],
   host: ["listen.host", "the interface to listen on"],
   port: ["listen.port", "the port to listen on (default: 50051 + node)"],
-  join: ["join", "addresses of members of the cluster to join, with commas"],
+  join: ["join", "members of the cluster to join, as node@host:port, separated by commas"],
 };
 
 export function serveCommand(): Command {
   const command = new Command("serve")
     .description(
-      "Runs a node of a cluster until SIGTERM or SIGINT, on which it hands leadership over and lets what is under way finish;\na second signal ends it at once. Prints one line when it serves; its log goes to standard error.",
+      "Runs a node of a cluster. On SIGTERM or SIGINT it transfers leadership and finishes the requests in progress; a second signal ends it at once. It prints one line when it is ready, and logs to standard error.",
     )
     .option(
       "--config <file>",
-      "the configuration, JSON or YAML; settings of the environment and flags lie over it",
+      "configuration file, JSON or YAML; environment variables and flags override it",
     )
     .option(
       "--set <path=value>",

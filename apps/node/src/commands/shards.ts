@@ -18,7 +18,7 @@ const DEFAULT_SECONDS = 3600;
 export function shardsCommand(): Command {
   return new Command("shards")
     .description(
-      "Shows, divides and merges shards. Keys move while the cluster serves, one shift after the other.",
+      "Shows, splits and merges shards. Keys migrate while the cluster is in use, one migration at a time.",
     )
     .addCommand(listCommand())
     .addCommand(splitCommand())
@@ -31,9 +31,9 @@ export function shardsCommand(): Command {
 function listCommand(): Command {
   const command = new Command("list")
     .description(
-      "Lists the shards with their keys, size and load, the shift that is under way, and what is due.",
+      "Lists the shards with their keys, size and load, the migration in progress, and planned changes.",
     )
-    .option("--json", "as JSON")
+    .option("--json", "print JSON")
     .action(list);
   return withNodes(command);
 }
@@ -41,8 +41,8 @@ function listCommand(): Command {
 function splitCommand(): Command {
   const command = new Command("split")
     .description("Moves half of a shard's keys to a shard without keys, or to a new one.")
-    .argument("<shard>", "its number", shardNumber)
-    .option("--into <parts>", "how many equal parts to make", wholeNumber(2, 256), 2)
+    .argument("<shard>", "number of the node", shardNumber)
+    .option("--into <parts>", "number of equal parts", wholeNumber(2, 256), 2)
     .action(split);
   return withAccess(waiting(command));
 }
@@ -50,16 +50,16 @@ function splitCommand(): Command {
 function mergeCommand(): Command {
   const command = new Command("merge")
     .description("Moves all keys of a shard to another one. --all does this with every shard.")
-    .argument("[shard]", "its number", shardNumber)
+    .argument("[shard]", "number of the node", shardNumber)
     .option("--into <shard>", "the shard that gets the keys", shardNumber, 0)
-    .option("--all", "merge all others")
+    .option("--all", "merge all other shards into one")
     .action(merge);
   return withAccess(waiting(command));
 }
 
 function cancelCommand(): Command {
   const command = new Command("cancel")
-    .description("Gives up the shift that is under way, unless the keys have changed their shard already.")
+    .description("Cancels the key migration in progress, unless the keys already belong to the target shard.")
     .action(async (flags: ConnectionFlags) => {
       await change(flags, { kind: "cancel" });
       process.stderr.write("the shift is given up if it can be\n");
@@ -69,8 +69,10 @@ function cancelCommand(): Command {
 
 function autoCommand(): Command {
   const command = new Command("auto")
-    .description("Sets whether shards are divided and merged by themselves, for all nodes.")
-    .addArgument(new Argument("<state>", "on also merges shards of the foundation").choices(["on", "off"]))
+    .description("Sets whether shards are split and merged automatically, for all nodes.")
+    .addArgument(
+      new Argument("<state>", "on also allows merging below the initial shard count").choices(["on", "off"]),
+    )
     .action(async (state: "on" | "off", flags: ConnectionFlags) => {
       await change(flags, { kind: "setGrowth", isAutomatic: state === "on" });
       process.stderr.write(
@@ -82,8 +84,8 @@ function autoCommand(): Command {
 
 function limitCommand(): Command {
   const command = new Command("limit")
-    .description("Sets the size above which a shard is divided, for all nodes.")
-    .requiredOption("--bytes <size>", "such as 2GiB or 500MB", byteSize)
+    .description("Sets the size above which a shard is split, for all nodes.")
+    .requiredOption("--bytes <size>", "size limit of a shard, such as 2GiB or 500MB", byteSize)
     .action(async (flags: ConnectionFlags & { readonly bytes: number }) => {
       await change(flags, { kind: "setGrowth", bytesMax: flags.bytes });
       process.stderr.write(`the limit of a shard is ${flags.bytes.toLocaleString("en-US")} bytes\n`);
@@ -93,8 +95,8 @@ function limitCommand(): Command {
 
 function waiting(command: Command): Command {
   return command
-    .option("--timeout <seconds>", "how long to wait", wholeNumber(1, 604_800), DEFAULT_SECONDS)
-    .option("--no-wait", "only begin it");
+    .option("--timeout <seconds>", "timeout in seconds", wholeNumber(1, 604_800), DEFAULT_SECONDS)
+    .option("--no-wait", "start the change and return at once");
 }
 
 async function list(flags: ConnectionFlags & { readonly json?: true }): Promise<void> {

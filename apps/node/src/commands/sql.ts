@@ -4,7 +4,7 @@ import type { SqlFlags } from "../client/sql/shell.ts";
 import { withConnection, withOutput } from "./options.ts";
 
 const NAMES = `
-The key eu/flights is the table eu.flights, and "account/*" is all keys that begin so. Several statements are
+The key eu/flights is the table eu.flights, and "account/*" is all select keys with this prefix. Several statements are
 separated by semicolons; BEGIN, COMMIT and ROLLBACK make one transaction of them. docs/sql.md has the rest.`;
 
 export function sqlCommand(): Command {
@@ -12,10 +12,10 @@ export function sqlCommand(): Command {
     .description(
       "Runs SQL on the tables of a store: queries on one snapshot, changes as transactions. Without a statement it reads standard input, or asks at a prompt.",
     )
-    .argument("[statement]")
+    .argument("[statement]", "SQL text (default: standard input, or a prompt on a terminal)")
     .argument("[values...]", "the values for ? in the statement")
     .addOption(
-      new Option("--isolation <level>", "what transactions are protected from")
+      new Option("--isolation <level>", "isolation level")
         .choices(["serializable", "repeatable-read", "read-committed"])
         .default("serializable"),
     )

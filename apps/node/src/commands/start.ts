@@ -28,28 +28,28 @@ const SILENT_MS = 3000;
 export function startCommand(): Command {
   return new Command("start")
     .description(
-      "Runs a node on this machine until Ctrl-C, without a configuration: the first one alone, those with --join as a cluster. Commands find it without options. Started again it goes on with its data.",
+      "Runs a node on this machine until Ctrl-C, without a configuration file. Further nodes join it with --join. Other commands find it automatically. After a restart it continues with its data.",
     )
     .addOption(
       new Option(
         "--data <folder>",
-        "where the node keeps its data (default: a folder of the user, which the output names)",
+        "data directory (default: one in the user's home directory, which is printed)",
       ).env("KHONSU_DATA"),
     )
     .addOption(
       new Option(
         "--join [host:port]",
-        "become a member of the cluster of this node (default: of the one that runs on this machine)",
+        "join the cluster of the node at this address (default: the node on this machine)",
       ).env("KHONSU_JOIN"),
     )
     .addOption(
       new Option(
         "--host <address>",
-        "of this machine, for others to reach the node (default: only this machine can)",
+        "host name or address at which other machines reach the node (default: loopback only)",
       ).env("KHONSU_LISTEN_HOST"),
     )
     .addOption(
-      new Option("--port <port>", "to listen on (default: 50052, or the next one that is free)")
+      new Option("--port <port>", "port to listen on (default: 50052, or the next one that is free)")
         .env("KHONSU_LISTEN_PORT")
         .argParser(wholeNumber(1, 65_535)),
     )
@@ -59,7 +59,7 @@ export function startCommand(): Command {
     .option("--tokens <file>", "JSON file with the bearer tokens that clients need")
     .option(
       "--set <path=value>",
-      "a setting as of khonsu serve, such as placement.shards=4; may be repeated",
+      "a setting of khonsu serve, such as placement.shards=4; may be repeated",
       (value: string, earlier: readonly string[]) => [...earlier, value],
       [],
     )

@@ -13,13 +13,9 @@ export function statusCommand(): Command {
     .description(
       "Shows the nodes of a cluster and its shards, with their leaders and lag. The exit status is 1 unless every node is ready.",
     )
-    .option("--json", "what each node says, as a list of JSON")
-    .option("--all", "list all shards, also where they are many")
-    .option(
-      "--watch [seconds]",
-      "again and again, until interrupted (default: every 2 seconds)",
-      wholeNumber(1, 3600),
-    )
+    .option("--json", "print the status of each node as a JSON array")
+    .option("--all", "list all shards, even if there are many")
+    .option("--watch [seconds]", "refresh until interrupted (default: every 2 seconds)", wholeNumber(1, 3600))
     .action(status);
   return withNodes(command);
 }

@@ -21,7 +21,7 @@ export function tablesCommand(): Command {
 export function describeCommand(): Command {
   const command = new Command("describe")
     .description("Prints the columns of a table with their types, its primary key and its indexes.")
-    .argument("<table>")
+    .argument("<table>", "key of the table")
     .action((key: string, flags: Flags) =>
       print(flags, async (store) => (await describing()).columnsOf(store, key, flags)),
     );

@@ -11,7 +11,7 @@ interface TxnFlags extends ConnectionFlags {
 const SCRIPT = `
 A script has one operation a line; keys with blanks stand in quotation marks, # begins a comment:
   get KEY                    print its rows
-  scan PREFIX                print the rows of all keys that begin so
+  scan PREFIX                print the rows of all select keys with this prefix
   put KEY ROWS               set its rows
   append KEY ROWS            add rows
   upsert KEY ROWS            update rows by the key column, add the others
@@ -25,17 +25,17 @@ export function txnCommand(): Command {
     .description("Runs a script of operations as one transaction and prints what it read.")
     .argument("<file>", "the script; - is standard input")
     .addOption(
-      new Option("--isolation <level>", "what the transaction is protected from")
+      new Option("--isolation <level>", "isolation level")
         .choices(["serializable", "repeatable-read", "read-committed"])
         .default("serializable"),
     )
     .addOption(
-      new Option("--on-conflict <how>", "what becomes of a write-write conflict")
+      new Option("--on-conflict <how>", "how a write-write conflict is resolved")
         .choices(["fail", "ignore", "replace", "append"])
         .default("fail"),
     )
     .addOption(
-      new Option("--format <format>", "of what was read (default: tables on a terminal, else JSON)").choices([
+      new Option("--format <format>", "output format (default: tables on a terminal, else JSON)").choices([
         "json",
         "table",
       ]),

@@ -25,7 +25,7 @@ export function watchCommand(): Command {
       "begin with the changes after this commit (default: with the next one)",
       wholeNumber(0, Number.MAX_SAFE_INTEGER),
     )
-    .option("--count <changes>", "end after so many changes", wholeNumber(1, Number.MAX_SAFE_INTEGER))
+    .option("--count <changes>", "exit after this number of changes", wholeNumber(1, Number.MAX_SAFE_INTEGER))
     .addOption(
       new Option(
         "--format <format>",

@@ -1,4 +1,4 @@
-/** Prints the shards of a cluster as a table, the shift that is under way, and what is due. */
+/** Prints the shards of a cluster as a table, the migration in progress, and planned changes. */
 import type { Outlook } from "@khonsu/cluster";
 import Table from "cli-table3";
 import colors from "picocolors";
