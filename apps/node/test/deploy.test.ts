@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { loadConfig } from "../src/node/config/load.ts";
-import { NodeMetrics } from "../src/node/node-metrics.ts";
+import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 
 const pathOf = (name: string) => fileURLToPath(new URL(`../deploy/${name}`, import.meta.url));

@@ -5,8 +5,8 @@ import type { Authenticator } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { fetchReport } from "../src/client/status/fetch-report.ts";
 import type { NodeConfig } from "../src/node/config/schema.ts";
-import { httpRoutes } from "../src/node/http-routes.ts";
-import { NodeMetrics } from "../src/node/node-metrics.ts";
+import { httpRoutes } from "../src/node/http/http-routes.ts";
+import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
 import { sampleReport } from "./page/sample-report.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { batchOfRows } from "@khonsu/files/values";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { ADMIN_PATH } from "../src/node/admin-route.ts";
+import { ADMIN_PATH } from "../src/node/http/admin-route.ts";
 import type { RunningNode } from "../src/node/running-node.ts";
 import { startNode } from "../src/node/start-node.ts";
 import { CALM } from "./node/calm.ts";

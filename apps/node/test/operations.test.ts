@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { SETTINGS, variableOf } from "../src/node/config/overrides.ts";
-import { NodeMetrics } from "../src/node/node-metrics.ts";
+import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
 
 const page = readFileSync(new URL("../../../docs/operations.md", import.meta.url), "utf8");
 

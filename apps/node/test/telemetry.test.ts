@@ -5,8 +5,8 @@
 import type { PeerEvent } from "@khonsu/transport-connect";
 import { pino } from "pino";
 import { expect, test } from "vitest";
-import { NodeMetrics } from "../src/node/node-metrics.ts";
-import { Telemetry } from "../src/node/telemetry.ts";
+import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
+import { Telemetry } from "../src/node/metrics/telemetry.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 
 test("what only rises is a counter, under its name with _total and under the older one", async () => {

@@ -11,8 +11,8 @@ export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts"
 export type { AskNode, DirectoryOptions } from "./directory/directory.ts";
 export * from "./directory/growth/index.ts";
 export * from "./directory/index.ts";
-export type { LeaderSurvey } from "./directory/leader-survey.ts";
-export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/node-record.ts";
+export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
+export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
 export type {
   Answer as DirectoryAnswer,
   GroupChange,
@@ -25,13 +25,23 @@ export type { Router } from "./node/router.ts";
 export * from "./placement/index.ts";
 export * from "./ports/index.ts";
 export type { Certification } from "./replica/certifications.ts";
-export type { Asked, Demand, Touching } from "./replica/demand.ts";
 export * from "./replica/index.ts";
+export type {
+  Asked,
+  LoadSampler,
+  /** @deprecated Use `LoadSampler`. */
+  LoadSampler as Demand,
+  Touching,
+} from "./replica/load-sampler.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
-export type { WriteBrake } from "./replica/write-brake.ts";
+export type {
+  WriteThrottle,
+  /** @deprecated Use `WriteThrottle`. */
+  WriteThrottle as WriteBrake,
+} from "./replica/write-throttle.ts";
 export type { ClusterTable } from "./session/cluster-table.ts";
 export * from "./session/index.ts";
 export type { Capture } from "./shard/capture.ts";

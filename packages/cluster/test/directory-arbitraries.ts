@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { applyCommand } from "../src/directory/apply.ts";
 import type { Admission, DirectoryCommand } from "../src/directory/command.ts";
-import { foundingState } from "../src/directory/found.ts";
+import { foundingState } from "../src/directory/membership/found.ts";
 import { planShift, type ShardChange } from "../src/directory/plan-shift.ts";
 import { keysOf, shardsOf, shiftsOf, spareShards } from "../src/directory/shift-changes.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../src/directory/state.ts";

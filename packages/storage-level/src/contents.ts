@@ -13,7 +13,7 @@ import { HEAD_KEY, segmentKey } from "./key-codec.ts";
 import { encodeHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
-import { type Part, packed } from "./segment-part.ts";
+import { type Part, packed } from "./segments/segment-part.ts";
 import { TableDirectory } from "./table-directory.ts";
 import type { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";

@@ -13,7 +13,7 @@ import { foldGroup, type KeyChange } from "./group.ts";
 import { loadEntries } from "./load-entries.ts";
 import type { OpenedStorageOptions } from "./options.ts";
 import type { Head } from "./record.ts";
-import { SegmentMerger } from "./segment-merger.ts";
+import { SegmentMerger } from "./segments/segment-merger.ts";
 import { verify } from "./verify.ts";
 import { WriteBatch } from "./write-batch.ts";
 

@@ -9,7 +9,7 @@ import type { Contents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted, readFailure } from "./failures.ts";
 import { numberedKey, parseNumberedKey, TAG } from "./key-codec.ts";
-import { decodeChunk, decodeRows, decodeSegment, type RowRecord } from "./segment-reader.ts";
+import { decodeChunk, decodeRows, decodeSegment, type RowRecord } from "./segments/segment-reader.ts";
 
 /** The segments of a key. */
 interface Segments {

@@ -2,7 +2,7 @@
 import type { CommitTimestamp } from "@khonsu/core";
 import { encodeSegment, SEGMENT_KIND, seal } from "./record.ts";
 import { SchemaTable } from "./schema-table.ts";
-import type { Part } from "./segment-part.ts";
+import type { Part } from "./segments/segment-part.ts";
 import { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
 

@@ -12,7 +12,7 @@ import type { RowTable } from "@khonsu/core/values";
 import { numberedKey, TAG } from "./key-codec.ts";
 import { encodeMissing, encodeTable, type TableHeader } from "./record.ts";
 import type { Counted, RecordCounter } from "./record-counter.ts";
-import { type Part, packed } from "./segment-part.ts";
+import { type Part, packed } from "./segments/segment-part.ts";
 import { placesByChunk, type TableChange } from "./table-change.ts";
 import type { WriteBatch } from "./write-batch.ts";
 

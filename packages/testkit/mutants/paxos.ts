@@ -228,7 +228,7 @@ const leaderMutants: readonly Mutant[] = [
   {
     name: "accept-never-repeated",
     description: "An accept that was lost is never sent again.",
-    file: source("replication/peer.ts"),
+    file: source("replication/follower-progress.ts"),
     search: "    this.next = slotAfter(confirmed);\n",
     replace: "",
   },

@@ -2,7 +2,7 @@
 
 import { Argument, Command } from "commander";
 import type { ShiftCommand } from "../client/status/shift-keys.ts";
-import type { AdminCommand } from "../node/admin-route.ts";
+import type { AdminCommand } from "../node/http/admin-route.ts";
 import { byteSize } from "./byte-size.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
 

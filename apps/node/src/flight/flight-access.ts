@@ -3,8 +3,8 @@
 import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
 import { connectionOf, keepOpenWhile, type StreamRoutes, toConnectError } from "@khonsu/transport-connect";
-import type { HttpAccess } from "../node/http-access.ts";
-import { memoryLimit } from "../node/room.ts";
+import type { HttpAccess } from "../node/http/http-access.ts";
+import { memoryLimit } from "../node/resource-guard.ts";
 import { VERSION } from "../node/version.ts";
 import { StoredFlights } from "./stored-flights.ts";
 

@@ -13,8 +13,8 @@ import {
 } from "@khonsu/transport-connect";
 import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
-import { memoryLimit, type Room, withinRoom } from "./room.ts";
-import type { Telemetry } from "./telemetry.ts";
+import type { Telemetry } from "./metrics/telemetry.ts";
+import { memoryLimit, type ResourceGuard, withinRoom } from "./resource-guard.ts";
 
 /** @throws TransportError `KHONSU_INVALID_OPTION` */
 export function clientAccess(
@@ -23,7 +23,7 @@ export function clientAccess(
   { log, meter }: Telemetry,
   isServing: () => boolean,
   authenticate: TokenFile | undefined,
-  room: Room,
+  room: ResourceGuard,
 ): ClientRoutes {
   const { browserOrigins, limits, tls } = config;
   const bytesMax = requestBytesMax(config);

@@ -7,7 +7,7 @@
  * a part of the heap, which is marked in the background once it has grown by a share of its size.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { type MemoryUse, memoryLimit } from "./room.ts";
+import { type MemoryUse, memoryLimit } from "./resource-guard.ts";
 
 /** Flags are no stable interface, so they are set only where their effect was measured. */
 const V8_VERSION = "13.6.";

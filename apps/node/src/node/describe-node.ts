@@ -13,6 +13,7 @@ import type { PeerStatus } from "@khonsu/transport-connect";
 import type { NodeConfig } from "./config/schema.ts";
 import type { GroupReport, HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeMembers } from "./describe-members.ts";
+import type { Telemetry } from "./metrics/telemetry.ts";
 import type {
   ClockStatus,
   HostedShardStatus,
@@ -21,7 +22,6 @@ import type {
   ShardStatusReport,
   ShardUsage,
 } from "./node-status.ts";
-import type { Telemetry } from "./telemetry.ts";
 import { VERSION } from "./version.ts";
 
 const UNITS_PER_MILLISECOND = 2048;

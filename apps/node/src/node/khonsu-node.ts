@@ -32,7 +32,6 @@ import {
 } from "@khonsu/transport-connect";
 import { flightAccess } from "../flight/flight-access.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
-import { ADMIN_PATH, adminRoute } from "./admin-route.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
 import { Closers } from "./closers.ts";
 import { readSecret } from "./config/cluster-secret.ts";
@@ -43,21 +42,22 @@ import { seedsOf } from "./config/seeds.ts";
 import { hostGroups } from "./consensus/host-groups.ts";
 import type { HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeNode } from "./describe-node.ts";
-import { type HttpRoute, httpRoutes, REPORT_PATHS } from "./http-routes.ts";
+import { ADMIN_PATH, adminRoute } from "./http/admin-route.ts";
+import { type HttpRoute, httpRoutes, REPORT_PATHS } from "./http/http-routes.ts";
 import { introductionTo } from "./introduction.ts";
 import { createLogger } from "./logger.ts";
+import { Telemetry } from "./metrics/telemetry.ts";
 import type { NodeStatus } from "./node-status.ts";
-import { isOpenToPeers, OPEN_TO_PEERS } from "./open-to-peers.ts";
 import { bareHost, ownAddress } from "./own-address.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
 import { RecordFile } from "./record-file.ts";
-import { Room, withinRoom } from "./room.ts";
+import { ResourceGuard, withinRoom } from "./resource-guard.ts";
 import type { RunningNode } from "./running-node.ts";
-import { SecretRenewal } from "./secret-renewal.ts";
 import { HostCheck } from "./security/host-check.ts";
+import { isOpenToPeers, OPEN_TO_PEERS } from "./security/open-to-peers.ts";
+import { SecretRenewal } from "./security/secret-renewal.ts";
+import { TlsRenewal } from "./security/tls-renewal.ts";
 import { limited } from "./size-limit.ts";
-import { Telemetry } from "./telemetry.ts";
-import { TlsRenewal } from "./tls-renewal.ts";
 import { VERSION } from "./version.ts";
 
 /** The interval at which a waiting node checks whether it is ready, in milliseconds. */
@@ -84,7 +84,7 @@ export class KhonsuNode implements RunningNode {
   readonly #groups: HostedGroups;
   readonly #reporter: ClusterReporter;
   readonly #held = new HeldAnswers({ runtime: systemRuntime });
-  readonly #room: Room;
+  readonly #room: ResourceGuard;
   readonly #startedAt = Date.now();
   #peers: PeerNetwork | undefined;
   #server: RunningServer | undefined;
@@ -108,7 +108,7 @@ export class KhonsuNode implements RunningNode {
     this.#peerProtocol = peerProtocol;
     const { cluster, data, limits, log, node } = config;
     const { memoryPercent = MEMORY_PERCENT_DEFAULT } = limits;
-    this.#room = new Room({
+    this.#room = new ResourceGuard({
       memoryPercent,
       disk: new FreeSpace(data),
       logsFull: () => this.#groups.fullBecause,

@@ -2,7 +2,7 @@
 import type { ProtocolRange } from "@khonsu/transport-connect";
 import { resolveConfig } from "./config/load.ts";
 import type { NodeConfigInput } from "./config/schema.ts";
-import type { HttpRoute } from "./http-routes.ts";
+import type { HttpRoute } from "./http/http-routes.ts";
 import { KhonsuNode } from "./khonsu-node.ts";
 import type { RunningNode } from "./running-node.ts";
 

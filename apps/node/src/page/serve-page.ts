@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import type { HttpRoute } from "../node/http-routes.ts";
+import type { HttpRoute } from "../node/http/http-routes.ts";
 
 interface Asset {
   readonly type: string;

@@ -4,8 +4,8 @@
  */
 import type { ShardStateMachine } from "@khonsu/cluster";
 import { codeOf } from "../failure.ts";
+import type { RecentTraffic } from "../node/metrics/recent-traffic.ts";
 import type { NodeStatus } from "../node/node-status.ts";
-import type { RecentTraffic } from "../node/recent-traffic.ts";
 import type { ClusterReport } from "./cluster-report.ts";
 import { LargestTables } from "./largest-tables.ts";
 import { makeReport } from "./make-report.ts";

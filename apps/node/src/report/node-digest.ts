@@ -2,8 +2,9 @@
  * A node's answer to others for the report on the whole cluster: its status, without the parts that others
  * know better.
  */
+
+import type { TrafficSlot } from "../node/metrics/recent-traffic.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
-import type { TrafficSlot } from "../node/recent-traffic.ts";
 import type { TableReport } from "./cluster-report.ts";
 
 type Told = "node" | "version" | "startedAt" | "ready" | "problems" | "transactions" | "storage" | "memory";

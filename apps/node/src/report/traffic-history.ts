@@ -2,8 +2,9 @@
  * Combines the traffic slots of all nodes into charts of the whole cluster. It adds the counts and computes
  * quantiles from the sums.
  */
+
+import { millisecondsOf, SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../node/metrics/recent-traffic.ts";
 import type { Quantiles } from "../node/node-status.ts";
-import { millisecondsOf, SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../node/recent-traffic.ts";
 import type { HistorySample } from "./cluster-report.ts";
 import type { NodeDigest } from "./node-digest.ts";
 

@@ -8,8 +8,8 @@ import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect";
 import { afterAll, expect, test, vi } from "vitest";
 import { makeAuthority, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
 import { readIdentity } from "../../src/node/config/parts.ts";
+import { TlsRenewal } from "../../src/node/security/tls-renewal.ts";
 import { startNode } from "../../src/node/start-node.ts";
-import { TlsRenewal } from "../../src/node/tls-renewal.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
 const files = { certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };

@@ -2,8 +2,9 @@
  * Reports on the cluster of `sampleStatus`, built as a node builds them. Some of the nodes can be silent or
  * have another status.
  */
+
+import { SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../../src/node/metrics/recent-traffic.ts";
 import type { NodeStatus } from "../../src/node/node-status.ts";
-import { SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../../src/node/recent-traffic.ts";
 import type { ClusterReport } from "../../src/report/cluster-report.ts";
 import { makeReport } from "../../src/report/make-report.ts";
 import { digestOf } from "../../src/report/node-digest.ts";

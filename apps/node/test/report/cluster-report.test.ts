@@ -3,7 +3,7 @@
  * failures it can survive.
  */
 import { describe, expect, test } from "vitest";
-import { RecentTraffic, SLOT_MS } from "../../src/node/recent-traffic.ts";
+import { RecentTraffic, SLOT_MS } from "../../src/node/metrics/recent-traffic.ts";
 import { digestOf } from "../../src/report/node-digest.ts";
 import { trafficHistory } from "../../src/report/traffic-history.ts";
 import { sampleReport, sampleStatuses } from "../page/sample-report.ts";

@@ -5,8 +5,8 @@
  */
 import { type Change, Refused } from "./change.ts";
 import type { DirectoryCommand, DirectoryOutcome } from "./command.ts";
-import { admit, remove, retire, setReplicas, update } from "./member-changes.ts";
-import { beginMove, cancelMove, endMove } from "./move-changes.ts";
+import { admit, remove, retire, setReplicas, update } from "./membership/member-changes.ts";
+import { beginMove, cancelMove, endMove } from "./rebalance/move-changes.ts";
 import { beginShift, cancelShift, endShift, removeShard, setGrowth } from "./shift-changes.ts";
 import type { DirectoryState } from "./state.ts";
 

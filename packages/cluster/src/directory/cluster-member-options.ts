@@ -5,7 +5,7 @@
 import type { ClusterNodeOptions } from "../node/cluster-node.ts";
 import type { StalledMigration } from "../shifts/migration-progress.ts";
 import type { ClusterLayout } from "./layout.ts";
-import type { RecordStore } from "./node-record.ts";
+import type { RecordStore } from "./membership/node-record.ts";
 
 export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | "placement"> {
   /** The identity of this node. Its number is from 1 to 2^21 - 1 and unique in the cluster. */

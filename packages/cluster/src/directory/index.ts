@@ -20,10 +20,10 @@ export {
   SHARDS_DEFAULT,
   SHARDS_MAX,
 } from "./layout.ts";
-export type { RecordStore } from "./node-record.ts";
+export type { RecordStore } from "./membership/node-record.ts";
+export { relationOf, type SeenStart, type Starts } from "./membership/starts.ts";
 export type { ShardChange } from "./plan-shift.ts";
 export { shardsOf, shiftsOf, spareShards } from "./shift-changes.ts";
-export { relationOf, type SeenStart, type Starts } from "./starts.ts";
 export {
   DIRECTORY_GROUP,
   type DirectoryState,

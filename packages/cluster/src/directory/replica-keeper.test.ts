@@ -8,7 +8,7 @@ import { applyCommand } from "./apply.ts";
 import type { DirectoryCommand } from "./command.ts";
 import { Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
-import { type NodeRecord, NodeRecordKeeper } from "./node-record.ts";
+import { type NodeRecord, NodeRecordKeeper } from "./membership/node-record.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 

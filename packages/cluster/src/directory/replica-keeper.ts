@@ -16,8 +16,8 @@ import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
-import { FIRST_INCARNATION } from "./found.ts";
-import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
+import { FIRST_INCARNATION } from "./membership/found.ts";
+import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
 import {
   DIRECTORY_GROUP,
   type DirectoryState,

@@ -5,7 +5,7 @@ import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { type AskNode, Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
-import { type NodeRecord, NodeRecordKeeper } from "./node-record.ts";
+import { type NodeRecord, NodeRecordKeeper } from "./membership/node-record.ts";
 import type { Answer } from "./question.ts";
 import { type ServeContext, serveQuestion } from "./serve.ts";
 

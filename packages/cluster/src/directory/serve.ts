@@ -5,7 +5,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { Admission, DirectoryRefusal, DirectoryRefusalCode } from "./command.ts";
 import type { AskNode, Directory } from "./directory.ts";
 import type { NodeUsage } from "./growth/usage.ts";
-import type { NodeRecordKeeper } from "./node-record.ts";
+import type { NodeRecordKeeper } from "./membership/node-record.ts";
 import type { Answer, GroupChange, Question } from "./question.ts";
 
 export interface ServeContext {

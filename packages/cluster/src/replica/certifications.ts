@@ -15,7 +15,7 @@ import type { CommitRequest } from "../ports/messages.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
-import type { WriteBrake } from "./write-brake.ts";
+import type { WriteThrottle } from "./write-throttle.ts";
 
 /** A request that the shard certifies when its entry is applied. */
 export type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
@@ -26,7 +26,7 @@ export interface CertificationsOptions {
   readonly runtime: Runtime;
   /** How long a transaction waits for those that hold its keys, in milliseconds. */
   readonly lockMs: number;
-  readonly brake?: WriteBrake;
+  readonly brake?: WriteThrottle;
 }
 
 /**

@@ -4,7 +4,7 @@
  * replica first tells it how far there were no commits (SH-17).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { RecentCommits } from "../shard/news.ts";
+import type { RecentCommits } from "../shard/recent-changes.ts";
 
 export class PreviousEpoch {
   readonly #edition: number;

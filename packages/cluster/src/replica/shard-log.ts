@@ -11,7 +11,7 @@ import type { KeyLayout } from "../ports/key-layout.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
-import { Demand } from "./demand.ts";
+import { LoadSampler } from "./load-sampler.ts";
 import { PreviousEpoch } from "./previous-epoch.ts";
 import { Restoring } from "./restoring.ts";
 import { SharedCommits } from "./shared-commits.ts";
@@ -23,7 +23,7 @@ const RECORD_BYTES = 32;
 
 export class ShardLog implements LogApplication {
   readonly shard: number;
-  readonly demand = new Demand();
+  readonly demand = new LoadSampler();
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   #edition = 0;

@@ -34,7 +34,7 @@ import { NearbyReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { type UploadLimits, UploadService } from "./uploads/upload-service.ts";
-import { WriteBrake } from "./write-brake.ts";
+import { WriteThrottle } from "./write-throttle.ts";
 
 export interface ShardReplicaOptions {
   readonly log: ShardLog;
@@ -94,7 +94,7 @@ export class ShardReplica {
   /** Leases of snapshots that long transactions read at. */
   readonly leases = new SnapshotLeases();
   readonly turns: Turns;
-  readonly brake: WriteBrake;
+  readonly brake: WriteThrottle;
   readonly uploads: UploadService;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
@@ -107,7 +107,7 @@ export class ShardReplica {
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
     this.#digest = new TakenDigest(options.runtime);
-    this.brake = new WriteBrake(options.runtime);
+    this.brake = new WriteThrottle(options.runtime);
     this.uploads = new UploadService(options);
     this.turns = new Turns(options.runtime);
     const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =

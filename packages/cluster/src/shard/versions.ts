@@ -17,7 +17,7 @@ import {
 import { violated } from "../errors.ts";
 import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
-import { News, type RecentCommits } from "./news.ts";
+import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { type RowRules, ShardValue } from "./shard-value.ts";
 import type { Standing, Standings } from "./shifting.ts";
@@ -36,7 +36,7 @@ export class Versions {
   readonly #store = new MemoryVersionStore<ShardValue>();
   readonly #superseded = new Superseded();
   #floor: CommitTimestamp;
-  readonly #news = new News();
+  readonly #news = new RecentChanges();
   /** Those that are being taken. */
   readonly #captures = new Set<Capture>();
   /** Undefined if all keys are the shard's own. */

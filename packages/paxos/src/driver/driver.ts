@@ -20,11 +20,11 @@ import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { BriefStatus, Status } from "../status.ts";
 import { Answers, stopped } from "./answers.ts";
-import { Gathering } from "./gathering.ts";
+import { DeferredFollowers } from "./deferred-followers.ts";
 import { ImageGain } from "./image-gain.ts";
 import { readChunk, restore, takeCheckpoint } from "./images.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
-import { Reserves } from "./reserves.ts";
+import { ProposalBatcher } from "./proposal-batcher.ts";
 import { Ticks } from "./ticks.ts";
 import type { Outcome, Waiter } from "./waiting.ts";
 import { Writes } from "./writes.ts";
@@ -70,9 +70,9 @@ export class Driver {
   /** The ticks since the last input other than a heartbeat. */
   private ticksSinceWork = 0;
   private cancelHope: () => void = () => {};
-  private readonly gathering: Gathering;
+  private readonly gathering: ProposalBatcher;
   private readonly writes: Writes;
-  private readonly reserves: Reserves;
+  private readonly reserves: DeferredFollowers;
   private readSequence = 0;
   private isTakingCheckpoint = false;
   private readonly imageGain: ImageGain;
@@ -98,8 +98,8 @@ export class Driver {
     const pace = () => (this.ticksSinceWork >= IDLE_TICKS ? this.replica.restTicks : 1);
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
     const limits = { ...DEFAULT_LIMITS, ...options.replica };
-    this.gathering = new Gathering(limits);
-    this.reserves = new Reserves({
+    this.gathering = new ProposalBatcher(limits);
+    this.reserves = new DeferredFollowers({
       self: options.replica.self,
       transport: options.transport,
       clock: options.clock,
@@ -163,7 +163,10 @@ export class Driver {
     if (this.gathering.push(proposal)) void Promise.resolve().then(() => this.feedProposals());
   }
 
-  /** Feeds the gathered proposals to the replica, unless they should wait for more (see `gathering.ts`). */
+  /**
+   * Feeds the gathered proposals to the replica, unless they should wait for more (see
+   * `proposal-batcher.ts`).
+   */
   private feedProposals(): void {
     const { gathering } = this;
     const isLater = this.writes.areVotesUnderWay && !gathering.isFull && this.replica.brief().leading;

@@ -18,7 +18,7 @@ import { nodeOf, type ReplicaId } from "../replica-id.ts";
 import type { Status } from "../status.ts";
 import { Driver, type DriverOptions } from "./driver.ts";
 import { LogAdmin } from "./log-admin.ts";
-import { Pursuit, type PursuitContext } from "./pursuit.ts";
+import { PendingProposal, type PursuitContext } from "./pending-proposal.ts";
 import { RefusedError } from "./waiting.ts";
 
 export interface ReplicatedLogOptions extends DriverOptions {
@@ -142,7 +142,11 @@ export class ReplicatedLog {
 
   #pursue(sequence: number, command: Uint8Array): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      new Pursuit(this.#pursuits, { client: this.#client, sequence, command }, { resolve, reject }).begin();
+      new PendingProposal(
+        this.#pursuits,
+        { client: this.#client, sequence, command },
+        { resolve, reject },
+      ).begin();
     });
   }
 

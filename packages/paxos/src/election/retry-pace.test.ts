@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Slot } from "../log/slot.ts";
 import { replicaId } from "../replica-id.ts";
-import { Peer } from "../replication/peer.ts";
+import { FollowerProgress } from "../replication/follower-progress.ts";
 import { patienceFor } from "./retry-pace.ts";
 
 const slot = (at: number) => at as Slot;
@@ -12,7 +12,7 @@ test.each([
   ["a small command", 100, 3],
   ["one of 4 MiB", 4 * MIB, 3 * 17],
 ])("%s is repeated when it can have been answered", (_, bytes, ticks) => {
-  const peer = new Peer(replicaId(2), slot(1), 0, 1000);
+  const peer = new FollowerProgress(replicaId(2), slot(1), 0, 1000);
   peer.sent(slot(2), slot(0), 0);
   const retryAt = (now: number) => peer.retry(now, 3, slot(1), slot(0), () => bytes);
   retryAt(ticks - 1);

@@ -9,14 +9,14 @@ import { sizeOf } from "../log/entry.ts";
 import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
 import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
+import { FollowerProgress } from "./follower-progress.ts";
 import type { Learner } from "./learner.ts";
-import { Peer } from "./peer.ts";
 
 export class Replication {
   private readonly context: Context;
   private readonly learner: Learner;
   private readonly ballot: Ballot;
-  private readonly peers = new Map<ReplicaId, Peer>();
+  private readonly peers = new Map<ReplicaId, FollowerProgress>();
   private batch: MessageOf<"accept"> | undefined;
 
   constructor(context: Context, learner: Learner, ballot: Ballot) {
@@ -54,7 +54,7 @@ export class Replication {
     for (const peer of this.peers.values()) this.push(peer, proposed);
   }
 
-  private push(peer: Peer, proposed: Slot): void {
+  private push(peer: FollowerProgress, proposed: Slot): void {
     const { decided } = this.learner;
     if (peer.next <= decided) peer.next = slotAfter(decided);
     if (!peer.isResponsive(this.context.now)) return;
@@ -109,7 +109,7 @@ export class Replication {
     return bytes;
   };
 
-  private tellDecided(peer: Peer, proposed: Slot): void {
+  private tellDecided(peer: FollowerProgress, proposed: Slot): void {
     const { decided } = this.learner;
     const { ballot } = this;
     const first = slotAfter(proposed);
@@ -136,7 +136,10 @@ export class Replication {
       if (replica === this.context.self) continue;
       const next = slotAfter(this.learner.decided);
       const patience = this.context.options.electionTimeoutTicks;
-      this.peers.set(replica, known.get(replica) ?? new Peer(replica, next, this.context.now, patience));
+      this.peers.set(
+        replica,
+        known.get(replica) ?? new FollowerProgress(replica, next, this.context.now, patience),
+      );
     }
   }
 }

@@ -5,8 +5,8 @@ import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect
 import { systemRuntime } from "@khonsu/core";
 import { messageOf, TransportError } from "../errors.ts";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
-import { ClientStream } from "../peers/client-stream.ts";
-import { NodeDeparture } from "../peers/departure.ts";
+import { ClientStream } from "../grpc/client-stream.ts";
+import { NodeDeparture } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";

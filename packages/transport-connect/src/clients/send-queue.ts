@@ -2,7 +2,7 @@
  * A queue of items to send on a stream. Items that are added at the same moment leave as one message of
  * limited size. None leaves while the stream is full. The caller checks `bytes` before it adds more.
  */
-import type { Departure } from "../peers/departure.ts";
+import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import { FrameCutter } from "./frame-cutter.ts";
 
@@ -10,7 +10,7 @@ export interface SendQueueOptions<T> {
   /** The largest size of a message with more than one item. */
   readonly frameBytes: number;
   /** Decides when a message leaves. */
-  readonly departure: Departure;
+  readonly departure: FlushScheduler;
   readonly stream: Pick<PeerStream, "write">;
   /** Makes a message of some items, including its prefix. */
   readonly encode: (items: readonly T[]) => Uint8Array;

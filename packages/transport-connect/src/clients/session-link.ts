@@ -7,8 +7,8 @@ import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import type { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
-import type { Departure } from "../peers/departure.ts";
-import { prefixed } from "../peers/message-reader.ts";
+import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
+import { prefixed } from "../grpc/message-reader.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ClientLink, ClientQuestion } from "./client-link.ts";
 import { FRAME_BYTES } from "./protocol.ts";
@@ -38,7 +38,7 @@ export interface SessionLinkOptions {
   /** Receives the leaders that the node knows, at first and after each change. */
   readonly onLeaders: (leaders: LeaderHints) => void;
   /** Decides when a message leaves. */
-  readonly departure: Departure;
+  readonly departure: FlushScheduler;
   /** Called when the stream has ended. */
   readonly onEnd: () => void;
 }

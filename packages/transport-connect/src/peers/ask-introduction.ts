@@ -5,8 +5,8 @@
 import { randomBytes } from "node:crypto";
 import { TransportError } from "../errors.ts";
 import type { Introduction, Welcome } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { ClientStream } from "../grpc/client-stream.ts";
 import { assertUsable, type TlsIdentity } from "../server/tls.ts";
-import { ClientStream } from "./client-stream.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import { fromConnectError } from "./connect-error.ts";
 import { Connection } from "./connection.ts";

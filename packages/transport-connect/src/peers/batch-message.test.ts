@@ -4,8 +4,8 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { LinkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { PREFIX_BYTES } from "../grpc/message-reader.ts";
 import { sealed, unsealed } from "./batch-message.ts";
-import { PREFIX_BYTES } from "./message-reader.ts";
 
 const frames = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),

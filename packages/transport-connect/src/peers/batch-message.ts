@@ -4,9 +4,9 @@
  */
 import { crc32 } from "node:zlib";
 import { FIXED32, LENGTH_DELIMITED, varintSize, writeVarint } from "@khonsu/cluster/wire";
+import { PREFIX_BYTES, writePrefix } from "../grpc/message-reader.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import type { Batch } from "./frames.ts";
-import { PREFIX_BYTES, writePrefix } from "./message-reader.ts";
 
 const FRAMES = 2;
 const CHECKSUM = 3;

@@ -5,15 +5,15 @@
 import { randomBytes } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { BulkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { ClientStream } from "../grpc/client-stream.ts";
+import { prefixed } from "../grpc/message-reader.ts";
 import type { TlsIdentity } from "../server/tls.ts";
-import { ClientStream } from "./client-stream.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import { fromConnectError } from "./connect-error.ts";
 import { Connection } from "./connection.ts";
 import { greet } from "./greet.ts";
 import { type Agreed, checkWelcome, LINK_ID_BYTES } from "./handshake.ts";
 import type { Link } from "./link.ts";
-import { prefixed } from "./message-reader.ts";
 import { frameBytesMax, type PeerIdentity, type PeerLimits } from "./options.ts";
 import { BULK_PATH, LINK_PATH, type PeerStream } from "./peer-stream.ts";
 

@@ -1,14 +1,14 @@
 /**
  * The frames that wait for one stream. Each frame is written directly into the next batch, so that a batch
- * needs one buffer. A batch leaves once the stream has room and `departure.ts` allows it. The size is
+ * needs one buffer. A batch leaves once the stream has room and `flush-scheduler.ts` allows it. The size is
  * limited, and frames beyond it are refused (WIRE-7). Frames stay in order (WIRE-10).
  */
 
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { TransportError } from "../errors.ts";
 import type { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { NodeDeparture } from "../grpc/flush-scheduler.ts";
 import { sealed } from "./batch-message.ts";
-import { NodeDeparture } from "./departure.ts";
 import { FRAME_OVERHEAD, writeFrame } from "./frames.ts";
 import type { PeerStream } from "./peer-stream.ts";
 import type { TrafficCounter } from "./status.ts";

@@ -10,10 +10,10 @@ import {
   LinkResponseSchema,
   type Welcome,
 } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { prefixed } from "../grpc/message-reader.ts";
 import { malformed } from "../wire/malformed.ts";
 import { type ClusterSecret, drawNonce, hasAnother, hasNone, Transcript } from "./cluster-secret.ts";
 import { fromStarts, PEER_PROTOCOL } from "./handshake.ts";
-import { prefixed } from "./message-reader.ts";
 import type { PeerIdentity } from "./options.ts";
 import type { PeerStream } from "./peer-stream.ts";
 

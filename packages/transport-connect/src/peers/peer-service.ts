@@ -6,13 +6,13 @@
 import type { Runtime } from "@khonsu/core";
 import { messageOf, TransportError } from "../errors.ts";
 import { BulkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { prefixed } from "../grpc/message-reader.ts";
+import { ServerStream } from "../grpc/server-stream.ts";
 import type { StreamCall, StreamRoutes } from "../server/stream-routes.ts";
 import type { Link } from "./link.ts";
-import { prefixed } from "./message-reader.ts";
 import { frameBytesMax, type PeerLimits } from "./options.ts";
 import { BULK_PATH, LINK_PATH, NOBODY, type PeerStream } from "./peer-stream.ts";
 import { decoded, Reception, type ReceptionOptions, type Step, silent } from "./reception.ts";
-import { ServerStream } from "./server-stream.ts";
 
 export interface PeerServiceOptions extends ReceptionOptions {
   readonly limits: PeerLimits;

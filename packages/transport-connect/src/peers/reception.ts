@@ -18,10 +18,10 @@ import {
   LinkRequestSchema,
   LinkResponseSchema,
 } from "../gen/khonsu/peer/v1/peer_pb.ts";
+import { prefixed } from "../grpc/message-reader.ts";
 import { type ClusterSecret, drawNonce, hasAnother, secretBetween, Transcript } from "./cluster-secret.ts";
 import { agreedVersion, fromStarts } from "./handshake.ts";
 import type { Link } from "./link.ts";
-import { prefixed } from "./message-reader.ts";
 import type { ClusterIntroduction, PeerIdentity } from "./options.ts";
 import type { PeerStream } from "./peer-stream.ts";
 

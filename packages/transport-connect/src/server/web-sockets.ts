@@ -3,7 +3,7 @@ import { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
 import { messageOf, TransportError } from "../errors.ts";
-import { PREFIX_BYTES } from "../peers/message-reader.ts";
+import { PREFIX_BYTES } from "../grpc/message-reader.ts";
 import { NOBODY, type StreamHandlers } from "../peers/peer-stream.ts";
 import type { MessageStream, SocketHandler } from "./stream-routes.ts";
 

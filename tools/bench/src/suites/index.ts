@@ -34,7 +34,7 @@ import { rows } from "./rows.ts";
 import { sql } from "./sql.ts";
 import type { Measure, Suite } from "./suite.ts";
 import { threads } from "./threads.ts";
-import { smallBank, tpcc, ycsb } from "./workloads.ts";
+import { smallBank, tpcc, ycsb } from "./workloads/workloads.ts";
 
 /**
  * @param full the minutes of a whole run

@@ -1,6 +1,6 @@
 /** Changes a cluster's members through any of its nodes, and waits until the change is complete. */
 import { CommandError, reasonOf } from "../../failure.ts";
-import type { AdminCommand, AdminRefusal } from "../../node/admin-route.ts";
+import type { AdminCommand, AdminRefusal } from "../../node/http/admin-route.ts";
 import { reach } from "../reach.ts";
 import { type Answer, fetchKnownCluster, type StatusConnection } from "./fetch-status.ts";
 import { send } from "./send.ts";

@@ -1,6 +1,6 @@
 /** Has a cluster divide or merge shards, and waits until the keys have moved. */
 import { CommandError } from "../../failure.ts";
-import type { AdminCommand } from "../../node/admin-route.ts";
+import type { AdminCommand } from "../../node/http/admin-route.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
 import { changeMembers, waitFor } from "./change-members.ts";
 import { type Answer, fetchKnownCluster, newestOf, type StatusConnection } from "./fetch-status.ts";

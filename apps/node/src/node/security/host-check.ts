@@ -8,8 +8,8 @@ import { hostname } from "node:os";
 import { connectionOf, type NodeRequest, TransportError } from "@khonsu/transport-connect";
 import type { NodeConfig } from "../config/schema.ts";
 import { seedsOf } from "../config/seeds.ts";
-import { type HttpAccess, unauthenticated } from "../http-access.ts";
-import type { Telemetry } from "../telemetry.ts";
+import { type HttpAccess, unauthenticated } from "../http/http-access.ts";
+import type { Telemetry } from "../metrics/telemetry.ts";
 
 export interface HostCheckOptions {
   readonly config: NodeConfig;

@@ -4,7 +4,7 @@ import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import type { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";
 import type { Span } from "../../ports/key-layout.ts";
-import type { Asked } from "../../replica/demand.ts";
+import type { Asked } from "../../replica/load-sampler.ts";
 import type { Versions } from "../../shard/versions.ts";
 
 /** Hashes are counted in so many steps. */

@@ -3,11 +3,11 @@ import { describe, expect, test } from "vitest";
 import { done, founded, shifted } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { isWithin } from "../../placement/span-table.ts";
-import { Demand, type Touching } from "../../replica/demand.ts";
+import { LoadSampler, type Touching } from "../../replica/load-sampler.ts";
 import type { ShardChange } from "../plan-shift.ts";
+import { targetNodes } from "../rebalance/target.ts";
 import { keysOf } from "../shift-changes.ts";
 import type { DirectoryState } from "../state.ts";
-import { targetNodes } from "../target.ts";
 import { Growth } from "./growth.ts";
 
 const MIB = 2 ** 20;
@@ -26,7 +26,7 @@ class Leader {
   others = { load: 0, bytes: MIB, isDown: false };
   questions = 0;
   readonly #runtime = new ManualRuntime();
-  readonly #demand = new Demand();
+  readonly #demand = new LoadSampler();
   readonly #growth: Growth;
   readonly #shard: number;
   readonly #targets = new Map<DirectoryState, ReturnType<typeof targetNodes>>();

@@ -5,9 +5,9 @@
  */
 import { applyCommand } from "../apply.ts";
 import { planShift } from "../plan-shift.ts";
+import { targetNodes } from "../rebalance/target.ts";
 import { shiftsOf } from "../shift-changes.ts";
 import { activeMembers, type DirectoryState } from "../state.ts";
-import { targetNodes } from "../target.ts";
 import type { NodeUsage, ReplicaUsage } from "./usage.ts";
 
 export interface Situation {

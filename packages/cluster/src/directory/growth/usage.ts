@@ -1,7 +1,7 @@
 /** Measures how large the replicas of a node are, and how much of a processor each of them takes. */
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import type { Asked } from "../../replica/demand.ts";
+import type { Asked } from "../../replica/load-sampler.ts";
 
 export interface NodeUsage {
   /** The share of one processor that the node has used lately. */

@@ -22,10 +22,10 @@ import { registerHealth } from "./health.ts";
 import { registerKhonsuService } from "./khonsu-service.ts";
 import { LeaderBoard } from "./leader-board.ts";
 import { type Authenticator, allowAnybody } from "./principal.ts";
-import { DEFAULT_DESK_LIMITS, type DeskLimits, QuestionDesk } from "./question-desk.ts";
-import { DEFAULT_QUESTION_LIMITS, QuestionGate, type QuestionLimits } from "./question-gate.ts";
 import { registerReflection } from "./reflection.ts";
 import { RequestCount } from "./request-count.ts";
+import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
+import { DEFAULT_QUESTION_LIMITS, type QuestionLimits, RequestValidator } from "./request-validator.ts";
 import { serveSessions } from "./session-service.ts";
 
 export interface ClientLimits extends QuestionLimits, DeskLimits, StreamLimits {
@@ -100,10 +100,10 @@ export function clientRoutes(options: ClientRoutesOptions): ClientRoutes {
   } = options;
   const limits = resolveLimits<Required<ClientLimits>>(DEFAULT_CLIENT_LIMITS, options.limits);
   const { placement } = shards;
-  const gate = new QuestionGate(placement, limits);
+  const gate = new RequestValidator(placement, limits);
   const held = new HeldAnswers({ runtime, bytesMax: limits.heldBytesMax });
   const smallBytes = Math.min(2 ** 20, limits.replyBytesMax / 4);
-  const desk = new QuestionDesk({ shards, coordinator, gate, limits, held, smallBytes, onFailure });
+  const desk = new RequestDispatcher({ shards, coordinator, gate, limits, held, smallBytes, onFailure });
   const requests = new RequestCount(limits.requestsMax, limits.requestBytesTotalMax);
   const guard: GuardOptions = { authenticator, needsCertificate, origins, requests };
   const leaders = new LeaderBoard({ placement, leaderOf, describe, runtime });

@@ -30,7 +30,7 @@ import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
 import { toConnectError } from "./client-error.ts";
 import { type Authenticator, admissionKey, assertStillAdmitted, type Principal } from "./principal.ts";
 import { PullQueue } from "./pull-queue.ts";
-import type { OnReply, QuestionDesk } from "./question-desk.ts";
+import type { OnReply, RequestDispatcher } from "./request-dispatcher.ts";
 import { type CallMemory, memoryKey } from "./request-memory.ts";
 
 /** What a node tells clients about the cluster. */
@@ -65,7 +65,7 @@ export const DEFAULT_STREAM_LIMITS: StreamLimits = Object.freeze({
 });
 
 export interface ClientServiceOptions {
-  readonly desk: QuestionDesk;
+  readonly desk: RequestDispatcher;
   readonly authenticator: Authenticator;
   readonly placement: KeyPlacement;
   readonly clock: HybridClock;

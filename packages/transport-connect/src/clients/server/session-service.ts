@@ -8,10 +8,10 @@ import type { HybridClock } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";
-import { NodeDeparture } from "../../peers/departure.ts";
-import { prefixed } from "../../peers/message-reader.ts";
+import { NodeDeparture } from "../../grpc/flush-scheduler.ts";
+import { prefixed } from "../../grpc/message-reader.ts";
+import { ServerStream } from "../../grpc/server-stream.ts";
 import { NOBODY } from "../../peers/peer-stream.ts";
-import { ServerStream } from "../../peers/server-stream.ts";
 import { connectionOf } from "../../server/connection-info.ts";
 import type { MessageStream, StreamRoutes } from "../../server/stream-routes.ts";
 import { AUTHORIZATION_PROTOCOL, FRAME_BYTES, SESSION_PATH, SOCKET_PATH } from "../protocol.ts";
@@ -20,13 +20,13 @@ import { encodeResponse, type ReplyItem, readRequest } from "../session-codec.ts
 import { toConnectError } from "./client-error.ts";
 import type { StreamLimits } from "./client-service.ts";
 import { admit, checkSocketOrigin, type GuardOptions } from "./guard.ts";
+import { IdleTimer } from "./idle-timer.ts";
 import type { LeaderBoard } from "./leader-board.ts";
 import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
-import type { QuestionDesk, Seat } from "./question-desk.ts";
-import { Silence } from "./silence.ts";
+import type { RequestDispatcher, Seat } from "./request-dispatcher.ts";
 
 export interface SessionServiceOptions {
-  readonly desk: QuestionDesk;
+  readonly desk: RequestDispatcher;
   readonly clock: Pick<HybridClock, "milliseconds">;
   readonly runtime: Runtime;
   readonly guard: GuardOptions;
@@ -83,7 +83,7 @@ class Session {
   #principal: Principal;
   readonly #seat: Seat;
   readonly #replies: SendQueue<ReplyItem>;
-  readonly #silence: Silence;
+  readonly #silence: IdleTimer;
   readonly #leave: () => void;
   #writer = new WireWriter(1024);
   #underWay = 0;
@@ -109,7 +109,7 @@ class Session {
       encode: (items) => this.#encode(items),
       onSent: () => this.#onSent(),
     });
-    this.#silence = new Silence(runtime, limits.silenceMs, () => {
+    this.#silence = new IdleTimer(runtime, limits.silenceMs, () => {
       const message = `Cannot serve the client: it was silent for ${limits.silenceMs} ms`;
       this.#end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
     });

@@ -1,0 +1,73 @@
+/**
+ * Serves HTTP requests from browsers, metric scrapers and curl, beside the node's services. The routes are
+ * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, and changes of members. The setting `pages`
+ * says who may use all of them but the last.
+ */
+import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";
+import type { ClusterReport } from "../../report/cluster-report.ts";
+import type { NodeConfig } from "../config/schema.ts";
+import type { NodeMetrics } from "../metrics/node-metrics.ts";
+import type { NodeStatus } from "../node-status.ts";
+import { type HttpAccess, PAGE_CHALLENGES, unauthenticated } from "./http-access.ts";
+
+/**
+ * Serves a path.
+ * @returns false if the route does not handle this path
+ */
+export type HttpRoute = (path: string, request: NodeRequest, response: NodeResponse) => boolean;
+
+export const REPORT_PATHS = ["/status.json", "/cluster.json", "/metrics"] as const;
+type ReportPath = (typeof REPORT_PATHS)[number];
+
+export interface HttpRoutesOptions {
+  readonly status: () => NodeStatus;
+  readonly report: () => Promise<ClusterReport>;
+  readonly metrics: NodeMetrics;
+  readonly pages: readonly HttpRoute[];
+  readonly admin: HttpRoute;
+  readonly audience: NodeConfig["pages"];
+  readonly access: HttpAccess;
+}
+
+export function httpRoutes(
+  options: HttpRoutesOptions,
+): (request: NodeRequest, response: NodeResponse) => boolean {
+  const { access, admin, audience, pages } = options;
+  const routes = [ownRoute(options), ...pages];
+  return (request, response) => {
+    const path = (request.url ?? "/").split("?", 1)[0]!;
+    if (admin(path, request, response)) return true;
+    if (audience === "nobody" || (request.method !== "GET" && request.method !== "HEAD")) return false;
+    const refusal =
+      audience === "everybody" ? undefined : unauthenticated(request, access, { takesPassword: true });
+    if (refusal === undefined) return routes.some((route) => route(path, request, response));
+    response.setHeader("www-authenticate", PAGE_CHALLENGES);
+    respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);
+    return true;
+  };
+}
+
+function ownRoute({ metrics, report, status }: HttpRoutesOptions): HttpRoute {
+  const json = "application/json";
+  const answers: Readonly<Record<ReportPath, readonly [type: string, text: () => Promise<string>]>> = {
+    "/status.json": [json, async () => `${JSON.stringify(status())}\n`],
+    "/cluster.json": [json, async () => `${JSON.stringify(await report())}\n`],
+    "/metrics": [metrics.contentType, () => metrics.text()],
+  };
+  return (path, _request, response) => {
+    const [type, text] = Object.hasOwn(answers, path) ? answers[path as ReportPath] : [];
+    if (type === undefined || text === undefined) return false;
+    text().then(
+      (body) => respond(response, 200, type, body),
+      (error: unknown) => respond(response, 500, "text/plain", `${String(error)}\n`),
+    );
+    return true;
+  };
+}
+
+function respond(response: NodeResponse, status: number, type: string, body: string): void {
+  response.statusCode = status;
+  response.setHeader("content-type", type);
+  response.setHeader("cache-control", "no-store");
+  response.end(body);
+}

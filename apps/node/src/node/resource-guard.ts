@@ -1,0 +1,166 @@
+/**
+ * Refuses transactions that add data while a node has little memory or disk space left. All values of its
+ * shards are in memory, so the system would otherwise end the process, and again after each start. Reads and
+ * deletions go on, and data is taken again as soon as there is room.
+ */
+import { totalmem } from "node:os";
+import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
+import type { FreeSpace } from "@khonsu/storage-level";
+import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
+
+/** The memory of a process, in bytes. */
+export interface MemoryUse {
+  /** Without files that are mapped into memory, which the system can drop. */
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
+export interface RoomOptions {
+  /** The share of the memory, in percent, above which no data is added. */
+  readonly memoryPercent: number;
+  readonly disk: Pick<FreeSpace, "refusal">;
+  /** Default: that of this process. */
+  readonly memory?: () => MemoryUse;
+  /** Why the logs take no entry at all, not even a deletion. Default: they always do. */
+  readonly logsFull?: () => string | undefined;
+  /** In milliseconds. */
+  readonly now: () => number;
+}
+
+/** How long a measurement counts, in milliseconds. */
+const AGE_MAX_MS = 100;
+/** A measurement also ends once commits have added this much, since a small heap can fill up sooner. */
+const ADDED_BYTES_MAX = 2 ** 20;
+/** About what V8 does not count: the program's code, and the buffers of LevelDB and of the network. */
+const NATIVE_BYTES = 64 * 2 ** 20;
+/** About what a write takes in memory beside its key and rows. */
+const WRITE_BYTES = 512;
+
+/** The commit of an upload may combine its pieces and encode the result. A read copies them too. */
+const COMMIT_COPIES = 2;
+
+export class ResourceGuard {
+  readonly #options: RoomOptions;
+  #measuredAt = Number.NEGATIVE_INFINITY;
+  #addedBytes = 0;
+  #refusal: ClusterError | undefined;
+
+  constructor(options: RoomOptions) {
+    this.#options = options;
+  }
+
+  /** ClusterError `KHONSU_STORAGE_FULL` while nothing can be written. */
+  writeRefusal(): ClusterError | undefined {
+    const why = this.#options.logsFull?.();
+    if (why === undefined) return undefined;
+    return new ClusterError("KHONSU_STORAGE_FULL", `Cannot commit, and nothing was changed: ${why}`);
+  }
+
+  /**
+   * ClusterError `KHONSU_STORAGE_FULL` while no data may be added.
+   *
+   * @param bytes about what the caller would add
+   */
+  refusal(bytes = 0): ClusterError | undefined {
+    const now = this.#options.now();
+    this.#addedBytes += bytes;
+    if (now - this.#measuredAt < AGE_MAX_MS && this.#addedBytes < ADDED_BYTES_MAX) return this.#refusal;
+    this.#measuredAt = now;
+    this.#addedBytes = 0;
+    const { disk, memory, memoryPercent } = this.#options;
+    const { limitBytes, usedBytes } = memory?.() ?? liveMemory(memoryPercent);
+    const why =
+      usedBytes * 100 > limitBytes * memoryPercent
+        ? `Cannot add data: the node uses ${mebibytes(usedBytes)} of ${mebibytes(limitBytes)} of memory, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Delete data, add nodes, or give the node more memory`
+        : disk.refusal()?.message;
+    this.#refusal = why === undefined ? undefined : new ClusterError("KHONSU_STORAGE_FULL", why);
+    return this.#refusal;
+  }
+
+  /**
+   * UP-5: why an upload cannot continue. Its pieces have to stay below `memoryPercent`, and its commit has
+   * to fit into the memory.
+   *
+   * @param addedBytes the size of the pieces that are still to be stored
+   * @param totalBytes the size of the upload with them
+   */
+  uploadRefusal(addedBytes: number, totalBytes: number): string | undefined {
+    const full = this.writeRefusal() ?? this.refusal(addedBytes);
+    if (full !== undefined) return full.message;
+    const { memory, memoryPercent } = this.#options;
+    const neededBytes = addedBytes + COMMIT_COPIES * totalBytes;
+    const fits = ({ limitBytes, usedBytes }: MemoryUse): boolean =>
+      (usedBytes + addedBytes) * 100 <= limitBytes * memoryPercent && usedBytes + neededBytes <= limitBytes;
+    // Rows are stored outside the heap, so its limit does not apply.
+    const measure = memory ?? wholeMemory;
+    if (fits(measure())) return undefined;
+    if (memory === undefined) collectGarbage();
+    const use = measure();
+    if (fits(use)) return undefined;
+    return `Cannot add data: committing ${mebibytes(totalBytes)} of rows needs ${mebibytes(neededBytes)} more memory, the node uses ${mebibytes(use.usedBytes)} of ${mebibytes(use.limitBytes)}, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Append the rows in several transactions, or give the node more memory`;
+  }
+}
+
+/** @returns a coordinator that commits what adds data only while there is room */
+export function withinRoom(inner: CommitCoordinator, room: ResourceGuard): CommitCoordinator {
+  return {
+    commit: (id, requests) => {
+      const parts = [...requests.values()];
+      const full = room.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
+      const refusal = room.writeRefusal() ?? (full !== undefined && parts.some(addsData) ? full : undefined);
+      return refusal === undefined ? inner.commit(id, requests) : Promise.reject(refusal);
+    },
+    recover: (id, participants) => inner.recover(id, participants),
+  };
+}
+
+function writtenBytes({ writes }: ShardTransaction): number {
+  let bytes = 0;
+  for (const { key, operation } of writes) {
+    bytes += WRITE_BYTES + key.length;
+    if (operation.kind === "put") bytes += operation.value.length;
+    if (operation.kind === "merge") for (const { rows } of operation.steps) bytes += rows.length;
+    if (operation.kind === "rows") for (const { put } of operation.steps) bytes += put?.length ?? 0;
+  }
+  return bytes;
+}
+
+function addsData({ writes }: ShardTransaction): boolean {
+  return writes.some(({ operation }) =>
+    operation.kind === "rows"
+      ? operation.steps.some(({ put }) => put !== undefined)
+      : operation.kind === "put" || operation.kind === "merge",
+  );
+}
+
+/** The memory of the machine or the container, in bytes. */
+export function memoryLimit(): number {
+  // Without a limit, the system reports 0 or more than the machine's memory.
+  const constrained = process.constrainedMemory();
+  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+}
+
+/** The memory of the process, without its garbage if that decides whether it is above `percent`. */
+function liveMemory(percent: number): MemoryUse {
+  const use = memoryOfProcess(0);
+  if (use.usedBytes * 100 <= use.limitBytes * percent) return use;
+  return memoryOfProcess(collectGarbage() ? 0 : youngBytes());
+}
+
+/** @param garbageBytes of the heap */
+function memoryOfProcess(garbageBytes: number): MemoryUse {
+  const { usedBytes, limitBytes } = wholeMemory();
+  const [heapLimit, heapUsed] = [usableHeapBytes(), usedHeapBytes() - garbageBytes];
+  // The heap has a limit of its own. Whichever is nearer to its limit counts.
+  const isHeapNearer = heapUsed / heapLimit > usedBytes / limitBytes;
+  return isHeapNearer ? { usedBytes: heapUsed, limitBytes: heapLimit } : { usedBytes, limitBytes };
+}
+
+function wholeMemory(): MemoryUse {
+  const { external, heapTotal } = process.memoryUsage();
+  return { usedBytes: heapTotal + external + NATIVE_BYTES, limitBytes: memoryLimit() };
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.round(bytes / 2 ** 20)} MiB`;
+}

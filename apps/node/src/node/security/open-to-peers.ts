@@ -1,0 +1,16 @@
+/**
+ * Recognizes a node that believes every program that reaches its port to be a node. Such a program can read
+ * and write all data, even where clients need a token.
+ */
+import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { NodeConfig } from "../config/schema.ts";
+import { isLoopback } from "../own-address.ts";
+
+export const OPEN_TO_PEERS =
+  "ANYBODY WHO REACHES THIS PORT CAN JOIN AS A NODE and read everything: set `secretFile` or `tls.peerAuthority` on all nodes, or let only the nodes reach the port";
+
+/** @param host the IP address that the node listens on */
+export function isOpenToPeers({ tls }: NodeConfig, secret: ClusterSecret | undefined, host: string): boolean {
+  const needsSecret = secret !== undefined && secret.isOptional !== true;
+  return !needsSecret && tls?.peerAuthority === undefined && !isLoopback(host);
+}

@@ -1,0 +1,133 @@
+/**
+ * How a new node gets into a cluster (PL-8). Founders wait until all are running and all have empty disks.
+ * The one with the lowest number then makes the founding state and stores it, and the others fetch it. Any
+ * other node asks an existing cluster to admit it, and so does a founder whose disk was emptied.
+ */
+import type { Runtime } from "@khonsu/core";
+import { ClusterError } from "../../errors.ts";
+import { jittered, pause } from "../../time/pause.ts";
+import type { Admission } from "../command.ts";
+import { type AskNode, toError } from "../directory.ts";
+import type { ClusterLayout } from "../layout.ts";
+import type { Answer } from "../question.ts";
+import type { DirectoryState } from "../state.ts";
+import { FIRST_INCARNATION, foundingState } from "./found.ts";
+import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
+
+export interface EnrolmentOptions {
+  readonly self: Admission;
+  /**
+   * All founders including this node, the same list on each. Undefined if the node joins an existing cluster.
+   */
+  readonly founders: readonly number[] | undefined;
+  /** Other nodes that may be members. */
+  readonly seeds: readonly number[];
+  readonly layout: ClusterLayout;
+  readonly record: NodeRecordKeeper;
+  readonly runtime: Runtime;
+  readonly ask: AskNode;
+  /** Draws a text that no cluster has had as its id. */
+  readonly drawId: () => string;
+  readonly isClosed: () => boolean;
+}
+
+type Greeting = Extract<Answer, { kind: "greeting" }>;
+
+const AGAIN_MS = 200;
+
+/**
+ * Resolves with a state in which this node is a member, after storing it in the node's record.
+ *
+ * @throws ClusterError `KHONSU_CLUSTER_MISMATCH`, `KHONSU_INVALID_OPTION`, or the code with which the cluster
+ *   refused the node
+ */
+export async function enrol(options: EnrolmentOptions): Promise<DirectoryState> {
+  for (;;) {
+    const state = await tryOnce(options);
+    if (state !== undefined) return state;
+    if (options.isClosed())
+      throw new ClusterError("KHONSU_UNAVAILABLE", "The node was closed before it became a member");
+    await pause(options.runtime, jittered(options.runtime, AGAIN_MS));
+  }
+}
+
+async function tryOnce(options: EnrolmentOptions): Promise<DirectoryState | undefined> {
+  const { self, founders, seeds } = options;
+  const others = [...new Set([...seeds, ...(founders ?? [])])].filter((node) => node !== self.node);
+  const greetings = (await Promise.all(others.map((node) => greet(options, node)))).filter(
+    (each) => each !== undefined,
+  );
+  const clusters = new Set(greetings.map(({ clusterId }) => clusterId).filter((id) => id !== undefined));
+  if (clusters.size > 1) {
+    throw new ClusterError(
+      "KHONSU_CLUSTER_MISMATCH",
+      `Node ${self.node} was given members of several clusters: ${[...clusters].join(", ")}`,
+    );
+  }
+  const founded = greetings.find(({ founding }) => founding !== undefined)?.founding;
+  if (founded !== undefined) return becomeFounder(options, founded);
+  for (const greeting of greetings) {
+    if (greeting.clusterId === undefined) continue;
+    const state = await join(options, greeting.self.node);
+    if (state !== undefined) return state;
+  }
+  if (clusters.size > 0 || founders === undefined || Math.min(...founders) !== self.node) return undefined;
+  const present = founders.flatMap((node) =>
+    node === self.node ? [self] : greetings.map((each) => each.self).filter((each) => each.node === node),
+  );
+  if (present.length < founders.length) return undefined;
+  return becomeFounder(options, foundingState(options.drawId(), present, options.layout));
+}
+
+async function greet({ ask, self }: EnrolmentOptions, node: number): Promise<Greeting | undefined> {
+  try {
+    const answer = await ask(node, { kind: "hello", node: self.node, nonce: self.nonce });
+    return answer.kind === "greeting" && answer.self.node === node ? answer : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Stores the founding state and this node's replicas in it. The node may vote in them afterwards. */
+async function becomeFounder(
+  { record, self }: EnrolmentOptions,
+  founding: DirectoryState,
+): Promise<DirectoryState> {
+  const member = founding.members.get(self.node);
+  if (member?.nonce !== self.nonce)
+    throw new Error("Invariant PL-8: a founder is in the founding with its own nonce");
+  const replicas = [...founding.groups.values()].flatMap(({ group, replicas: all }): OpenedReplica[] =>
+    all
+      .filter(({ node }) => node === self.node)
+      .map(({ incarnation }) => ({ group, incarnation, isFounder: true, isOpened: false })),
+  );
+  const cluster = { clusterId: founding.clusterId, incarnation: member.incarnation };
+  await record.change((current) => ({ ...current, cluster, founding, replicas, version: founding.version }));
+  return founding;
+}
+
+/** Asks a member for admission. Resolves with undefined if there is no answer yet. */
+async function join(
+  { ask, self, record }: EnrolmentOptions,
+  through: number,
+): Promise<DirectoryState | undefined> {
+  try {
+    const answer = await ask(through, { kind: "join", admission: self });
+    if (answer.kind === "refused" && !answer.refusal.retryable) throw toError(answer.refusal);
+    if (answer.kind !== "outcome") return undefined;
+    if (answer.outcome.kind === "refused") throw toError(answer.outcome.refusal);
+    const fetched = await ask(through, { kind: "fetch", after: 0 });
+    const state = fetched.kind === "state" ? fetched.state : undefined;
+    const member = state?.members.get(self.node);
+    if (state === undefined || member?.nonce !== self.nonce) return undefined;
+    // A late founder starts from the founding state, which another founder has. Its replicas may vote, and a
+    // node that joins could not have such replicas.
+    if (member.incarnation === FIRST_INCARNATION) return undefined;
+    const cluster = { clusterId: state.clusterId, incarnation: member.incarnation };
+    await record.change((current) => ({ ...current, cluster }));
+    return state;
+  } catch (error) {
+    if (error instanceof ClusterError && !error.retryable) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * A restarted node asks other nodes until one tells it the state of the directory. Before that it cannot
+ * place keys.
+ */
+import type { Runtime } from "@khonsu/core";
+import { jittered, pause } from "../../time/pause.ts";
+import type { AskNode, Directory } from "../directory.ts";
+
+/** The average time between two rounds, in milliseconds. */
+const ROUND_MS = 200;
+
+export interface FirstNewsOptions {
+  readonly self: number;
+  /** Nodes that may know the state. Duplicates and this node itself do no harm. */
+  readonly nodes: readonly number[];
+  /** Answers about another cluster are ignored. */
+  readonly clusterId: string;
+  readonly directory: Pick<Directory, "learn" | "state">;
+  readonly runtime: Runtime;
+  readonly ask: AskNode;
+  readonly isClosed: () => boolean;
+}
+
+/** Resolves once the directory has a state or the node is closed. */
+export async function firstNews(options: FirstNewsOptions): Promise<void> {
+  const { ask, clusterId, directory, isClosed, runtime, self } = options;
+  const nodes = [...new Set(options.nodes)].filter((node) => node !== self);
+  while (directory.state === undefined && !isClosed()) {
+    for (const node of nodes) {
+      const answer = await ask(node, { kind: "fetch", after: 0 }).catch(() => undefined);
+      if (answer?.kind === "state" && answer.state.clusterId === clusterId) directory.learn(answer.state);
+    }
+    if (directory.state === undefined) await pause(runtime, jittered(runtime, ROUND_MS));
+  }
+}

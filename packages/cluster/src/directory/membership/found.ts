@@ -1,0 +1,57 @@
+/**
+ * The state in which a cluster begins. One founder makes it while all founders can be reached and have empty
+ * disks. Each founder stores it before it opens a replica (PL-8).
+ */
+import { HashRing, placeShards } from "@khonsu/hash-ring";
+import { ClusterError } from "../../errors.ts";
+import { KeyMap } from "../../placement/key-map.ts";
+import type { Admission } from "../command.ts";
+import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../layout.ts";
+import { directoryNodes } from "../rebalance/target.ts";
+import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type Member } from "../state.ts";
+
+/** The incarnation of founders and of their first replicas, and of no others. */
+export const FIRST_INCARNATION = 1;
+
+/** @throws ClusterError `KHONSU_INVALID_OPTION` */
+export function foundingState(
+  clusterId: string,
+  founders: readonly Admission[],
+  { shardCount = SHARDS_DEFAULT, delimiter, replicas = REPLICAS_DEFAULT }: ClusterLayout,
+): DirectoryState {
+  try {
+    // Both constructors check their options.
+    new KeyMap({ shardCount, delimiter });
+    const ring = new HashRing(
+      founders.map(({ node, zone, weight }) => ({
+        id: node,
+        weight,
+        ...(zone === undefined ? {} : { zone }),
+      })),
+    );
+    const placed = placeShards(ring, { shardCount, replicas: Math.min(replicas, founders.length) });
+    const members = founders.map(
+      (founder): Member => ({ ...founder, incarnation: FIRST_INCARNATION, state: "active" }),
+    );
+    const groups = placed.map((nodes, shard) => groupOf(shard, nodes));
+    groups.push(groupOf(DIRECTORY_GROUP, directoryNodes(members, [])));
+    return {
+      version: 1,
+      clusterId,
+      shardCount,
+      delimiter,
+      replicas,
+      lastIncarnation: FIRST_INCARNATION,
+      members: byNumber(members, ({ node }) => node),
+      groups: byNumber(groups, ({ group }) => group),
+    };
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause);
+    throw new ClusterError("KHONSU_INVALID_OPTION", `A cluster cannot be founded so: ${why}`, { cause });
+  }
+}
+
+function groupOf(group: number, nodes: readonly number[]): GroupRecord {
+  const replicas = [...nodes].sort((a, b) => a - b).map((node) => ({ node, incarnation: FIRST_INCARNATION }));
+  return { group, replicas, move: undefined };
+}

@@ -1,0 +1,43 @@
+/**
+ * Prepares a planned stop: hands the leadership of every group to another replica, so that no group has to
+ * detect a lost leader.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { Consensus } from "../../ports/consensus.ts";
+import { pause } from "../../time/pause.ts";
+
+export interface HandOverOptions {
+  readonly self: number;
+  readonly runtime: Runtime;
+  /** The groups with a replica on this node. */
+  readonly groups: () => readonly number[];
+  readonly consensusOf: (group: number) => Consensus | undefined;
+  readonly isClosed: () => boolean;
+}
+
+/** The number of rounds that look for groups to hand over, and the pause between two rounds. */
+const ROUNDS_MAX = 5;
+const PAUSE_MS = 50;
+
+/**
+ * Resolves once this node leads no group, or no other replica takes over. The node must accept no leadership
+ * any more when this is called.
+ */
+export async function handOver(options: HandOverOptions): Promise<void> {
+  const { consensusOf, groups, isClosed, runtime } = options;
+  for (let round = 0; round < ROUNDS_MAX && !isClosed(); round++) {
+    await Promise.all(groups().map((group) => handOverOne(consensusOf(group), options.self)));
+    // A leader that asked earlier may still hand its group to this node.
+    await pause(runtime, PAUSE_MS);
+    if (!groups().some((group) => consensusOf(group)?.status().isLeader)) return;
+  }
+}
+
+async function handOverOne(consensus: Consensus | undefined, self: number): Promise<void> {
+  const others = consensus?.admin?.membership()?.voters.filter(({ node }) => node !== self) ?? [];
+  for (const other of others) {
+    if (!consensus?.status().isLeader) return;
+    // A replica that lags behind is refused. Another may do.
+    await consensus.admin?.handOver(other).catch(() => {});
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Finds out which nodes lead the shards without a replica on this node, for status pages. It asks a few
+ * shards at a time, and only while a page is in use. The result may be a few seconds old, and no decision
+ * depends on it.
+ */
+
+import type { Runtime } from "@khonsu/core";
+import { ChoreTimer } from "../../time/chore-timer.ts";
+import type { AskNode, Directory } from "../directory.ts";
+import { GroupAccess } from "../rebalance/group-access.ts";
+import { DIRECTORY_GROUP, type DirectoryState } from "../state.ts";
+
+export interface LeaderSurveyOptions {
+  readonly self: number;
+  readonly directory: Pick<Directory, "state">;
+  readonly runtime: Runtime;
+  readonly ask: AskNode;
+}
+
+/** How long the survey continues after it was last used, and the time between two rounds, in milliseconds. */
+const LOOKED_AT_MS = 10_000;
+const EVERY_MS = 1000;
+/** The most shards of a round. */
+const SHARDS_MAX = 64;
+
+export class LeaderSurvey {
+  readonly #options: LeaderSurveyOptions;
+  readonly #timer: ChoreTimer;
+  readonly #groups: GroupAccess;
+  readonly #leaders = new Map<number, number>();
+  /** By the clock of the runtime. */
+  #lookedAt = Number.NEGATIVE_INFINITY;
+  #isRunning = false;
+  #isClosed = false;
+  /** The first shard of the next round, counted among those without a replica here. */
+  #next = 0;
+
+  constructor(options: LeaderSurveyOptions) {
+    this.#options = options;
+    this.#timer = new ChoreTimer(options.runtime);
+    this.#groups = new GroupAccess(options.ask);
+  }
+
+  /** The leader of a shard without a replica here; undefined until it is known. */
+  leaderOf(shard: number): number | undefined {
+    this.#lookedAt = this.#options.runtime.now();
+    if (!this.#isRunning && !this.#isClosed) {
+      this.#isRunning = true;
+      void this.#round();
+    }
+    return this.#leaders.get(shard);
+  }
+
+  /** Stops asking. */
+  close(): void {
+    this.#isClosed = true;
+    this.#timer.close();
+  }
+
+  async #round(): Promise<void> {
+    const { directory, runtime } = this.#options;
+    if (directory.state !== undefined) await this.#ask(directory.state);
+    this.#isRunning = !this.#isClosed && runtime.now() - this.#lookedAt < LOOKED_AT_MS;
+    if (this.#isRunning) this.#timer.set(EVERY_MS, () => void this.#round());
+    else this.#leaders.clear();
+  }
+
+  async #ask(state: DirectoryState): Promise<void> {
+    const { self } = this.#options;
+    const elsewhere = [...state.groups.values()].filter(
+      ({ group, replicas }) => group !== DIRECTORY_GROUP && !replicas.some(({ node }) => node === self),
+    );
+    const begin = this.#next < elsewhere.length ? this.#next : 0;
+    this.#next = begin + SHARDS_MAX;
+    await Promise.all(
+      elsewhere.slice(begin, begin + SHARDS_MAX).map(async (record) => {
+        const led = await this.#groups.inspect(record);
+        if (led === undefined) this.#leaders.delete(record.group);
+        else this.#leaders.set(record.group, led.leader);
+      }),
+    );
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The record of a node's identity: its number, its cluster and its replicas. The nonce identifies the disk. A
+ * node whose disk was emptied has lost the promises of its replicas, and must not be taken for the former
+ * node (PL-9). The record is written before a replica is opened, and after the data of a replica was deleted.
+ */
+import { fromJson, toJson } from "@bufbuild/protobuf";
+import { xxHash32 } from "@khonsu/core/values";
+import { ClusterError } from "../../errors.ts";
+import { StateSchema } from "../../gen/khonsu/directory/v1/directory_pb.ts";
+import { fromState, toState } from "../codec.ts";
+import type { DirectoryState } from "../state.ts";
+import { type SeenStart, type Starts, startedAgain } from "./starts.ts";
+
+/** Stores one short text. */
+export interface RecordStore {
+  /** Undefined if nothing was ever saved. */
+  load(): Promise<string | undefined>;
+  /**
+   * Replaces the text. Resolves once the new text would survive a loss of power. After a crash, the store has
+   * the old or the new one.
+   */
+  save(text: string): Promise<void>;
+}
+
+export interface OpenedReplica {
+  readonly group: number;
+  readonly incarnation: number;
+  /** Whether the replica was one of the first voters of its group. */
+  readonly isFounder: boolean;
+  /** Whether the replica was opened before, so that its data must exist. */
+  readonly isOpened: boolean;
+}
+
+export interface NodeRecord {
+  readonly node: number;
+  /** 1 to 64 characters, drawn at random when the record is made. */
+  readonly nonce: string;
+  /** Undefined if the node belongs to no cluster yet. */
+  readonly cluster: { readonly clusterId: string; readonly incarnation: number } | undefined;
+  /** The founding state of the cluster, for a founder. */
+  readonly founding: DirectoryState | undefined;
+  readonly replicas: readonly OpenedReplica[];
+  /** The version of the directory that `replicas` reflects. Older versions are ignored. */
+  readonly version: number;
+  /** The last known addresses of other nodes. */
+  readonly addresses: Readonly<Record<string, string>>;
+  /** The starts of this node. Undefined if they are not counted, or an earlier version wrote the record. */
+  readonly starts?: Starts | undefined;
+  /** The last start that this node has seen of each other one. */
+  readonly seen?: Readonly<Record<string, SeenStart>> | undefined;
+}
+
+/** The record as text. The checksum covers everything before it. */
+type Written = Omit<NodeRecord, "founding"> & {
+  readonly format: number;
+  readonly founding?: Parameters<typeof fromJson>[1];
+  readonly checksum: number;
+};
+
+const FORMAT = 1;
+const encoder = new TextEncoder();
+
+export function encodeRecord({ founding, ...record }: NodeRecord): string {
+  const contents = {
+    format: FORMAT,
+    ...record,
+    ...(founding === undefined ? {} : { founding: toJson(StateSchema, fromState(founding)) }),
+  };
+  const checksum = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
+  return `${JSON.stringify({ ...contents, checksum }, undefined, 2)}\n`;
+}
+
+/** @throws ClusterError `KHONSU_IDENTITY_CORRUPT` */
+export function decodeRecord(text: string): NodeRecord {
+  try {
+    const { checksum, ...contents } = JSON.parse(text) as Written;
+    const expected = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
+    if (checksum !== expected) throw new Error("its checksum does not hold");
+    if (contents.format !== FORMAT) throw new Error(`its format is ${contents.format}`);
+    const { founding, node, nonce, cluster, replicas, version, addresses, starts, seen } = contents;
+    return {
+      node,
+      nonce,
+      cluster,
+      founding: founding === undefined ? undefined : toState(fromJson(StateSchema, founding)),
+      replicas,
+      version,
+      addresses,
+      starts,
+      seen,
+    };
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause);
+    throw new ClusterError("KHONSU_IDENTITY_CORRUPT", `Cannot read who this node is: ${why}`, { cause });
+  }
+}
+
+/** The record of a running node. Changes are saved one after another, in order. */
+export class NodeRecordKeeper {
+  readonly #store: RecordStore;
+  #record: NodeRecord;
+  #durable: NodeRecord;
+  #saving: Promise<void> = Promise.resolve();
+
+  private constructor(store: RecordStore, record: NodeRecord) {
+    this.#store = store;
+    this.#record = record;
+    this.#durable = record;
+  }
+
+  /**
+   * Reads the record, or makes a new one on an empty disk.
+   *
+   * @param drawNonce draws 1 to 64 characters that no disk has had
+   * @throws ClusterError `KHONSU_IDENTITY_CORRUPT`; `KHONSU_IDENTITY_MISMATCH` if the disk belongs to another
+   *   node
+   */
+  static async open(store: RecordStore, node: number, drawNonce: () => string): Promise<NodeRecordKeeper> {
+    const text = await store.load();
+    if (text !== undefined) {
+      const record = decodeRecord(text);
+      if (record.node === node) return new NodeRecordKeeper(store, record);
+      throw new ClusterError(
+        "KHONSU_IDENTITY_MISMATCH",
+        `Cannot start node ${node}: the disk belongs to node ${record.node}`,
+      );
+    }
+    const fresh = {
+      node,
+      nonce: drawNonce(),
+      cluster: undefined,
+      founding: undefined,
+      replicas: [],
+      version: 0,
+      addresses: {},
+    };
+    const keeper = new NodeRecordKeeper(store, fresh);
+    await keeper.change((record) => record);
+    return keeper;
+  }
+
+  get current(): NodeRecord {
+    return this.#record;
+  }
+
+  /** The record as a crash would leave it. Other nodes may be told of it. */
+  get durable(): NodeRecord {
+    return this.#durable;
+  }
+
+  /**
+   * Counts a start of this node, before it links with others.
+   *
+   * @param mark a random integer of 32 bits
+   * @param wallClock in milliseconds
+   */
+  countStart(mark: number, wallClock: number): Promise<void> {
+    return this.change((record) => ({ ...record, starts: startedAgain(record.starts, mark, wallClock) }));
+  }
+
+  /** Remembers the start that was seen of another node. */
+  remember(node: number, start: SeenStart): Promise<void> {
+    return this.change((record) => ({ ...record, seen: { ...record.seen, [node]: start } }));
+  }
+
+  /** Changes the record. Resolves once the change is durable. */
+  change(change: (record: NodeRecord) => NodeRecord): Promise<void> {
+    const record = change(this.#record);
+    this.#record = record;
+    this.#saving = this.#saving.catch(() => {}).then(() => this.#save(record));
+    return this.#saving;
+  }
+
+  /** Resolves once no change is being saved, whether or not the last ones could be. */
+  async settled(): Promise<void> {
+    await this.#saving.catch(() => {});
+  }
+
+  async #save(record: NodeRecord): Promise<void> {
+    await this.#store.save(encodeRecord(record));
+    this.#durable = record;
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Asks the nodes with replicas of a group for the group's state, and asks its leader to change its members.
+ * Nodes that do not answer are ignored.
+ */
+import type { AskNode } from "../directory.ts";
+import type { GroupChange, GroupView } from "../question.ts";
+import { type GroupRecord, replicasIn } from "../state.ts";
+
+/** A group as its leader describes it. */
+export interface Led {
+  readonly leader: number;
+  readonly view: GroupView;
+}
+
+export class GroupAccess {
+  readonly #ask: AskNode;
+
+  constructor(ask: AskNode) {
+    this.#ask = ask;
+  }
+
+  /**
+   * Asks for the leader of a group. Resolves with undefined if no node says that it leads. Of two that do,
+   * one is out of date.
+   */
+  async inspect(record: GroupRecord): Promise<Led | undefined> {
+    const nodes = replicasIn(record).map(({ node }) => node);
+    const views = await Promise.all(
+      nodes.map(async (node) => ({ leader: node, view: await this.view(node, record.group) })),
+    );
+    for (const { leader, view } of views) if (view?.isLeader) return { leader, view };
+    return undefined;
+  }
+
+  /**
+   * Asks a node about its replica of a group. Resolves with undefined if it has none or cannot be reached.
+   */
+  async view(node: number, group: number): Promise<GroupView | undefined> {
+    try {
+      const answer = await this.#ask(node, { kind: "inspect", group });
+      return answer.kind === "group" ? answer : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Resolves with whether the leader has made the change. If not, the change may still come, so the caller
+   * has to look again.
+   */
+  async change(group: number, leader: number, change: GroupChange): Promise<boolean> {
+    try {
+      return (await this.#ask(leader, { kind: "changeGroup", group, change })).kind === "groupChanged";
+    } catch {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Computes which nodes should have replicas, from the members and the present replicas. Shards are placed on
+ * the hash ring with bounded loads, starting from the present placement, so that few replicas move. The
+ * directory stays on the same few members as long as possible.
+ */
+import { HashRing, placeShards } from "@khonsu/hash-ring";
+import { shardsOf } from "../shift-changes.ts";
+import {
+  activeMembers,
+  afterMove,
+  DIRECTORY_GROUP,
+  type DirectoryState,
+  isSound,
+  type Member,
+} from "../state.ts";
+
+/** The number of replicas of the directory, as far as there are members. It survives the loss of two. */
+const DIRECTORY_REPLICAS = 5;
+
+/** The nodes that should have a replica, by group. For a shard, the first node should lead. */
+export function targetNodes(state: DirectoryState): ReadonlyMap<number, readonly number[]> {
+  const members = activeMembers(state);
+  const nodesOf = (group: number) => {
+    const record = state.groups.get(group);
+    const there = record === undefined ? [] : afterMove(record);
+    // A lost replica has no data to move.
+    return there.filter((replica) => isSound(state, replica)).map(({ node }) => node);
+  };
+  const ring = new HashRing(
+    members.map(({ node, weight, zone }) => ({ id: node, weight, ...(zone === undefined ? {} : { zone }) })),
+  );
+  const shards = shardsOf(state);
+  const placed = placeShards(ring, {
+    shardCount: shards.length,
+    replicas: Math.min(state.replicas, members.length),
+    previous: shards.map(nodesOf),
+  });
+  const targets = new Map<number, readonly number[]>(shards.map((shard, index) => [shard, placed[index]!]));
+  return targets.set(DIRECTORY_GROUP, directoryNodes(members, nodesOf(DIRECTORY_GROUP)));
+}
+
+/**
+ * The members that should keep the directory, an odd number. Members that keep it now come first, then
+ * members of zones that have none.
+ */
+export function directoryNodes(members: readonly Member[], before: readonly number[]): readonly number[] {
+  const active = members.filter(({ state }) => state === "active");
+  const count = Math.min(DIRECTORY_REPLICAS, active.length - ((active.length + 1) % 2));
+  const zoneOf = ({ zone, node }: Member) => (zone === undefined ? `node:${node}` : `zone:${zone}`);
+  const chosen = active.filter(({ node }) => before.includes(node)).slice(0, count);
+  while (chosen.length < count) {
+    const zones = new Set(chosen.map(zoneOf));
+    const others = active.filter((member) => !chosen.includes(member));
+    chosen.push(others.find((member) => !zones.has(zoneOf(member))) ?? others[0]!);
+  }
+  return chosen.map(({ node }) => node);
+}

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { WriteThrottle } from "./write-throttle.ts";
+
+const isMoving = (key: string) => key === "moves";
+
+/** A brake whose allowance is used up, with three commits of 1,000 bytes behind it. */
+function braking() {
+  const runtime = new ManualRuntime();
+  const brake = new WriteThrottle(runtime);
+  brake.copied(0, isMoving);
+  expect(brake.admit([{ key: "moves" }], 2 ** 20)).toBeUndefined();
+  const admitted: number[] = [];
+  for (const n of [1, 2, 3]) void brake.admit([{ key: "moves" }], 1000)!.then(() => admitted.push(n));
+  return { admitted, brake, runtime };
+}
+
+test("commits of moving keys get two thirds of what is copied, in order, and others do not wait", async () => {
+  const { admitted, brake, runtime } = braking();
+  expect(brake.admit([{ key: "stays" }], 2 ** 30)).toBeUndefined();
+  brake.copied(3000, isMoving);
+  await runtime.pass(100);
+  expect([admitted, brake.isCopierBehind]).toEqual([[1, 2], true]);
+});
+
+test("nobody waits for a copier that has stalled", async () => {
+  const { admitted, brake, runtime } = braking();
+  await runtime.pass(200);
+  expect(admitted).toEqual([1, 2, 3]);
+  for (const _ of admitted) expect(brake.admit([{ key: "moves" }], 2 ** 30)).toBeUndefined();
+});
+
+test("nobody waits longer than a second for a slow one", async () => {
+  const { admitted, brake, runtime } = braking();
+  for (let step = 0; step <= 10; step++) {
+    expect(admitted).toEqual([]);
+    brake.copied(0, isMoving);
+    await runtime.pass(100);
+  }
+  expect(admitted).toEqual([1, 2, 3]);
+});

@@ -1,0 +1,83 @@
+/**
+ * The versions that a shard has installed lately, in the order of their timestamps. A watch asks after each
+ * entry of the log what is new, and must not look at all keys for that.
+ */
+import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
+import type { ShardValue } from "./shard-value.ts";
+
+/** The timestamps of all commits after `since`, rising. */
+export interface RecentCommits {
+  readonly since: number;
+  readonly timestamps: Float64Array;
+}
+
+export class RecentChanges {
+  #versions: Version<ShardValue>[] = [];
+  /** The position of the first version that is not forgotten. */
+  #first = 0;
+  /** All versions above this are here. */
+  #since = 0;
+  /** All versions above `since` that have come from another shard. They are no news before `take`. */
+  #coming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
+
+  /** A late decision of two-phase commit has a lower timestamp than others, but seldom than many of them. */
+  add(version: Version<ShardValue>): void {
+    const versions = this.#versions;
+    let at = versions.length;
+    while (at > this.#first && versions[at - 1]!.timestamp > version.timestamp) at--;
+    if (at === versions.length) versions.push(version);
+    else versions.splice(at, 0, version);
+  }
+
+  /** Notes that no version above `since` has come from the other shard yet. Undefined: nothing is known. */
+  expect(since: CommitTimestamp | undefined): void {
+    this.#coming = since === undefined ? undefined : { since, versions: [] };
+  }
+
+  came(version: Version<ShardValue>): void {
+    this.#coming?.versions.push(version);
+  }
+
+  /** What has come is news from now on. @param clock at or above all of it */
+  take(clock: CommitTimestamp): void {
+    const { since = clock, versions = [] } = this.#coming ?? {};
+    this.#coming = undefined;
+    this.forget(since);
+    // Both lists are nearly in order, so that sorting them takes one pass.
+    const all = this.#versions.slice(this.#first).concat(versions);
+    this.#versions = all.sort((a, b) => a.timestamp - b.timestamp);
+    this.#first = 0;
+  }
+
+  /** The versions above `timestamp`; undefined if some of them are not here. */
+  after(timestamp: CommitTimestamp): readonly Version<ShardValue>[] | undefined {
+    return timestamp < this.#since ? undefined : this.#versions.slice(this.#position(timestamp));
+  }
+
+  commits(): RecentCommits {
+    const timestamps = new Float64Array(this.#versions.length - this.#first);
+    for (let i = 0; i < timestamps.length; i++) timestamps[i] = this.#versions[this.#first + i]!.timestamp;
+    return { since: this.#since, timestamps };
+  }
+
+  /** Forgets the versions up to `timestamp`, or notes that they never were here. */
+  forget(timestamp: CommitTimestamp): void {
+    this.#first = this.#position(timestamp);
+    if (timestamp > this.#since) this.#since = timestamp;
+    if (2 * this.#first < this.#versions.length) return;
+    this.#versions = this.#versions.slice(this.#first);
+    this.#first = 0;
+  }
+
+  /** The position of the first version above `timestamp`. */
+  #position(timestamp: CommitTimestamp): number {
+    let low = this.#first;
+    let high = this.#versions.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#versions[middle]!.timestamp > timestamp) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}

@@ -1,0 +1,89 @@
+/** What the leader knows about one other member, and what it has sent to that member. */
+
+import { patienceFor } from "../election/retry-pace.ts";
+import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
+import type { ReplicaId } from "../replica-id.ts";
+
+export class FollowerProgress {
+  readonly replica: ReplicaId;
+  /** Up to this slot the member has durably accepted the leader's entries. It only rises. */
+  match: Slot = NO_SLOT;
+  /** The first slot not sent yet. */
+  next: Slot;
+  /** The decided index that the leader told the member last. */
+  told: Slot = NO_SLOT;
+  private toldAt = 0;
+  /** The decided index that the member reported last. */
+  decided: Slot = NO_SLOT;
+  /**
+   * The slot in the member's last answer. It is below `match` after a late answer, or if an entry turned out
+   * to be damaged.
+   */
+  private answered: Slot = NO_SLOT;
+  private progressAt: number;
+  private heardAt: number;
+  private readonly patience: number;
+
+  /** @param patience after this many ticks of silence the leader sends the member no more entries. */
+  constructor(replica: ReplicaId, next: Slot, now: number, patience: number) {
+    this.replica = replica;
+    this.next = next;
+    this.progressAt = now;
+    this.heardAt = now;
+    this.patience = patience;
+  }
+
+  heard(now: number): void {
+    this.heardAt = now;
+  }
+
+  isResponsive(now: number): boolean {
+    return now - this.heardAt <= this.patience;
+  }
+
+  sent(next: Slot, decided: Slot, now: number): void {
+    if (this.answered >= this.next - 1) this.progressAt = now;
+    this.next = next;
+    this.wasTold(decided, now);
+  }
+
+  wasTold(decided: Slot, now: number): void {
+    this.told = decided;
+    this.toldAt = now;
+  }
+
+  /** Whether the member has not confirmed the decided index for `retryTicks`. */
+  isUnsure(now: number, retryTicks: number, decided: Slot): boolean {
+    return this.decided < decided && now - this.toldAt >= retryTicks;
+  }
+
+  onAccepted(through: Slot, decided: Slot, now: number): void {
+    if (decided > this.decided) this.decided = decided;
+    if (through > this.answered) this.progressAt = now;
+    this.answered = through;
+    if (through > this.match) this.match = through;
+    if (through >= this.next) this.next = slotAfter(through);
+    this.heardAt = now;
+  }
+
+  /**
+   * Goes back to the first unconfirmed slot if the member has made no progress for `retryTicks`, and longer
+   * after large commands.
+   *
+   * @param bytesOf the size of the commands in some slots
+   */
+  retry(
+    now: number,
+    retryTicks: number,
+    last: Slot,
+    decided: Slot,
+    bytesOf: (first: Slot, end: Slot) => number,
+  ): void {
+    const confirmed = Math.max(this.answered, decided) as Slot;
+    const silence = now - this.progressAt;
+    if (confirmed >= last || silence < retryTicks) return;
+    if (silence < patienceFor(bytesOf(slotAfter(confirmed), this.next), retryTicks)) return;
+    this.progressAt = now;
+    this.next = slotAfter(confirmed);
+  }
+}

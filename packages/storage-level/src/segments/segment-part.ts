@@ -1,0 +1,51 @@
+/** Encodes chunks of rows for segments and for the records of tables. */
+import type { EncodedBatch } from "@khonsu/core/values";
+import type { RecordBatch, Schema } from "apache-arrow";
+import { encodeBatch, encodeStream, hasDictionary } from "../arrow-messages.ts";
+import { SEGMENT_KIND } from "../record.ts";
+import { SEALED_BYTES } from "./merge-policy.ts";
+
+/** The encoded chunks of one record. */
+export interface Part {
+  readonly kind: number;
+  readonly schema: Schema;
+  readonly pieces: readonly Uint8Array[];
+  readonly batches: number;
+  readonly rows: number;
+  readonly bytes: number;
+}
+
+/** Encodes `chunks` into segments. A segment takes chunks until it is large enough to be sealed. */
+export function packed(chunks: readonly RecordBatch[]): Part[] {
+  const { schema } = chunks[0]!;
+  const kind = hasDictionary(schema) ? SEGMENT_KIND.streams : SEGMENT_KIND.messages;
+  const encode = kind === SEGMENT_KIND.streams ? encodeStream : encodeBatch;
+  if (chunks.length > 1) return packedTogether(kind, schema, chunks, encode);
+  const { pieces, bytes } = encode(chunks[0]!);
+  return [{ kind, schema, pieces, batches: 1, rows: chunks[0]!.numRows, bytes }];
+}
+
+function packedTogether(
+  kind: number,
+  schema: Schema,
+  chunks: readonly RecordBatch[],
+  encode: (chunk: RecordBatch) => EncodedBatch,
+): Part[] {
+  const parts: Part[] = [];
+  let pieces: Uint8Array[] = [];
+  let batches = 0;
+  let rows = 0;
+  let bytes = 0;
+  for (const [index, chunk] of chunks.entries()) {
+    const encoded = encode(chunk);
+    pieces.push(...encoded.pieces);
+    batches++;
+    rows += chunk.numRows;
+    bytes += encoded.bytes;
+    if (bytes < SEALED_BYTES && index + 1 < chunks.length) continue;
+    parts.push({ kind, schema, pieces, batches, rows, bytes });
+    pieces = [];
+    batches = rows = bytes = 0;
+  }
+  return parts;
+}

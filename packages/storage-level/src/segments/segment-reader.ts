@@ -1,0 +1,125 @@
+/**
+ * Decodes segment records. It checks the checksum again, because the disk may have changed since the check at
+ * open.
+ */
+import type { TableRow } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { decodeBatches, decodeSingleBatches, decodeStreams } from "../arrow-messages.ts";
+import { corrupt, quoted } from "../failures.ts";
+import {
+  decodeMissing,
+  decodeSegmentHeader,
+  SEGMENT_HEADER_BYTES,
+  SEGMENT_KIND,
+  type SegmentHeader,
+  unseal,
+} from "../record.ts";
+import type { SchemaTable } from "../schema-table.ts";
+
+/** A segment with its rows. */
+export interface DecodedSegment {
+  readonly header: SegmentHeader;
+  readonly batches: RecordBatch[];
+}
+
+/** The batches in the record of segment `number` of `key`. They are views of `value`. */
+export function decodeSegment(
+  key: string,
+  number: number,
+  recordKey: Uint8Array,
+  value: Uint8Array,
+  schemas: SchemaTable,
+): DecodedSegment {
+  const place = `segment ${number} of key ${quoted(key)}`;
+  const header = headerOf(place, recordKey, value);
+  return decoded(place, () => {
+    return { header, batches: decodeContent(header, value.subarray(SEGMENT_HEADER_BYTES), schemas) };
+  });
+}
+
+/** A chunk of a table with its rows. */
+export interface DecodedChunk {
+  readonly header: SegmentHeader;
+  readonly rows: RecordBatch;
+  readonly missing: readonly number[];
+}
+
+/** The rows in the record of chunk `number` of the table at `key`. They are views of `value`. */
+export function decodeChunk(
+  key: string,
+  number: number,
+  recordKey: Uint8Array,
+  value: Uint8Array,
+  schemas: SchemaTable,
+): DecodedChunk {
+  const place = `chunk ${number} of table ${quoted(key)}`;
+  const header = headerOf(place, recordKey, value);
+  return decoded(place, () => {
+    const { missing, rest } = decodeMissing(value.subarray(SEGMENT_HEADER_BYTES));
+    const [rows] = decodeContent(header, rest, schemas);
+    return { header, rows: rows!, missing };
+  });
+}
+
+/** The record of a row as it stands in the database. */
+export interface RowRecord {
+  readonly place: number;
+  readonly recordKey: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** Decodes records of rows of one table, which may be many. */
+export function decodeRows(
+  key: string,
+  records: readonly RowRecord[],
+  schemas: SchemaTable,
+): { readonly rows: TableRow[]; readonly timestamp: number } {
+  const rows: TableRow[] = [];
+  /** Rows under one schema, which are decoded together: to open a reader costs more than a row. */
+  const together = new Map<number, { readonly places: number[]; readonly contents: Uint8Array[] }>();
+  let timestamp = 0;
+  for (const { place, recordKey, value } of records) {
+    const name = `row ${place} of table ${quoted(key)}`;
+    const header = headerOf(name, recordKey, value);
+    const content = value.subarray(SEGMENT_HEADER_BYTES);
+    timestamp = Math.max(timestamp, header.timestamp);
+    if (header.kind === SEGMENT_KIND.none) {
+      rows.push({ place, row: undefined });
+    } else if (header.kind === SEGMENT_KIND.streams) {
+      rows.push({ place, row: decoded(name, () => decodeContent(header, content, schemas)[0]) });
+    } else {
+      const known = together.get(header.schema) ?? { places: [], contents: [] };
+      together.set(header.schema, known);
+      known.places.push(place);
+      known.contents.push(content);
+    }
+  }
+  for (const [schema, { places, contents }] of together) {
+    const batches = decoded(`rows of table ${quoted(key)}`, () =>
+      decodeSingleBatches(schemas.message(schema)!, contents),
+    );
+    for (const [i, place] of places.entries()) rows.push({ place, row: batches[i] });
+  }
+  return { rows, timestamp };
+}
+
+function headerOf(place: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
+  const header = unseal(recordKey, value) === undefined ? undefined : decodeSegmentHeader(value);
+  if (header === undefined) throw corrupt(`the checksum of ${place} does not hold`);
+  return header;
+}
+
+function decoded<T>(place: string, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    throw corrupt(`${place} does not hold what its header says`, error);
+  }
+}
+
+function decodeContent(header: SegmentHeader, content: Uint8Array, schemas: SchemaTable): RecordBatch[] {
+  if (header.kind === SEGMENT_KIND.streams) return decodeStreams(content, header.batches);
+  const schema = schemas.message(header.schema);
+  if (schema === undefined) throw new RangeError(`schema ${header.schema} is missing`);
+  return decodeBatches(schema, content, header.batches);
+}

@@ -1,0 +1,249 @@
+/**
+ * CL-5: answers the questions of clients, with limits for one client and for all together. Questions that
+ * wait for a change have limits of their own, because they take long and cost little.
+ */
+import {
+  ClusterError,
+  type CommitCoordinator,
+  type CoordinatorRequest,
+  decodeCoordinatorRequest,
+  decodeShardRequest,
+  encodeCommitResult,
+  encodeShardAnswer,
+  type ShardAccess,
+  type ShardRequest,
+} from "@khonsu/cluster";
+import { TransportError } from "../../errors.ts";
+import type { HeldAnswers } from "../../wire/held-answers.ts";
+import { toFailure } from "../failure.ts";
+import { PART_BYTES } from "../protocol.ts";
+import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
+import { assertMayWrite, type Principal } from "./principal.ts";
+import type { RequestValidator } from "./request-validator.ts";
+
+export interface DeskLimits {
+  /** The most questions of one client at a time. Further ones get `KHONSU_OVERLOADED`. Default 1,024. */
+  readonly questionsMax: number;
+  /** The most questions of one client that wait for a change. Default 4,096. */
+  readonly waitsMax: number;
+  /**
+   * The most questions of all clients at a time, including those of clients that have gone. Default 16,384.
+   */
+  readonly questionsTotalMax: number;
+  /** The same for questions that wait for a change. Default 65,536. */
+  readonly waitsTotalMax: number;
+  /** The total size of the questions of all clients at a time, in bytes. Default 256 MiB. */
+  readonly questionBytesTotalMax: number;
+}
+
+export const DEFAULT_DESK_LIMITS: DeskLimits = Object.freeze({
+  questionsMax: 1024,
+  waitsMax: 4096,
+  questionsTotalMax: 16_384,
+  waitsTotalMax: 65_536,
+  questionBytesTotalMax: 256 * 1024 * 1024,
+});
+
+export interface DeskOptions {
+  readonly shards: ShardAccess;
+  readonly coordinator: CommitCoordinator;
+  readonly gate: RequestValidator;
+  readonly limits: DeskLimits;
+  /** Holds large answers for which a client has no room. */
+  readonly held: HeldAnswers;
+  /** Answers up to this size are sent even without room, which ends the client's stream. */
+  readonly smallBytes: number;
+  /** Receives errors without a code. */
+  readonly onFailure: (what: string, error: unknown) => void;
+}
+
+/** The longest time that a question may give a replica, in milliseconds. */
+const PATIENCE_MAX_MS = 15_000;
+/** The assumed size of a failure, in bytes. */
+const FAILURE_BYTES = 256;
+
+type Count = { questions: number; waits: number };
+type Account = Count & { readonly room: () => number; readonly principal: (() => Principal) | undefined };
+
+/** Receives a reply, or one part of an answer. `isLast` is true once for each question. */
+export type OnReply = (reply: ReplyItem, bytes: number, isLast: boolean) => void;
+
+export class RequestDispatcher {
+  readonly limits: DeskLimits;
+  readonly #options: DeskOptions;
+  readonly #total: Count = { questions: 0, waits: 0 };
+  #bytes = 0;
+
+  constructor(options: DeskOptions) {
+    this.#options = options;
+    this.limits = options.limits;
+  }
+
+  /** The open questions of all clients. */
+  get underWay(): Readonly<Count> {
+    return this.#total;
+  }
+
+  /**
+   * Opens the account of one client.
+   *
+   * @param room the size of the answers that can wait for the client, at the moment
+   * @param principal the owner of the client's token, at the moment. Default: the client may write
+   */
+  seat(room: () => number, principal?: () => Principal): Seat {
+    return new Seat(this, { questions: 0, waits: 0, room, principal });
+  }
+
+  /** @internal Never throws. */
+  answer(question: ReceivedQuestion, mine: Account, onReply: OnReply): void {
+    const { body, shard } = question;
+    try {
+      if (body === undefined)
+        throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot answer: the question is empty");
+      const piece = this.#options.held.pieceFor(body, mine.room());
+      if (piece !== undefined) reply(question.number, piece, onReply);
+      else if (shard === undefined) this.#coordinate(question, body, mine, onReply);
+      else this.#askShard(question, shard, body, mine, onReply);
+    } catch (error) {
+      this.#refuse(question, error, onReply);
+    }
+  }
+
+  #coordinate(question: ReceivedQuestion, body: Uint8Array, mine: Account, onReply: OnReply): void {
+    const { coordinator, gate } = this.#options;
+    const asked = decodeCoordinatorRequest(body);
+    gate.checkCoordinatorRequest(asked);
+    if (mine.principal !== undefined && isWrite(asked)) assertMayWrite(mine.principal());
+    this.#enter("questions", body.length, mine);
+    const ask = () =>
+      asked.kind === "commit"
+        ? coordinator.commit(asked.id, asked.requests)
+        : coordinator.recover(asked.id, asked.participants);
+    this.#follow(ask, encodeCommitResult, "questions", question, mine, onReply);
+  }
+
+  #askShard(
+    question: ReceivedQuestion,
+    shard: number,
+    body: Uint8Array,
+    mine: Account,
+    onReply: OnReply,
+  ): void {
+    const { gate, shards } = this.#options;
+    const asked = decodeShardRequest(body);
+    gate.checkShardRequest(shard, asked);
+    if (mine.principal !== undefined && asked.kind === "upload") assertMayWrite(mine.principal());
+    const kind = isWait(asked) ? "waits" : "questions";
+    this.#enter(kind, body.length, mine);
+    const { patienceMs } = question;
+    const patience = patienceMs === 0 ? undefined : Math.min(patienceMs, PATIENCE_MAX_MS);
+    const ask = () => shards.ask(shard, asked, patience);
+    this.#follow(ask, encodeShardAnswer, kind, question, mine, onReply);
+  }
+
+  /** Carries out a question, replies with the result, and frees its place. */
+  #follow<T>(
+    ask: () => Promise<T>,
+    encode: (result: T) => Uint8Array,
+    kind: keyof Count,
+    question: ReceivedQuestion,
+    mine: Account,
+    onReply: OnReply,
+  ): void {
+    const onError = (error: unknown) => {
+      this.#leave(kind, question, mine);
+      this.#refuse(question, error, onReply);
+    };
+    const onResult = (result: T) => {
+      let bytes: Uint8Array;
+      try {
+        bytes = encode(result);
+        const { held, smallBytes } = this.#options;
+        if (bytes.length > smallBytes && bytes.length > mine.room()) bytes = held.hold(bytes, mine);
+      } catch (error) {
+        return onError(error);
+      }
+      this.#leave(kind, question, mine);
+      reply(question.number, bytes, onReply);
+    };
+    try {
+      void ask().then(onResult, onError);
+    } catch (error) {
+      onError(error);
+    }
+  }
+
+  /** @internal Frees what is held for a client. */
+  leave(mine: Account): void {
+    this.#options.held.forget(mine);
+  }
+
+  #refuse({ number }: ReceivedQuestion, error: unknown, onReply: OnReply): void {
+    const failure = toFailure(error, (what) => this.#options.onFailure("a question of a client", what));
+    onReply({ kind: "failure", number, failure }, FAILURE_BYTES, true);
+  }
+
+  #enter(kind: keyof Count, bytes: number, mine: Count): void {
+    const { limits } = this;
+    const total = kind === "questions" ? limits.questionsTotalMax : limits.waitsTotalMax;
+    const own = kind === "questions" ? limits.questionsMax : limits.waitsMax;
+    if (mine[kind] >= own) throw overloaded(`${own} ${kind} of this client are under way`);
+    if (this.#total[kind] >= total) throw overloaded(`${total} ${kind} of clients are under way`);
+    // A question that is alone is accepted at any size below the limit for a single one.
+    if (this.#bytes > 0 && this.#bytes + bytes > limits.questionBytesTotalMax) {
+      throw overloaded(`questions of clients with ${this.#bytes} bytes are under way`);
+    }
+    mine[kind]++;
+    this.#total[kind]++;
+    this.#bytes += bytes;
+  }
+
+  #leave(kind: keyof Count, { body }: ReceivedQuestion, mine: Count): void {
+    mine[kind]--;
+    this.#total[kind]--;
+    this.#bytes -= body?.length ?? 0;
+  }
+}
+
+/** The open questions of one client. */
+export class Seat {
+  readonly #desk: RequestDispatcher;
+  readonly #mine: Account;
+
+  constructor(desk: RequestDispatcher, account: Account) {
+    this.#desk = desk;
+    this.#mine = account;
+  }
+
+  answer(question: ReceivedQuestion, onReply: OnReply): void {
+    this.#desk.answer(question, this.#mine, onReply);
+  }
+
+  /** The client has gone. */
+  leave(): void {
+    this.#desk.leave(this.#mine);
+  }
+}
+
+/** Sends an answer, in parts if it is too large for one frame. */
+function reply(number: number, bytes: Uint8Array, onReply: OnReply): void {
+  let at = 0;
+  for (; bytes.length - at > PART_BYTES; at += PART_BYTES) {
+    onReply({ kind: "part", number, body: bytes.subarray(at, at + PART_BYTES) }, PART_BYTES, false);
+  }
+  const last = at === 0 ? bytes : bytes.subarray(at);
+  onReply({ kind: "answer", number, body: last }, last.length, true);
+}
+
+/** A recovery counts as a write, because it aborts a transaction that is not decided yet. */
+function isWrite(request: CoordinatorRequest): boolean {
+  return request.kind === "recover" || [...request.requests.values()].some(({ writes }) => writes.length > 0);
+}
+
+function isWait({ kind }: ShardRequest): boolean {
+  return kind === "changes" || kind === "awaitChange";
+}
+
+function overloaded(why: string): TransportError {
+  return new TransportError("KHONSU_OVERLOADED", `Cannot answer: ${why}`);
+}

@@ -1,0 +1,203 @@
+/**
+ * CL-3: checks the questions of clients before anything is done. A question must name existing shards and
+ * keys that belong there, and must not be one that only nodes may ask. The log accepts whatever a leader
+ * proposes, so a faulty or hostile client has to be stopped here. The leaders of shards check timestamps,
+ * because they know the clocks.
+ */
+import {
+  ClusterError,
+  type CoordinatorRequest,
+  type KeyPlacement,
+  SHARDS_MAX,
+  type ShardRequest,
+  type ShardTransaction,
+  TURN_KEYS_MAX,
+} from "@khonsu/cluster";
+import type { KeyRange } from "@khonsu/core/isolation";
+
+/** The limits of one question. */
+export interface QuestionLimits {
+  /** The most keys of a read. Default 1,024. */
+  readonly readKeysMax: number;
+  /** The most ranges of a read. Each gets up to `pageKeysMax` keys and `pageBytesMax` bytes. Default 16. */
+  readonly readRangesMax: number;
+  /** The most keys of a page. Default 4,096. */
+  readonly pageKeysMax: number;
+  /** The most bytes of a page. Default 4 MiB. */
+  readonly pageBytesMax: number;
+  /** The most reads and writes of a transaction in one shard. Default 65,536. */
+  readonly transactionKeysMax: number;
+  /** The most ranges of a transaction in one shard. Default 4,096. */
+  readonly transactionRangesMax: number;
+}
+
+export const DEFAULT_QUESTION_LIMITS: QuestionLimits = Object.freeze({
+  readKeysMax: 1024,
+  readRangesMax: 16,
+  pageKeysMax: 4096,
+  pageBytesMax: 4 * 1024 * 1024,
+  transactionKeysMax: 65_536,
+  transactionRangesMax: 4096,
+});
+
+/** The properties that are equal in all parts of a transaction. */
+const SHARED = ["isolation", "snapshot", "proposed", "observed"] as const;
+
+type Keys = readonly (string | { readonly key: string })[];
+
+export class RequestValidator {
+  readonly #placement: KeyPlacement;
+  readonly #limits: QuestionLimits;
+
+  constructor(placement: KeyPlacement, limits: QuestionLimits) {
+    this.#placement = placement;
+    this.#limits = limits;
+  }
+
+  /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
+  checkShardRequest(shard: number, asked: ShardRequest): void {
+    this.#checkShard(shard, editionIn(asked));
+    switch (asked.kind) {
+      case "commit":
+        if (asked.request.kind !== "inquire")
+          refuse(`a client does not ${asked.request.kind}: coordinators do`);
+        this.#checkShard(asked.request.id.home);
+        return;
+      case "read":
+        this.#checkRead(shard, asked.request, asked.edition);
+        return;
+      case "identities":
+        atMost("keys", asked.keys.length, this.#limits.readKeysMax);
+        this.#checkKeys(shard, asked.edition, [asked.keys], []);
+        return;
+      case "reach":
+        atMost("shards", asked.cut.length, SHARDS_MAX);
+        return;
+      case "turn":
+        // A turn names keys of any shard, and reads none of them.
+        atMost("keys", asked.request.written.length + asked.request.read.length, TURN_KEYS_MAX);
+        return;
+      case "upload":
+        // Pieces name no keys. The commit that refers to them does.
+        return;
+      case "changes":
+        this.#checkKeys(shard, asked.edition, [], [asked.range]);
+        return;
+      case "validate":
+      case "awaitChange": {
+        const { reads, ranges, rows = [], edition } = asked.validation;
+        this.#checkSize(reads.length + rowCount(rows), ranges.length);
+        this.#checkKeys(shard, edition, [reads, rows], ranges);
+        return;
+      }
+      case "rules":
+        if (asked.isOfNode) refuse("only nodes ask each other which rules they know");
+        if (asked.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
+        return;
+      case "shift":
+        refuse("only nodes take steps of a shift");
+    }
+  }
+
+  /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
+  checkCoordinatorRequest(asked: CoordinatorRequest): void {
+    if (asked.kind === "recover") {
+      for (const shard of [asked.id.home, ...asked.participants]) this.#checkShard(shard);
+      return;
+    }
+    const home = asked.requests.get(asked.id.home);
+    this.#checkShard(asked.id.home, home?.edition);
+    asked.requests.forEach((request, shard) => {
+      this.#checkShard(shard, request.edition);
+      this.#checkPart(shard, request);
+      if (request === home) return;
+      for (const field of SHARED) {
+        if (request[field] !== home?.[field]) refuse(`the parts of a transaction differ in ${field}`);
+      }
+    });
+  }
+
+  #checkPart(shard: number, request: ShardTransaction): void {
+    const { reads, ranges, rows = [], writes, readBack, edition } = request;
+    this.#checkSize(reads.length + writes.length + rowCount(rows), ranges.length);
+    this.#checkKeys(shard, edition, [reads, rows, writes], ranges);
+    if (readBack.length === 0) return;
+    const written = new Set(writes.map(({ key }) => key));
+    if (!readBack.every((key) => written.has(key))) refuse("a key was read back and not written");
+  }
+
+  #checkRead(
+    shard: number,
+    { keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
+    edition: number | undefined,
+  ): void {
+    const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
+    atMost("keys", keys.length + rowCount(rows), readKeysMax);
+    atMost("ranges", ranges.length, readRangesMax);
+    // Each repetition would be another copy of the value in the answer.
+    if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
+    this.#checkKeys(
+      shard,
+      edition,
+      [keys, rows],
+      ranges.map(({ range }) => range),
+    );
+    for (const { limit, bytesMax } of ranges) {
+      atMost("keys of a page", limit, pageKeysMax);
+      atMost("bytes of a page", bytesMax, pageBytesMax);
+    }
+  }
+
+  #checkSize(keys: number, ranges: number): void {
+    atMost("keys", keys, this.#limits.transactionKeysMax);
+    atMost("ranges", ranges, this.#limits.transactionRangesMax);
+  }
+
+  /** A client may hear of a shift, and of a new shard, before this node does. It then asks again. */
+  #checkShard(shard: number, edition = 0): void {
+    if (edition > 0 && edition > (this.#placement.keys?.editionOf(shard) ?? 0)) {
+      const message = `This node does not know yet which keys shard ${shard} has now`;
+      throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
+    }
+    const { shardCount } = this.#placement;
+    if (shard >= shardCount) refuse(`there is no shard ${shard}, they are 0 to ${shardCount - 1}`);
+  }
+
+  /**
+   * Checks that the shard has the keys by the client's map. The shard itself refuses every question that goes
+   * by an older map than its own (SH-1), so there is nothing to check then.
+   */
+  #checkKeys(shard: number, edition = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
+    if (edition < (this.#placement.keys?.editionOf(shard) ?? 0)) return;
+    for (const keys of lists) {
+      for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
+    }
+    for (const range of ranges) this.#checkRange(shard, range);
+  }
+
+  #checkKey(shard: number, key: string): void {
+    const home = this.#placement.shardOf(key);
+    if (home !== shard) refuse(`${JSON.stringify(key)} belongs to shard ${home}, not to ${shard}`);
+  }
+
+  #checkRange(shard: number, range: KeyRange): void {
+    if (!this.#placement.shardsOf(range).includes(shard)) refuse(`shard ${shard} has no keys of a range`);
+  }
+}
+
+function editionIn(asked: ShardRequest): number | undefined {
+  if ("validation" in asked) return asked.validation.edition;
+  return "edition" in asked ? asked.edition : undefined;
+}
+
+function rowCount(reads: readonly { readonly rows: readonly unknown[] }[]): number {
+  return reads.reduce((sum, { rows }) => sum + rows.length, 0);
+}
+
+function atMost(what: string, count: number, most: number): void {
+  if (count > most) refuse(`it has ${count} ${what}, at most ${most} are allowed`);
+}
+
+function refuse(why: string): never {
+  throw new ClusterError("KHONSU_REQUEST_MALFORMED", `Cannot ask: ${why}`);
+}
