@@ -1,4 +1,3 @@
-"use client";
 /** The hook that renders the results of a live query. */
 import type { LiveStore } from "@khonsu/core";
 import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
