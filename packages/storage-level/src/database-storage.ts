@@ -50,11 +50,11 @@ export class DatabaseStorage implements Storage {
     this.#space = space;
   }
 
-  /**
-   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
-   * encodings do not matter. The storage closes the database.
-   */
-  static async over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<DatabaseStorage> {
+  /** Checks the database, and makes an instance of the class on which it is called. */
+  protected static async create(
+    level: LevelDatabase,
+    options: OpenedStorageOptions,
+  ): Promise<DatabaseStorage> {
     const database = withBinaryEncodings(level);
     const sync = options.sync ?? true;
     try {

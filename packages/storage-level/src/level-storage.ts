@@ -6,7 +6,7 @@ import { DatabaseStorage } from "./database-storage.ts";
 import { waitAborted } from "./failures.ts";
 import { FreeSpace } from "./free-space.ts";
 import { openDatabase } from "./open-database.ts";
-import { type LevelStorageOptions, settingsOf } from "./options.ts";
+import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "./options.ts";
 
 /** LevelDB cannot wait for its lock, so `open` tries again after this time, in milliseconds. */
 const LOCK_POLL_MS = 100;
@@ -27,6 +27,14 @@ export class LevelStorage extends DatabaseStorage {
     const settings = settingsOf(options);
     const space = new FreeSpace(settings.location, { reserveBytes: settings.reserveBytes });
     return LevelStorage.over(await openWhenFree(settings), { ...settings, space });
+  }
+
+  /**
+   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * encodings do not matter. The storage closes the database.
+   */
+  static over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {
+    return LevelStorage.create(level, options);
   }
 }
 

@@ -1,6 +1,7 @@
 /** `LevelStorage` in browsers: the same records as in Node, in IndexedDB and without a journal. */
+import type { LevelDatabase } from "../database.ts";
 import { DatabaseStorage } from "../database-storage.ts";
-import { type LevelStorageOptions, settingsOf } from "../options.ts";
+import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "../options.ts";
 import { openIndexedDb } from "./indexed-db.ts";
 import { Quota } from "./quota.ts";
 import { acquireLock } from "./web-lock.ts";
@@ -21,5 +22,13 @@ export class LevelStorage extends DatabaseStorage {
     const space = new Quota(location, reserveBytes);
     await space.measure();
     return LevelStorage.over(database, { ...settings, space });
+  }
+
+  /**
+   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * encodings do not matter. The storage closes the database.
+   */
+  static over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {
+    return LevelStorage.create(level, options);
   }
 }
