@@ -151,10 +151,7 @@ export const threadsMutants: MutantSuite = {
       "-c",
       // The quick files come first.
       ["races limits replicas", "histories threads.test transaction-suite"]
-        .map(
-          (files) =>
-            `node_modules/.bin/vitest run --root packages/threads --bail=1 --testTimeout=60000 ${files}`,
-        )
+        .map((files) => `node_modules/.bin/vitest run --root packages/threads --bail=1 ${files}`)
         .join(" && "),
     ],
     minutesMax: 5,

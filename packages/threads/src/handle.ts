@@ -37,7 +37,9 @@ export interface SharedHandle {
   readonly format: typeof FORMAT;
   readonly id: string;
   readonly buffer: SharedArrayBuffer;
+  /** @internal */
   readonly layout: Layout;
+  /** @internal */
   readonly defaults: Pick<OpenOptions, Inherited>;
   readonly storage: { readonly takesDefinitions: boolean } | undefined;
 }

@@ -69,13 +69,15 @@ test("a thread that dies at any step of a commit leaves all or nothing, and bloc
   for (let step = 0, hasDied = true; hasDied; step++) {
     // Each thread takes the number and the entry space of the one that died.
     await using thread = await Thread.joining(db.handle);
+    // The first commit of a member starts a segment, which has steps of its own.
+    await thread.run("write", "first", step, 1);
     const woken = db.transact((tx) => check(tx, numberAt(tx, "small") === step));
     hasDied = await thread.run("commitAndDie", step, step).then(
       () => false,
       (error) => error instanceof ThreadDied,
     );
     await thread.terminate();
-    // Reading would replay the log, so only the poll can find a commit whose notification is missing.
+    // The parked transaction must find the commit before a read here replays the log.
     const wasWoken = await Promise.race([woken.then(() => true), sleep(300, false)]);
     const [small, large] = await db.transact((tx) => [numberAt(tx, "small"), numberAt(tx, "large")]);
     expect(large).toBe(small);

@@ -1,5 +1,6 @@
 /** Races at the commit point, made certain by running another member between two steps of a commit. */
-import type { Transaction } from "@khonsu/core";
+import { setTimeout as sleep } from "node:timers/promises";
+import { check, type Transaction } from "@khonsu/core";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
 import { Control, Field, SharedMemory, Status } from "../src/log/shared-memory.ts";
@@ -153,6 +154,16 @@ test("begin returns although another member appends as fast as this one replays"
     Atomics.store = store;
   }
   expect(appended).toBeLessThan(1000);
+});
+
+test("a parked transaction finds a commit whose notification never comes", async () => {
+  const woken = one.transact((tx) => check(tx, tx.has("key")), { timeout: 10_000 });
+  await sleep(20);
+  const { notify } = Atomics;
+  Atomics.notify = () => 0;
+  void commitNow(other, (tx) => tx.write("key", filled(1)));
+  Atomics.notify = notify;
+  await woken;
 });
 
 test("a member that joins during a swap gets the attachments of that commit", async () => {

@@ -27,6 +27,9 @@ interface Manifest {
 /** Users meet the store first, and then what it grows into. */
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
+/** These entry points only connect the packages of this project. */
+const INTERNAL = ["@khonsu/core/replication"];
+
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   const folders = ["packages", "apps"].flatMap((group) =>
     readdirSync(join(root, group), { withFileTypes: true })
@@ -41,6 +44,7 @@ export function publishedPackages(root: string): readonly PublishedPackage[] {
       const entryPoints = Object.entries(exports)
         .map(([path, file]) => [path, typeof file === "string" ? file : file.default] as const)
         .filter(([, file]) => file.endsWith(".ts"))
+        .filter(([path]) => !INTERNAL.includes(`${name}${path.slice(1)}`))
         .map(([path, file]) => ({ name: `${name}${path.slice(1)}`, file: resolve(folder, file) }));
       return [{ name, description, entryPoints }];
     })

@@ -56,7 +56,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3, coreGoals),
   rows: suite(rows, 4, 1, rowsGoals),
   live: suite(live, 1.5, 0.7, liveGoals),
-  threads: suite(threads, 9, 2, threadsGoals),
+  threads: suite(threads, 4, 2, threadsGoals),
   growth: suite(growth, 3, 0.3, growthGoals),
   memory: suite(memoryOverCommits, 1, 0.1),
   durable: suite(durable, 1, 0.4, durableGoals),
