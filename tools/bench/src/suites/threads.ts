@@ -108,7 +108,7 @@ export async function memoryInThreads(mebibytes: number): Promise<Detail> {
 }
 
 export async function threads({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  const plan = { rows: 100_000, rounds: quick ? 3 : 5, milliseconds: quick ? 400 : 500 };
+  const plan = { rows: 100_000, rounds: quick ? 3 : 5, milliseconds: quick ? 300 : 500 };
   const numbers = await measureThreads({ ...plan, hasText: false });
   const text = await measureThreads({ ...plan, hasText: true });
   const alone = rowsCases([1_000, 100_000, 1_000_000], quick ? 0.2 : 1).filter(({ name }) =>
