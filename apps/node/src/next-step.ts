@@ -12,6 +12,6 @@ export const NEXT_STEPS: Readonly<Record<string, string>> = {
   KHONSU_SCHEMA_MISMATCH: "Give the types of the key's columns with --schema, or write to another key",
   KHONSU_STORAGE_LOCKED: "Stop the process that has the store open, or wait until it ends",
   KHONSU_UNAUTHENTICATED: "Give a valid token with --token-file or KHONSU_TOKEN",
-  KHONSU_VERSION_MISMATCH: "Look at the key with get, and its version with scan --keys, then decide anew",
+  KHONSU_VERSION_MISMATCH: "Look at the key with get, and its version with scan --keys, then decide again",
   KHONSU_WATCH_TOO_OLD: "Begin later, or without --from-timestamp",
 };

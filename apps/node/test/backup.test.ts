@@ -88,7 +88,7 @@ test("a backup that is cut short or damaged anywhere is refused before anything 
   expect(await contents(target)).toEqual([]);
 });
 
-test("a restore that was interrupted goes on, and keys that are there are left alone unless they are to be replaced", async () => {
+test("a restore that was interrupted continues, and keys that are there are left alone unless they are to be replaced", async () => {
   const db = await storeOf(150);
   await backUp(clientOf(db), place("a.khonsu"), quiet);
   const target = await Khonsu.open();

@@ -116,7 +116,7 @@ test("a write and an ingest may exceed a message, and only an ingest that replac
   await node.transact((tx) => tx.delete("large"));
 });
 
-test("what cannot be done is refused with a code, and the node goes on", async () => {
+test("what cannot be done is refused with a code, and the node continues", async () => {
   await put(rows, "b/one");
   const other = tableFromArrays({ other: Int32Array.of(1) });
   const query = (text: string) => refused(select(text));

@@ -46,7 +46,7 @@ test("an error shows its place in the statement", async () => {
   expect(await sql("  ")).toMatchObject({ status: 1, stderr: "khonsu: There is no statement to run\n" });
 });
 
-test("the prompt goes on after an error, and a statement may take several lines", async () => {
+test("the prompt continues after an error, and a statement may take several lines", async () => {
   using home = new TemporaryDirectory("khonsu-prompt-");
   process.env.KHONSU_HOME = home.path;
   const db = await Khonsu.open();

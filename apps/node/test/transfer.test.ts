@@ -145,7 +145,7 @@ test("rows that are added get the types of the keys", async () => {
   });
 });
 
-test("an import that ends in the middle says what is in, and how to go on", async () => {
+test("an import that ends in the middle says what is in, and how to continue", async () => {
   // The first transaction looks for a note. Each further one writes a part.
   const interrupted = runImport(
     failing(4, "before", "ECONNRESET"),
@@ -153,7 +153,7 @@ test("an import that ends in the middle says what is in, and how to go on", asyn
     OPTIONS,
     quiet,
   );
-  await expect(interrupted).rejects.toThrow(/The first 20 rows are in: the same command goes on behind them/);
+  await expect(interrupted).rejects.toThrow(/The first 20 rows are in: the same command continues after them/);
   expect(Object.keys(await stored("p/"))).toHaveLength(2);
 });
 
@@ -203,7 +203,7 @@ describe.each(["p/ by rows", "p/ by city"])("interrupted anywhere, an import to 
   const rows = flights(35);
   // The transactions are the search for a note, four parts, and the end.
   test.each([1, 2, 3, 4, 5, 6])(
-    "at transaction %i goes on when it is run again, and has each row once",
+    "at transaction %i continues when it is run again, and has each row once",
     async (at) => {
       const file = csv("c.csv", rows);
       const whole = await Khonsu.open();
@@ -340,7 +340,7 @@ test("an import resumes after a note without the column for rows", async () => {
   expect(Object.values(await stored()).flat()).toEqual(plain(flights(25)));
 });
 
-test("another file does not go on with an import that was interrupted, unless it is begun anew", async () => {
+test("another file does not continue with an import that was interrupted, unless it is begun again", async () => {
   const first = csv("f.csv", flights(25));
   await expect(runImport(failing(3, "before", "ECONNRESET"), first, OPTIONS, quiet)).rejects.toThrow();
   const second = csv("g.csv", flights(24));
@@ -425,7 +425,7 @@ test("a transaction that is run again does not write rows twice", async () => {
   expect(readFileSync(place("again.csv"), "utf8")).toBe(readFileSync(place("l.csv"), "utf8"));
 });
 
-test("a directory has a file a key, goes on where it was interrupted, and is imported under another prefix", async () => {
+test("a directory has a file a key, continues where it was interrupted, and is imported under another prefix", async () => {
   await db.transact((tx) => {
     for (let i = 0; i < 150; i++)
       tx.write(`d/${String(i).padStart(3, "0")}`, batchOfRows([i % 2 === 0 ? { n: i } : { text: `${i}` }]));

@@ -37,10 +37,22 @@ export function placeOrder(db: Khonsu, email: string, items: string[], total: st
 }
 
 /** A customer's orders, newest first. `after` is the cursor of the previous page. */
-export function ordersOf(db: Khonsu, customer: string, limit: number, after?: string): Promise<Page<OrderRow>> {
-  return db.transact((tx) => tx.table("orders", Order).page({ prefix: [customer], reverse: true, limit, after }));
+export function ordersOf(
+  db: Khonsu,
+  customer: string,
+  limit: number,
+  after?: string,
+): Promise<Page<OrderRow>> {
+  return db.transact((tx) =>
+    tx.table("orders", Order).page({ prefix: [customer], reverse: true, limit, after }),
+  );
 }
 
 export function countOrdersSince(db: Khonsu, since: Date): Promise<number> {
-  return db.transact((tx) => tx.table("orders", Order).by("byTime").count({ from: [since] }));
+  return db.transact((tx) =>
+    tx
+      .table("orders", Order)
+      .by("byTime")
+      .count({ from: [since] }),
+  );
 }

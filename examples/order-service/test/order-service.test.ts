@@ -8,7 +8,9 @@ const EMAIL = "ada@example.com";
 test("of concurrent registrations with one address, one succeeds", async () => {
   await using db = await Khonsu.open();
   await migrate(db);
-  const ids = await Promise.all([EMAIL, EMAIL.toUpperCase(), EMAIL].map((email) => register(db, email, "Ada")));
+  const ids = await Promise.all(
+    [EMAIL, EMAIL.toUpperCase(), EMAIL].map((email) => register(db, email, "Ada")),
+  );
   expect(ids.filter((id) => id !== undefined)).toHaveLength(1);
 });
 

@@ -31,7 +31,7 @@ class OneReplica implements ConsensusGroup {
     return this.#log;
   }
 
-  /** The write under way may still reach the disk, as it may when a process is killed. */
+  /** The write in progress may still reach the disk, as it may when a process is killed. */
   async crash(): Promise<void> {
     await this.#log?.close();
     await this.#database?.close();

@@ -72,7 +72,7 @@ test("TP-14: it answers what the log holds, and finds it again when it is opened
   expect(await second.participant.handle({ kind: "inquire", id: id(2) })).toMatchObject({ kind: "aborted" });
 });
 
-test("what is asked for while a write is under way goes into one next write, and is answered in order", async () => {
+test("what is asked for while a write is in progress goes into one next write, and is answered in order", async () => {
   const writes: number[] = [];
   const { participant } = await open({ lines: [] }, (log) => ({
     append: async (records) => {

@@ -17,7 +17,7 @@ export interface PaceOptions {
    */
   readonly inquireTimeoutTicks: number;
   /**
-   * How long a coordinator goes on after it has answered the client, before it leaves the rest to recovery.
+   * How long a coordinator continues after it has answered the client, before it leaves the rest to recovery.
    * Default: 1000.
    */
   readonly completeTimeoutTicks: number;

@@ -40,7 +40,7 @@ export class ManualRuntime implements Runtime {
   }
 }
 
-/** Once everything that can go on without time going by has done so. */
+/** Once everything that can continue without time going by has done so. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -112,7 +112,7 @@ export class World {
     return items[Math.floor(this.random() * items.length)]!;
   }
 
-  /** Moves a part of what a shard has to another one. The copier dies now and then, and another goes on. */
+  /** Moves a part of what a shard has to another one. The copier dies now and then, and another continues. */
   async shift(): Promise<void> {
     const keys = this.placement.keys;
     const giver = this.pick(keys.shards);

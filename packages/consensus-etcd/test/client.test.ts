@@ -38,7 +38,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     return client;
   }
 
-  test("goes on with another member when one is killed, and says when none answers", async () => {
+  test("continues with another member when one is killed, and says when none answers", async () => {
     const etcd = await (await start(3)).ready();
     const client = connect({ endpoints: etcd.endpoints });
     await client.txn(put("one"));
@@ -114,7 +114,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     expect(await log.propose(command("two"))).toBe(2);
   });
 
-  test("a full etcd is named, and the log goes on once there is room", async () => {
+  test("a full etcd is named, and the log continues once there is room", async () => {
     const etcd = await (await start(1, { "quota-backend-bytes": String(24 * 2 ** 20) })).ready();
     const client = connect({ endpoints: etcd.endpoints });
     const limits = { proposeMs: 1000 };

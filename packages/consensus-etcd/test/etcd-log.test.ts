@@ -61,7 +61,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     return node;
   }
 
-  test("a group that has ended leaves one key, and no replica goes on or begins anew (ET-11)", async () => {
+  test("a group that has ended leaves one key, and no replica goes on or begins again (ET-11)", async () => {
     const limits = { checkpointCommands: 5, retainEntries: 1 };
     const stopped: string[] = [];
     const first = nodeOf(1, { limits });
@@ -84,7 +84,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await expect(nodeOf(3).open(undefined, 3)).rejects.toMatchObject({ code: "KHONSU_LOG_DIVERGED" });
     await second.logs.dissolve(3);
     expect(await keysOfGroup()).toEqual(["group/3/members"]);
-    await other.log.propose(command("another group goes on"));
+    await other.log.propose(command("another group continues"));
   });
 
   test("a replica catches up by reads whose ranges end after a few entries", async () => {
@@ -132,7 +132,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     for (const commands of others) expect(commands).toEqual(first);
   });
 
-  test("more groups than fit into a transaction of etcd go on at once", async () => {
+  test("more groups than fit into a transaction of etcd continue at once", async () => {
     const node = nodeOf(1);
     const groups = Array.from({ length: 150 }, (_, group) => group);
     const opened = await Promise.all(groups.map((group) => node.open(undefined, group)));
@@ -167,7 +167,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(await reader.log.propose(command("afterwards"))).toBe(201);
   });
 
-  test("barriers that come while reads are under way share the next one (ET-8)", async () => {
+  test("barriers that come while reads are in progress share the next one (ET-8)", async () => {
     const node = nodeOf(1);
     const { application, log } = await node.open();
     const writer = await nodeOf(2).open();

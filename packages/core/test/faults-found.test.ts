@@ -219,7 +219,7 @@ test("a timer longer than the platform's longest does not go off at once", () =>
   }
 });
 
-test("orElse goes on to its second branch when the first retries without having read anything", async () => {
+test("orElse continues to its second branch when the first retries without having read anything", async () => {
   await using db = await Khonsu.open();
   const either = db.transact((tx) =>
     tx.orElse(

@@ -8,7 +8,7 @@ import { expect } from "vitest";
 const DOCS = new URL("../../../docs/", import.meta.url);
 
 /**
- * Whether expected output is to be written anew rather than compared: set KHONSU_REWRITE=1, and review the
+ * Whether expected output is to be written again rather than compared: set KHONSU_REWRITE=1, and review the
  * difference.
  */
 export const isRewriting = process.env.KHONSU_REWRITE === "1";

@@ -33,7 +33,7 @@ function outcomes(promises: readonly Promise<unknown>[]): string[] {
   return seen;
 }
 
-test("commits of one turn go out together, those of a write under way gather for the next", async () => {
+test("commits of one turn go out together, those of a write in progress gather for the next", async () => {
   const storage = new HandDrivenStorage();
   const db = await Khonsu.open({ storage });
   const seen = outcomes([put(db, "a", 1), put(db, "b", 2)]);
@@ -156,7 +156,7 @@ test("a failed write refuses all that wait, and the store serves nothing any mor
   expect(storage.isClosed).toBe(true);
 });
 
-test("closing waits for the commits under way, and for nothing else", async () => {
+test("closing waits for the commits in progress, and for nothing else", async () => {
   const storage = new HandDrivenStorage();
   const db = await Khonsu.open({ storage });
   const open = db.begin();
@@ -216,7 +216,7 @@ async function contentsOf(storage: Storage): Promise<Record<string, readonly num
   return Object.fromEntries(contents);
 }
 
-test("a store that is opened again has what it had, its timestamps go on, and versions are kept", async () => {
+test("a store that is opened again has what it had, its timestamps continue, and versions are kept", async () => {
   const storage = new MemoryStorage();
   const db = await Khonsu.open({ storage });
   await put(db, "a", 1);

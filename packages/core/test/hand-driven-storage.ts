@@ -27,7 +27,7 @@ export class HandDrivenStorage implements Storage {
     });
   }
 
-  /** Ends the write under way; what was handed over is on disk. */
+  /** Ends the write in progress; what was handed over is on disk. */
   complete(): void {
     this.#take().resolve();
   }
@@ -42,7 +42,7 @@ export class HandDrivenStorage implements Storage {
 
   #take(): Write {
     const write = this.#pending;
-    if (write === undefined) throw new Error("No write is under way");
+    if (write === undefined) throw new Error("No write is in progress");
     this.#pending = undefined;
     return write;
   }

@@ -27,7 +27,7 @@ async function beginPivot(db: Khonsu): Promise<Transaction> {
   return pivot;
 }
 
-test("without a writer under way, nothing is tracked, and writers that come later do not matter", async () => {
+test("without a writer in progress, nothing is tracked, and writers that come later do not matter", async () => {
   const db = await openAccounts();
   const reader = db.begin({ readOnly: true });
   expect(db.stats()).toMatchObject({ openTransactions: 1, trackedTransactions: 0 });
@@ -41,7 +41,7 @@ test("without a writer under way, nothing is tracked, and writers that come late
   expect(db.stats()).toMatchObject({ keys: 2, versions: 2, trackedRanges: 0 });
 });
 
-test("with a writer under way, a reader that would complete a cycle is refused", async () => {
+test("with a writer in progress, a reader that would complete a cycle is refused", async () => {
   const db = await openAccounts();
   const pivot = await beginPivot(db);
   const reader = db.begin({ readOnly: true });
@@ -55,7 +55,7 @@ test("with a writer under way, a reader that would complete a cycle is refused",
   expect(db.stats()).toMatchObject({ openTransactions: 0, trackedTransactions: 0, versions: 2 });
 });
 
-test("a reader is not refused for what committed after its snapshot, though writers are under way", async () => {
+test("a reader is not refused for what committed after its snapshot, though writers are in progress", async () => {
   const db = await openAccounts();
   const underWay = db.begin();
   const reader = db.begin({ readOnly: true });
@@ -68,7 +68,7 @@ test("a reader is not refused for what committed after its snapshot, though writ
   underWay.rollback();
 });
 
-test("with a writer under way, a reader that commits first makes the pivot fail", async () => {
+test("with a writer in progress, a reader that commits first makes the pivot fail", async () => {
   const db = await openAccounts();
   const pivot = await beginPivot(db);
   const reader = db.begin({ readOnly: true });

@@ -58,7 +58,7 @@ test("consumers that wait are served in order, each watch for itself", async () 
   expect(await take(second, 2)).toEqual(events);
 });
 
-test("a watch goes on after the commit that was seen last, without a gap and without repeating", async () => {
+test("a watch continues after the commit that was seen last, without a gap and without repeating", async () => {
   await using db = await Khonsu.open();
   for (const value of [1, 2]) await put(db, "a", value);
   let last = 1 as CommitTimestamp;

@@ -15,7 +15,7 @@ export type FlightErrorCode =
   | "KHONSU_FLIGHT_UNSUPPORTED"
   /** A message, or what a stream has to hold together, is larger than the limit. */
   | "KHONSU_FRAME_TOO_LARGE"
-  /** Too many calls are under way. */
+  /** Too many calls are in progress. */
   | "KHONSU_OVERLOADED"
   /** The client has not shown who it is. */
   | "KHONSU_UNAUTHENTICATED"

@@ -109,7 +109,7 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
   let calls = 0;
   const serve = async (method: (call: GrpcCall) => Promise<void>, call: GrpcCall) => {
     if (calls >= callsMax)
-      throw new FlightError("KHONSU_OVERLOADED", `Cannot serve the call: ${calls} are under way`);
+      throw new FlightError("KHONSU_OVERLOADED", `Cannot serve the call: ${calls} are in progress`);
     calls++;
     try {
       await method(call);

@@ -68,7 +68,7 @@ test("parameters are bound, and several rows of them are one change", async () =
     oneColumn(2),
     pb.DoPutPreparedStatementResultSchema,
   );
-  // JDBC goes on with this handle, also if there is none.
+  // JDBC continues with this handle, also if there is none.
   expect(bound).toMatchObject({ preparedStatementHandle });
   expect((await client.rows(await client.run(query)))?.numRows).toBe(2);
 

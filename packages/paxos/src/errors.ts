@@ -29,7 +29,7 @@ export type RefusalCode =
   /** The target of a transfer has not flushed the tail of the log. Retryable. */
   | "KHONSU_TRANSFER_TARGET_BEHIND"
   /**
-   * Another membership change is under way, or the leader's own first entry is not decided yet. Retryable.
+   * Another membership change is in progress, or the leader's own first entry is not decided yet. Retryable.
    */
   | "KHONSU_MEMBERSHIP_BUSY"
   /** The change makes no sense for the configuration, or some quorums would not meet. Not retryable. */

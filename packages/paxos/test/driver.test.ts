@@ -215,7 +215,7 @@ test("leadership is handed over, a member is added, promoted and catches up by a
   expect(world.logs.get(newcomer)).toEqual(world.logs.get(to));
 });
 
-test("a replica closed and opened again goes on from its disk", async () => {
+test("a replica closed and opened again continues from its disk", async () => {
   const world = await threeDrivers({ checkpointEntries: 5, retainEntries: 2 });
   for (let i = 1; i <= 12; i++)
     void world.leader.propose({ client: 1, sequence: i, command: Buffer.from(`${i}`) });
@@ -229,7 +229,7 @@ test("a replica closed and opened again goes on from its disk", async () => {
   expect(before.length).toBe(12);
 });
 
-test("a disk that fails fences the replica, loudly, and the others go on", async () => {
+test("a disk that fails fences the replica, loudly, and the others continue", async () => {
   const world = await threeDrivers();
   const failed = world.leader;
   world.disks.get(failed.status().replica)!.failWrites(1);

@@ -1,6 +1,7 @@
 /**
- * Tests that replicas elect a leader and go on while large commands take longer than an election timeout to
- * reach them. Each link carries a limited number of bytes a tick. Small messages do not wait for large ones.
+ * Tests that replicas elect a leader and continue while large commands take longer than an election timeout
+ * to reach them. Each link carries a limited number of bytes a tick. Small messages do not wait for large
+ * ones.
  */
 import { expect, test } from "vitest";
 import type { Envelope, Message, MessageKind } from "../src/message.ts";

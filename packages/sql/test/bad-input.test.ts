@@ -1,4 +1,4 @@
-/** Statements and names that are strange, too large, or would take all memory. The engine goes on. */
+/** Statements and names that are strange, too large, or would take all memory. The engine continues. */
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";

@@ -114,7 +114,7 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops taking bat
   expect(acknowledged).toBeGreaterThan(2 * taken);
 });
 
-test("a batch under way is in LevelDB after the close, and a later one is refused", async () => {
+test("a batch in progress is in LevelDB after the close, and a later one is refused", async () => {
   const disk = memoryDatabase();
   await (await LevelAcceptorLog.over(disk)).close();
   const database = await withJournal(root, disk);

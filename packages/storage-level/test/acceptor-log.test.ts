@@ -196,7 +196,7 @@ test("an image that a newer one replaces while it is written stops there, and th
   expect((await opened(log, "g")).recovered.checkpoint).toEqual(checkpoint);
 });
 
-test("a group is removed with all that it has, and begins anew", async () => {
+test("a group is removed with all that it has, and begins again", async () => {
   const database = memoryDatabase();
   const log = await LevelAcceptorLog.over(database);
   for (const group of ["g", "h"]) {

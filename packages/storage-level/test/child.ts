@@ -59,7 +59,7 @@ export function acknowledged(lines: readonly string[], before: readonly number[]
   const steps = [...before];
   for (const line of lines.filter((one) => one !== "open")) {
     const [worker, step] = line.split(" ").map(Number);
-    assert.equal(step, steps[worker!]! + 1, `the child goes on where the store was: ${line}`);
+    assert.equal(step, steps[worker!]! + 1, `the child continues where the store was: ${line}`);
     steps[worker!] = step!;
   }
   return steps;

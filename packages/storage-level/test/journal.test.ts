@@ -229,7 +229,7 @@ test("what LevelDB fails to take is in the journal, and the next batch is told",
   ]);
 });
 
-test("a file is not begun anew where LevelDB could not settle what is in it", async () => {
+test("a file is not begun again where LevelDB could not settle what is in it", async () => {
   const full = new Error("no space left on device");
   let flushes = 0;
   const flush = async () => {

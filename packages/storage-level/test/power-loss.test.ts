@@ -57,7 +57,7 @@ class Machine {
     return this.storage;
   }
 
-  /** Goes on with what the disk has after the power was lost, nothing being under way. */
+  /** Continues with what the disk has after the power was lost, nothing being in progress. */
   async losePower(): Promise<LevelStorage> {
     const rest = join(root, `${this.random.uint32()}-${this.#boots++}`);
     await this.#image(rest);

@@ -337,14 +337,14 @@ const snapshotsMutants: readonly Mutant[] = [
   },
   {
     name: "deferrable-does-not-wait",
-    description: "A deferrable transaction does not wait for the writers under way.",
+    description: "A deferrable transaction does not wait for the writers in progress.",
     file: source("isolation/open-transactions.ts"),
     search: "if (this.#writers.oldest !== undefined) await",
     replace: "if (this.#sequence < 0) await",
   },
   {
     name: "safe-although-writers-run",
-    description: "A read-only transaction is not tracked although writers are under way.",
+    description: "A read-only transaction is not tracked although writers are in progress.",
     file: source("isolation/open-transactions.ts"),
     search: '(level !== "serializable" || this.#writers.oldest === undefined)',
     replace: '(level !== "serializable" || this.#sequence >= 0)',
@@ -516,7 +516,7 @@ const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: "served-after-failure",
-    description: "After a storage failure reads go on.",
+    description: "After a storage failure reads continue.",
     file: source("transaction/scoped-state.ts"),
     search: 'if (this.status === "open" && this.scope === scope && this.host.stopped === undefined) return;',
     replace: 'if (this.status === "open" && this.scope === scope) return;',

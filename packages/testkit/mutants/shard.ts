@@ -40,7 +40,7 @@ const certificationMutants: readonly Mutant[] = [
   },
   {
     name: "tx-2-conflicts-not-in-checkpoint",
-    description: "A restored replica works out anew which writes of a prepared transaction conflicted.",
+    description: "A restored replica works out again which writes of a prepared transaction conflicted.",
     file: shard("state-machine.ts"),
     search: "      else if (keys.length > 0) resolved.push({ id, keys });",
     replace: "      else if (keys.length > 9) resolved.push({ id, keys });",

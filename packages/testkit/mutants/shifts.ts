@@ -62,21 +62,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-5-lagging",
-    description: "A replica copies although the taker has more than it has.",
+    description: "A replica copies although the target shard has more than it has.",
     file: COPY,
     search: "after !== undefined && upTo < after",
     replace: "after !== undefined && upTo < 0",
   },
   {
     name: "sh-6-purged",
-    description: "A pass goes on although deletions since the last one may be purged.",
+    description: "A pass continues although deletions since the last one may be purged.",
     file: COPY,
     search: "known.upTo > 0 && known.upTo >= machine.versions.floor",
     replace: "known.upTo > 0",
   },
   {
     name: "sh-6-leftovers",
-    description: "The taker keeps what came in an earlier attempt.",
+    description: "The target shard keeps what came in an earlier attempt.",
     file: MACHINE,
     search: "      versions.removeOthers();\n",
     replace: "",
@@ -90,7 +90,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-8-last-pass",
-    description: "The taker gets the keys without what was committed since the last pass.",
+    description: "The target shard gets the keys without what was committed since the last pass.",
     file: COPY,
     search: "for (const versions of this.#versionsAfter(after, upTo)) {",
     replace: "for (const versions of isGiven ? [] : this.#versionsAfter(after, upTo)) {",
@@ -105,21 +105,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-9-clock",
-    description: "The taker commits below timestamps that the giver has answered.",
+    description: "The target shard commits below timestamps that the source shard has answered.",
     file: MACHINE,
     search: "        this.#raiseClock(command.clock);\n",
     replace: "",
   },
   {
     name: "sh-9-floor",
-    description: "The taker answers at snapshots of which the giver has purged versions.",
+    description: "The target shard answers at snapshots of which the source shard has purged versions.",
     file: MACHINE,
     search: "        versions.raiseFloor(command.gcFloor);\n",
     replace: "",
   },
   {
     name: "sh-10-coming",
-    description: "Keys that are on their way show in the answers of the taker.",
+    description: "Keys that are on their way show in the answers of the target shard.",
     file: SHIFTING,
     search: 'if (keys.shardOf(key) === this.#shard) return "own";',
     replace:
@@ -134,7 +134,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-12-uncompared",
-    description: "The giver forgets keys that the taker does not have.",
+    description: "The source shard forgets keys that the target shard does not have.",
     file: COPY,
     search: "digest !== undefined && digest !== mine",
     replace: "digest !== undefined && mine === undefined",
@@ -148,7 +148,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-13-after",
-    description: "The taker purges old versions as soon as it has the keys.",
+    description: "The target shard purges old versions as soon as it has the keys.",
     file: cluster("node/cluster-node.ts"),
     search: "if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);",
     replace: "",

@@ -23,7 +23,7 @@ export type TransportErrorCode =
   /** The node could not do what was asked. The message is the node's. */
   | "KHONSU_PEER_FAILED"
   /**
-   * Too many requests are under way, on this node or the other. Nothing was done. Retryable after a pause.
+   * Too many requests are in progress, on this node or the other. Nothing was done. Retryable after a pause.
    */
   | "KHONSU_OVERLOADED"
   /** A node has no certificate of the peers' authority, or not the secret of the cluster. */

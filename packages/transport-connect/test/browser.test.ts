@@ -99,7 +99,7 @@ test("watches of many shards, and waits, share few connections", async () => {
   await cluster.close();
 });
 
-test("a page whose node is lost goes on with another one", async () => {
+test("a page whose node is lost continues with another one", async () => {
   const cluster = await MemoryCluster.open({ nodes: 2 });
   const client = await connectCluster({ addresses: cluster.addresses });
   await client.transact((tx) => tx.write("k", one(1)));

@@ -34,7 +34,7 @@ function commits(
 
 const never = () => new Promise<never>(() => {});
 
-test("a client whose node is lost goes on with another one", async () => {
+test("a client whose node is lost continues with another one", async () => {
   const cluster = await openCluster({ nodes: 3 });
   const client = await connect(cluster);
   await client.transact((tx) => tx.write("k", one(1)));
@@ -156,7 +156,7 @@ describe("with one node alone", () => {
     expect(await doubtful).toMatchObject({ code: "KHONSU_IN_DOUBT" });
   });
 
-  test("who is closed with a commit under way does not know what became of it", async () => {
+  test("who is closed with a commit in progress does not know what became of it", async () => {
     const began = Promise.withResolvers<void>();
     const cluster = await openCluster({
       ...alone,
@@ -194,7 +194,7 @@ test("a node that falls silent is given up on, though its connections stay", asy
 });
 
 /** An error that nobody listens to would end the process of the client. */
-test("connections that are reset are errors of nobody: the client goes on", async () => {
+test("connections that are reset are errors of nobody: the client continues", async () => {
   const cluster = await openCluster({ nodes: 1, routes: { describe: () => alone } });
   const alone = { clusterId: "test", node: 1, members: [] };
   const proxy = closing(await CutProxy.open(cluster.addresses[0]!));

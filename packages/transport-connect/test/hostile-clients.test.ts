@@ -276,7 +276,7 @@ describe("limits", () => {
       await client.close();
     }));
 
-  test("questions beyond those that may be under way are answered with an error each", () => {
+  test("questions beyond those that may be in progress are answered with an error each", () => {
     const never = { commit: () => new Promise<never>(() => {}), recover: () => new Promise<never>(() => {}) };
     const limits = { questionsMax: 3, waitsMax: 2 };
     return withCluster({ routes: { limits }, around: () => ({ coordinator: never }) }, async (cluster) => {
@@ -302,7 +302,7 @@ describe("limits", () => {
     });
   });
 
-  test("requests beyond those that may be under way are refused before they are read, until others have ended", () =>
+  test("requests beyond those that may be in progress are refused before they are read, until others have ended", () =>
     withCluster({ routes: { limits: { requestsMax: 2 } } }, async (cluster) => {
       const khonsu = createClient(
         KhonsuService,

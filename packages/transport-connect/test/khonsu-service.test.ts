@@ -193,7 +193,7 @@ for (const [name, transport] of Object.entries(transports)) {
       await expect(keysOf({ selection: { prefix: "a", key: "b" } })).rejects.toThrow("Cannot select keys");
     });
 
-    test("a watch tells where it begins, then what is committed, and goes on from there", async () => {
+    test("a watch tells where it begins, then what is committed, and continues from there", async () => {
       const c = client();
       const ended = new AbortController();
       const selection = { prefix: `${name}-watch/` };

@@ -83,7 +83,7 @@ test("what is asked goes to the node that leads the shard, and a commit to the o
   await untilDirect(client, asked, leaders);
 });
 
-test("a client whose leader is gone asks another node at once, and what was under way takes effect once", async () => {
+test("a client whose leader is gone asks another node at once, and what was in progress takes effect once", async () => {
   let cluster: MemoryCluster | undefined;
   const doomed: MemoryClusterOptions["around"] = (node, self) => ({
     coordinator: {

@@ -152,7 +152,7 @@ test("one connection too many is told so in its own protocol", async () => {
   second.destroy();
 });
 
-test("a request that cannot be taken apart is refused and the server goes on", async () => {
+test("a request that cannot be taken apart is refused and the server continues", async () => {
   const failures: string[] = [];
   const { port } = await start({ onFailure: (what) => failures.push(what), http: () => JSON.parse("{") });
   expect(await replyTo(tcpConnect(port, "127.0.0.1"), "GET /x HTTP/1.0\r\n\r\n")).toMatch(/^HTTP\/1.1 500/);

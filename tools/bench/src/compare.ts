@@ -182,7 +182,7 @@ export function nearestRank(sorted: readonly number[], q: number): number {
   return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)]!;
 }
 
-/** Rounds a rate to whole operations a second, unless it is small. */
+/** Rounds a rate to whole operations per second, unless it is small. */
 function rate(value: number): number {
   return value >= 1000 ? Math.round(value) : rounded(value);
 }

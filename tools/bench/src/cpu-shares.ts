@@ -1,5 +1,5 @@
 /**
- * Shows where processor time goes while something runs. It takes samples with V8's profiler and assigns each
+ * Shows where CPU time goes while something runs. It takes samples with V8's profiler and assigns each
  * sample to a part of the program by the file of its function.
  */
 import { type Profiler, Session } from "node:inspector/promises";

@@ -19,7 +19,7 @@ export interface ClientTransactOptions {
   readonly readOnly?: boolean | undefined;
   /**
    * "snapshot": a read-only transaction of a cluster that concurrent writes never restart. "available": one
-   * that reads what the nodes at hand have. An embedded store always has everything.
+   * that reads what the reachable nodes have. An embedded store always has everything.
    */
   readonly consistency?: "snapshot" | "available" | undefined;
   /** With "available": how old the data may be, in milliseconds. Default: no limit. */

@@ -31,7 +31,7 @@ export class Unanswered {
     this.#addresses = addresses;
   }
 
-  /** @param isNearby whether the work reads what the nodes at hand have */
+  /** @param isNearby whether the work reads what the reachable nodes have */
   async explain<R>(work: Promise<R>, isNearby = false): Promise<R> {
     try {
       return await work;

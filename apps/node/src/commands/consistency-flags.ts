@@ -1,4 +1,4 @@
-/** The options of the commands that can read what the nodes at hand have. */
+/** The options of the commands that can read what the reachable nodes have. */
 import process from "node:process";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ClientTransactOptions } from "../client/store-client.ts";

@@ -89,7 +89,7 @@ async function importFiles(files: readonly string[], flags: ImportFlags): Promis
   using _signals = endAtSignals(() =>
     files.includes("-")
       ? `What was imported so far stays under ${flags.prefix}`
-      : "What was imported so far stays, and the same command goes on from there",
+      : "What was imported so far stays, and the same command continues from there",
   );
   await using store = await openStore(flags, { create: true });
   const { rows, keys, skipped } = await runImport(store, files, flags, createProgress(flags.quiet === true));

@@ -33,7 +33,7 @@ async function restoreFile(path: string, flags: RestoreFlags): Promise<void> {
     import("../demo/progress.ts"),
   ]);
   using _signals = endAtSignals(
-    () => "What was restored so far stays, and the same command goes on from there",
+    () => "What was restored so far stays, and the same command continues from there",
   );
   await using store = await openStore(flags, { create: true });
   const { rows, keys } = await restore(store, path, flags, createProgress(flags.quiet === true));

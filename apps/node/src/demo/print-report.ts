@@ -25,7 +25,7 @@ function traffic({ traffic, options }: Report): string {
   const rows = [
     row(
       "Throughput",
-      `${number(traffic.commitsPerSecond)} commits a second`,
+      `${number(traffic.commitsPerSecond)} commits per second`,
       `${number(traffic.commits)} in all, ${number(traffic.flightsMoved)} flights moved`,
     ),
     row(

@@ -71,7 +71,7 @@ export interface PlacementStatus {
    * replaced.
    */
   readonly directoryReplicas: readonly number[];
-  /** The shift of keys that is under way, from one shard to another; null if there is none. */
+  /** The shift of keys that is in progress, from one shard to another; null if there is none. */
   readonly shift: {
     readonly number: number;
     readonly from: number;

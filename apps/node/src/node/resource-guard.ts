@@ -1,7 +1,7 @@
 /**
  * Refuses transactions that add data while a node has little memory or disk space left. All values of its
  * shards are in memory, so the system would otherwise end the process, and again after each start. Reads and
- * deletions go on, and data is taken again as soon as there is room.
+ * deletions continue, and data is taken again as soon as there is room.
  */
 import { totalmem } from "node:os";
 import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";

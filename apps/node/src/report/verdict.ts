@@ -82,13 +82,13 @@ function silentPoint(
 
 function cutOffPoint(seenBy: number, silent: readonly NodeReport[]): string {
   const them = silent.length === 1 ? "it is" : "they are";
-  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(silent)} ${verb(silent, "runs", "run")}, ${them} cut off from node ${seenBy} and may go on without it: ask there.`;
+  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(silent)} ${verb(silent, "runs", "run")}, ${them} cut off from node ${seenBy} and may continue without it: ask there.`;
 }
 
 function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardReport[]): string {
-  if (stopped.length === 0) return `All ${shards.length} shards go on with reads and writes.`;
+  if (stopped.length === 0) return `All ${shards.length} shards continue with reads and writes.`;
   const going =
-    stopped.length === shards.length ? "" : ` The other ${shards.length - stopped.length} shards go on.`;
+    stopped.length === shards.length ? "" : ` The other ${shards.length - stopped.length} shards continue.`;
   const electing = stopped.filter(({ spare }) => spare >= 0);
   const lost = stopped.filter(({ spare }) => spare < 0);
   const points = [

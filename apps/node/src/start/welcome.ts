@@ -45,7 +45,7 @@ export function welcome(parts: WelcomeParts): string {
     isLocal
       ? `Other machines reach a node that is started with --host and the address of its machine.`
       : `On another machine: ${joinFromElsewhere(parts)}`,
-    `Ctrl-C stops this node. ${command} start goes on with its data.`,
+    `Ctrl-C stops this node. ${command} start continues with its data.`,
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -81,7 +81,7 @@ export function survival(status: NodeStatus): string {
   if (failures === 0)
     return "2 copies of everything, and both nodes must run; with a third node, any one may fail";
   const which = failures === 1 ? "any one node" : `any ${failures} nodes`;
-  return `${copies} copies on ${nodes} nodes: ${which} may fail, and the others go on without a loss`;
+  return `${copies} copies on ${nodes} nodes: ${which} may fail, and the others continue without a loss`;
 }
 
 function membersOf({ members }: NodeStatus): number {

@@ -55,7 +55,7 @@ test("an old copy of a directory does not vote away what was written since", asy
   await (await cluster.start(1)).ready();
   expect(await countOn(2)).toBe(20);
 
-  // The message says how to go on.
+  // The message says how to continue.
   await cluster.stop(3);
   await rm(data, { recursive: true });
   await (await cluster.start(3)).ready();

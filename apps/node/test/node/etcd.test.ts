@@ -65,7 +65,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     expect(await again.transact(async (tx) => valueIn(await tx.read("meanwhile")))).toBe(8);
   });
 
-  test("a node does not go on with the other consensus, in either direction", async () => {
+  test("a node does not continue with the other consensus, in either direction", async () => {
     const { consensus: _, ...config } = cluster.configs[2]!;
     await cluster.stop(3);
     const refused = { code: "KHONSU_CONFIG_INVALID", message: expect.stringContaining("take a backup") };

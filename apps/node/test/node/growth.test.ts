@@ -13,7 +13,7 @@ const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 const batch = tableFromArrays({ text: ["x".repeat(1000)] }).batches[0]!;
 
 test.runIf(isLong)(
-  "a cluster follows its limit up and down, and a client that was idle goes on",
+  "a cluster follows its limit up and down, and a client that was idle continues",
   async () => {
     const cluster = await LocalCluster.open(3, {
       ...CALM,

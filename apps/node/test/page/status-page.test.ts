@@ -141,7 +141,7 @@ test("names a node that dies, and tells those who hear the page", async (context
   expect(await page.title()).toMatch(/^⚠ /);
 });
 
-test("says that the node does not answer, and goes on when it does", async (context) => {
+test("says that the node does not answer, and continues when it does", async (context) => {
   report = () => sampleReport(300);
   await using opened = await open(context);
   const { page, complaints } = opened;

@@ -18,14 +18,14 @@ describe("the verdict", () => {
     });
   });
 
-  test("names a dead node, what goes on, and which further failure would stop what", () => {
+  test("names a dead node, what continues, and which further failure would stop what", () => {
     const { nodes, shards, verdict } = sampleReport(300, { silent: [3] });
     expect(verdict).toEqual({
       level: "weakened",
       headline: "Node 3 is missing: all data can be read and written",
       points: [
         "Node 3 (127.0.0.1:50054, zone zone-c) does not answer node 1: ECONNREFUSED.",
-        "All 16 shards go on with reads and writes.",
+        "All 16 shards continue with reads and writes.",
         "No more node may fail: without node 1, 2 or 4 up to 8 shards stop.",
       ],
     });
@@ -44,7 +44,7 @@ describe("the verdict", () => {
     expect(verdict.level).toBe("stopped");
     expect(verdict.headline).toBe("Nodes 2, 3 and 4 are missing: no shard can be read or written");
     expect(verdict.points).toContain(
-      "Node 1 reaches no majority of the nodes. If nodes 2, 3 and 4 run, they are cut off from node 1 and may go on without it: ask there.",
+      "Node 1 reaches no majority of the nodes. If nodes 2, 3 and 4 run, they are cut off from node 1 and may continue without it: ask there.",
     );
     // Node 1 still believes that it leads some shards.
     expect(new Set(shards.map(({ leader }) => leader))).toEqual(new Set([null]));

@@ -178,7 +178,7 @@ describe("the directory", () => {
     expect(leaving.members.get(4)).toMatchObject({ incarnation: 3, state: "leaving" });
   });
 
-  test("PL-5: does not admit an empty disk that a move under way needs", () => {
+  test("PL-5: does not admit an empty disk that a move in progress needs", () => {
     const moving = after(
       founded(3, 1),
       { kind: "admit", admission: admissionOf(4) },

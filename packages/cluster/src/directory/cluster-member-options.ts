@@ -55,7 +55,7 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly shardBytesMax?: number | undefined;
   /** The time without a shift before one begins by itself, in milliseconds. Default: ten minutes. */
   readonly restMs?: number | undefined;
-  /** The milliseconds of processor time that the process has used. Default: no shard counts as busy. */
+  /** The milliseconds of CPU time that the process has used. Default: no shard counts as busy. */
   readonly processorMs?: (() => number) | undefined;
   /** How long another node may take to answer, in milliseconds. Default 2,000. */
   readonly answerMs?: number | undefined;

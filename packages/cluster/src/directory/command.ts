@@ -48,7 +48,7 @@ export type DirectoryCommand =
       readonly founders: readonly number[];
     }
   | { readonly kind: "cancelShift"; readonly shift: number }
-  /** Records that the taker owns the keys, or that the shift was given up. */
+  /** Records that the target shard owns the keys, or that the shift was given up. */
   | { readonly kind: "endShift"; readonly shift: number; readonly isDone: boolean }
   /** Ends the group of a shard that had no keys and no unfinished transactions in `edition`. */
   | {
@@ -79,9 +79,9 @@ export type DirectoryRefusalCode =
   | "KHONSU_TOO_FEW_MEMBERS"
   /** A group would lose its majority of sound replicas. */
   | "KHONSU_MAJORITY_LOST"
-  /** The move does not fit the group: another is under way, or it was made already. */
+  /** The move does not fit the group: another is in progress, or it was made already. */
   | "KHONSU_MOVE_REFUSED"
-  /** The keys cannot be shifted so: another shift is under way, or the shard does not have them. */
+  /** The keys cannot be shifted so: another shift is in progress, or the shard does not have them. */
   | "KHONSU_SHIFT_REFUSED"
   /** A value is out of range. */
   | "KHONSU_INVALID_OPTION";

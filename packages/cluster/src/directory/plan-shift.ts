@@ -20,7 +20,7 @@ export type ShardChange =
     }
   /** Gives all keys of a shard to another one. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
-  /** Gives up the shift that is under way. */
+  /** Gives up the shift that is in progress. */
   | { readonly kind: "cancel" }
   /** Sets when shards are divided and merged by themselves. */
   | ({ readonly kind: "setGrowth" } & GrowthPolicy);

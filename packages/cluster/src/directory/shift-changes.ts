@@ -1,7 +1,7 @@
 /**
  * Changes the directory when keys shift from one shard to another: the beginning, the cancellation and the
- * end of a shift, and the removal of a shard that is left without keys. One shift is under way at a time. Its
- * steps are in the logs of the two shards, and the map of keys here follows them (docs/spec/shifts.md).
+ * end of a shift, and the removal of a shard that is left without keys. One shift is in progress at a time.
+ * Its steps are in the logs of the two shards, and the map of keys here follows them (docs/spec/shifts.md).
  */
 import { KeyMap } from "../placement/key-map.ts";
 import type { Shift, Span } from "../ports/key-layout.ts";
@@ -60,7 +60,7 @@ export function beginShift(
   // A node proposes a command again if it has not heard the outcome.
   if (latest !== undefined && !shifts.isCancelled && isSame(latest, giver, taker, spans)) return state;
   if (shifts.underWay !== undefined) {
-    return misfit(`shift ${shifts.underWay.number} is under way, from shard ${shifts.underWay.giver}`);
+    return misfit(`shift ${shifts.underWay.number} is in progress, from shard ${shifts.underWay.giver}`);
   }
   const owners = keysOf(state).ownersOf(spans);
   const isOwned = owners.size === 1 && owners.has(giver);
@@ -86,19 +86,19 @@ function isSame(shift: Shift, giver: number, taker: number | undefined, spans: r
   );
 }
 
-/** The shift is given up unless the giver has given the keys already. */
+/** The shift is given up unless the source shard has given the keys already. */
 export function cancelShift(state: DirectoryState, number: number): Change {
   const shifts = shiftsOf(state);
-  if (shifts.underWay?.number !== number) return misfit(`shift ${number} is not under way`);
+  if (shifts.underWay?.number !== number) return misfit(`shift ${number} is not in progress`);
   return shifts.isCancelled ? state : { ...state, shifts: { ...shifts, isCancelled: true } };
 }
 
-/** @param isDone whether the taker owns the keys. Otherwise the giver has them as before. */
+/** @param isDone whether the target shard owns the keys. Otherwise the source shard has them as before. */
 export function endShift(state: DirectoryState, number: number, isDone: boolean): Change {
   const shifts = shiftsOf(state);
   const { done, last, underWay } = shifts;
   if (underWay?.number !== number) {
-    return number <= last ? state : misfit(`shift ${number} is not under way`);
+    return number <= last ? state : misfit(`shift ${number} is not in progress`);
   }
   return {
     ...state,

@@ -1,6 +1,6 @@
 /**
- * Carries out the shift that the directory names. The node that leads the giver does it, so that a new leader
- * goes on where the old one stopped. Every node runs this.
+ * Carries out the shift that the directory names. The node that leads the source shard does it, so that a new
+ * leader continues where the old one stopped. Every node runs this.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -77,7 +77,9 @@ export class ShiftRunner {
     });
   }
 
-  /** Begins the next round if a shift is under way. Otherwise the next change of the directory begins it. */
+  /**
+   * Begins the next round if a shift is in progress. Otherwise the next change of the directory begins it.
+   */
   #look(): void {
     const { roundMs, runtime } = this.#options;
     if (this.#isRunning || this.#isClosed || this.#underWay() === undefined) return;
@@ -97,7 +99,7 @@ export class ShiftRunner {
       await this.#advance(shift);
     } catch (error) {
       this.#progress?.fail(error);
-      // Another leader may have ended the shift meanwhile, and its taker may be removed.
+      // Another leader may have ended the shift meanwhile, and its target shard may be removed.
       const isOpen = !this.#isClosed && this.#underWay()?.number === shift.number;
       if (isOpen && this.#isLeading(shift)) this.#options.onProblem(shift.giver, error);
     }
@@ -134,7 +136,7 @@ export class ShiftRunner {
     } else if (isCancelled() && this.#isLeading(shift)) await this.#withdraw(shift, isGiven);
   }
 
-  /** SH-11: the giver's log says whether the cancellation came in time. */
+  /** SH-11: the source shard's log says whether the cancellation came in time. */
   async #withdraw({ giver, number, taker }: Shift, isGiven: () => boolean): Promise<void> {
     const { directory, node } = this.#options;
     if (shiftsOf(directory.state!).underWay?.number !== number) return;

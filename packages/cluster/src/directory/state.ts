@@ -43,7 +43,7 @@ export interface Member {
   readonly state: MemberState;
 }
 
-/** A change of a group's replicas that is under way: one comes, one goes, or both. */
+/** A change of a group's replicas that is in progress: one comes, one goes, or both. */
 export interface GroupMove {
   readonly add: ReplicaIdentity | undefined;
   readonly remove: ReplicaIdentity | undefined;
@@ -51,7 +51,7 @@ export interface GroupMove {
 
 export interface GroupRecord {
   readonly group: number;
-  /** Rising by node, one for each node. These are the members of the group, apart from a move under way. */
+  /** Rising by node, one for each node. These are the members of the group, apart from a move in progress. */
   readonly replicas: readonly ReplicaIdentity[];
   readonly move: GroupMove | undefined;
   /** The first voters of a shard that was added since the foundation. */
@@ -65,7 +65,7 @@ export interface ShiftRecord {
   /** Those that are complete, rising by number. */
   readonly done: readonly Shift[];
   readonly underWay: Shift | undefined;
-  /** Whether the shift under way is to be given up if it can be. */
+  /** Whether the shift in progress is to be given up if it can be. */
   readonly isCancelled: boolean;
   /** Rising by shard. */
   readonly removed: readonly RemovedShard[];

@@ -63,7 +63,7 @@ interface Hosted {
 
 /**
  * The number of ticks between two searches for unfinished transactions, and for versions to purge. Each
- * search goes through all transactions under way, which an idle node should not do hundreds of times a
+ * search goes through all transactions in progress, which an idle node should not do hundreds of times a
  * second. Without any, the next search is later.
  */
 const LOOK_TICKS = 10;
@@ -236,7 +236,7 @@ export class ClusterNode {
   /** Keys of a shard have moved. */
   #onLayout(shard: number, layout: KeyLayout): void {
     this.#options.placement.learn?.(layout);
-    // SH-13: clients may hold leases of snapshots that only the giver knows, as after an election.
+    // SH-13: clients may hold leases of snapshots that only the source shard knows, as after an election.
     const hosted = this.#hosted.get(shard);
     if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);
   }

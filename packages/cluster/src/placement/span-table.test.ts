@@ -39,7 +39,7 @@ test("the last shift of a hash decides about its owner, and spans tell the same 
   );
 });
 
-test("a map with a shift gives moved keys to the taker and leaves the others", () => {
+test("a map with a shift gives moved keys to the target shard and leaves the others", () => {
   const shift = { number: 1, giver: 0, taker: 1, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
   const before = new KeyMap({ shardCount: 1 });
   const after = new KeyMap({ shardCount: 1, shifts: [shift] });

@@ -114,7 +114,10 @@ export type ShardRequest =
       readonly digest?: DigestRequest | undefined;
     };
 
-/** Asks the taker for a digest of the keys of its last shift as they came, to compare it with the giver's. */
+/**
+ * Asks the target shard for a digest of the keys of its last shift as they came, to compare it with the
+ * source shard's.
+ */
 export interface DigestRequest {
   readonly shift: number;
 }

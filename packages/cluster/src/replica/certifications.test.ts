@@ -68,7 +68,7 @@ function setUp() {
   return { certifications, proposed, runtime, apply, flush, abort };
 }
 
-test("what is asked for twice while it is under way is proposed once", async () => {
+test("what is asked for twice while it is in progress is proposed once", async () => {
   const { certifications, proposed, runtime, flush } = setUp();
   const both = [certifications.submit(committing(1)), certifications.submit(committing(1))];
   await runtime.pass(0);

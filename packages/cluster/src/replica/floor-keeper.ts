@@ -64,7 +64,7 @@ export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs:
 
 /**
  * For how long a replica has been the one that readers tell of their snapshots. It keeps its leases during a
- * short absence, so that does not begin the time anew. Otherwise a leader that pauses now and then would
+ * short absence, so that does not begin the time again. Otherwise a leader that pauses now and then would
  * never purge, and its pauses would grow with its memory.
  */
 export class Tenure {
@@ -107,7 +107,7 @@ export function keepFloors(
   const { machine } = replica.log;
   if (ledMs === undefined) return;
   if (!machine.versions.hasSuperseded && machine.outcomeCount === 0) return;
-  // SH-13: a version that comes may be under a lease that only the giver knows.
+  // SH-13: a version that comes may be under a lease that only the source shard knows.
   const isTaking = machine.shifting.state.coming !== undefined;
   const leased = isTaking ? 0 : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));

@@ -38,7 +38,7 @@ export class LoadSampler {
     if (place < SAMPLE_MAX) this.#sample[place] = rangesOf(request);
   }
 
-  /** Returns what was noted, and begins anew. */
+  /** Returns what was noted, and begins again. */
   take(): Asked {
     const asked = { count: this.#count, sample: this.#sample.filter((ranges) => ranges.length > 0) };
     this.#count = 0;

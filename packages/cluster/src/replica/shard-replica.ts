@@ -389,8 +389,8 @@ export class ShardReplica {
   }
 
   /**
-   * Raises the shard's clock to `timestamp`. One command at a time is under way, and serves every read at or
-   * below it.
+   * Raises the shard's clock to `timestamp`. One command at a time is in progress, and serves every read at
+   * or below it.
    */
   async #advance(timestamp: CommitTimestamp): Promise<void> {
     const advancing = this.#advancing;

@@ -68,8 +68,8 @@ const one = (value: number): RecordBatch => tableFromArrays({ value: Int32Array.
 const valueIn = (batch: RecordBatch | undefined): unknown => batch?.getChild("value")?.get(0);
 
 /**
- * Keys of both shards, written at 1; a transaction that has read the first and goes on for some seconds; then
- * all are overwritten.
+ * Keys of both shards, written at 1; a transaction that has read the first and continues for some seconds;
+ * then all are overwritten.
  */
 async function longReader(
   open: (node: ClusterNode, runtime: ManualRuntime) => ClusterSession = (node) => node.session(),

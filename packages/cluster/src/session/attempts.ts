@@ -28,7 +28,7 @@ const UNPAUSED_TURNS = 4;
 const YIELDING_RETRIES_MIN = 10;
 /**
  * A transaction whose shards have not answered for so long fails, in milliseconds. One that waits for a
- * change goes on, because it may wait for days.
+ * change continues, because it may wait for days.
  */
 const OUTAGE_MAX_MS = 30_000;
 const YIELDED = "Cannot commit: others have their turn at the same keys";

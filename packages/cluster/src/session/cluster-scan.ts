@@ -109,7 +109,7 @@ class ShardCursor {
   /**
    * Fetches the next page if no fetched key is left.
    *
-   * @returns the cursor itself, or those that go on from here because keys have moved to other shards
+   * @returns the cursor itself, or those that continue from here because keys have moved to other shards
    */
   async peek(): Promise<readonly ShardCursor[]> {
     try {

@@ -34,7 +34,7 @@ import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buf
  * What a transaction that does not write can rely on. "strict" shows every commit that ended before the
  * transaction began, and is validated after its last read. "snapshot" shows a consistent earlier state, at or
  * after what the session has seen. Any replica can serve it, and it never runs again. "available" shows what
- * the replicas at hand have, without asking a majority (`nearby-cut.ts`).
+ * the reachable replicas have, without asking a majority (`nearby-cut.ts`).
  */
 export type Consistency = "strict" | "snapshot" | "available";
 
@@ -98,7 +98,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Keys that were fetched before the body asked for them. */
   #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
   readonly #since: CommitTimestamp;
-  /** The reads under way that take the snapshot. */
+  /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** Where an "available" transaction reads. Its first read takes the cut. */
   #taking: Promise<NearbyCut> | undefined = undefined;

@@ -23,7 +23,7 @@ import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-buffer.ts";
 
-/** The longest pause before a transaction is divided anew because its keys are moving, in milliseconds. */
+/** The longest pause before a transaction is divided again because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
 /** After this time the client gives up a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;

@@ -45,7 +45,7 @@ test("the search for times ends although a shard cannot be reached", async () =>
   expect(times).toEqual([times[1], expect.any(Number), undefined]);
 });
 
-test("SH-14: a taker is not read before what the session has seen at the giver", async () => {
+test("SH-14: a target shard is not read before what the session has seen at the source shard", async () => {
   const merged = { number: 1, giver: 1, taker: 0, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
   const placement = new KeyMap({ shardCount: 2, shifts: [merged] });
   const ask = async () => ({ kind: "reach", upTo: at(50), ageMs: 0, takenUpTo: at(70) }) as const;

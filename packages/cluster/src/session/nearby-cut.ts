@@ -40,13 +40,13 @@ export async function takeCut(
   const { keys, shardCount } = shards.placement;
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
   const lastSeen = Math.max(...all);
-  // The session may have seen keys of a taker while another shard had them.
+  // The session may have seen keys of a target shard while another shard had them.
   const isBehind = (answer: Reach | undefined, shard: number) =>
     answer !== undefined && answer.upTo < Math.max(all[shard]!, Math.min(lastSeen, answer.takenUpTo ?? 0));
   let answers = await reachTogether(shards, all);
   if (answers.some(isBehind) || lowestIn(answers) < takenIn(answers)) {
-    // The client cannot read a restarted replica or a taker later than the shards whose clocks are behind.
-    // With a majority these can come to a later time.
+    // The client cannot read a restarted replica or a target shard later than the shards whose clocks are
+    // behind. With a majority these can come to a later time.
     const latest = Math.max(lastSeen, takenIn(answers)) as CommitTimestamp;
     answers = await reachTogether(
       shards,

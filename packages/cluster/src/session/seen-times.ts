@@ -6,7 +6,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadAnswer } from "./first-reads.ts";
 
 /**
- * What a session has seen, by shard. JSON keeps it, and a session that takes it with `observe` goes on from
+ * What a session has seen, by shard. JSON keeps it, and a session that takes it with `observe` continues from
  * there on any node.
  */
 export type SessionPosition = Readonly<Record<number, CommitTimestamp>>;

@@ -40,7 +40,7 @@ export interface ClusterTransactionOptions extends TransactionOptions {
    * "snapshot" only reads. It shows a serializable state that includes everything the session has seen. Any
    * replica can serve it, and it never runs again.
    *
-   * "available" only reads. It shows what the replicas at hand have, also while the majority is gone: each
+   * "available" only reads. It shows what the reachable replicas have, also while the majority is gone: each
    * commit whole or not at all, and nothing older than the session has seen. `ClusterTransaction.age` tells
    * how old it may be. Default: "strict".
    */

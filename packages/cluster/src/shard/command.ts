@@ -49,13 +49,19 @@ export interface ReceivedVersion {
   readonly chunks: readonly Uint8Array[] | undefined;
 }
 
-/** The steps of a shift of keys from one shard, the giver, to another, the taker (docs/spec/shifts.md). */
+/**
+ * The steps of a shift of keys from one shard, the source shard, to another, the target shard
+ * (docs/spec/shifts.md).
+ */
 export type ShiftCommand =
-  /** To the giver: no new transaction may touch the keys. They are given once no prepared one does. */
+  /** To the source shard: no new transaction may touch the keys. They are given once no prepared one does. */
   | { readonly kind: "give"; readonly layout: KeyLayout; readonly round: number }
-  /** To the giver: it goes on as before unless the keys are given. To the taker: it drops what has come. */
+  /**
+   * To the source shard: it continues as before unless the keys are given. To the target shard: it drops what
+   * has come.
+   */
   | { readonly kind: "withdraw"; readonly shift: number; readonly round: number }
-  /** To the taker: versions of keys that it does not own yet. */
+  /** To the target shard: versions of keys that it does not own yet. */
   | {
       readonly kind: "receive";
       readonly shift: number;
@@ -72,15 +78,15 @@ export type ShiftCommand =
       /** The fragment, or else the first chunk, continues this many bytes of earlier fragments. */
       readonly afterBytes?: number | undefined;
     }
-  /** To the taker: everything has come, and it owns the keys from now on. */
+  /** To the target shard: everything has come, and it owns the keys from now on. */
   | {
       readonly kind: "take";
       readonly shift: number;
       readonly attempt: number;
       readonly pieces: number;
-      /** The clock of the giver after it gave the keys, and its floor. */
+      /** The clock of the source shard after it gave the keys, and its floor. */
       readonly clock: CommitTimestamp;
       readonly gcFloor: CommitTimestamp;
     }
-  /** To the giver: it may remove the keys. */
+  /** To the source shard: it may remove the keys. */
   | { readonly kind: "forget"; readonly shift: number };

@@ -23,7 +23,7 @@ export type Refusal =
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
   /**
    * Some of the keys belong to another shard now, or are about to (SH-1). The client divides the transaction
-   * anew.
+   * again.
    */
   | { readonly kind: "moved" }
   /** A piece of an upload is not in the shard. A retry has to upload the rows again. */

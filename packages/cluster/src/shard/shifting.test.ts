@@ -55,7 +55,7 @@ function keysIn({ machine }: ShardDriver): readonly string[] {
   return result.kind === "read" ? result.ranges.flatMap(({ entries }) => entries.map(({ key }) => key)) : [];
 }
 
-describe("the taker", () => {
+describe("the target shard", () => {
   test("SH-7: takes the next piece of its attempt, and no other", () => {
     const { machine } = new ShardDriver(1);
     machine.apply(piece(1, [version(a, 10)]));
@@ -70,7 +70,7 @@ describe("the taker", () => {
     expect(machine.shifting.edition).toBe(1);
   });
 
-  test("SH-6: drops what came when copying begins anew", () => {
+  test("SH-6: drops what came when copying begins again", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 10)]));
     shard.machine.apply(piece(1, [version(b, 10)], 2));
@@ -110,7 +110,7 @@ describe("the taker", () => {
     expect(machine.versions.newest(a)?.value?.chunks()).toEqual(chunks);
   });
 
-  test("SH-9: commits above the giver's clock, and refuses reads below its floor", () => {
+  test("SH-9: commits above the source shard's clock, and refuses reads below its floor", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 450)]));
     shard.machine.apply(take(1));
@@ -131,7 +131,7 @@ describe("the taker", () => {
   });
 });
 
-describe("the giver", () => {
+describe("the source shard", () => {
   const give = (round: number): ShiftCommand => ({ kind: "give", layout, round });
 
   test("SH-3: gives keys once no prepared transaction touches them", () => {
@@ -171,7 +171,7 @@ describe("the giver", () => {
   });
 });
 
-describe("a giver without keys", () => {
+describe("a source shard without keys", () => {
   const id = { birth: 7, random: 0, home: 0 };
 
   test("SH-2: answers a commit that comes again with its outcome", () => {
@@ -197,7 +197,7 @@ describe("a giver without keys", () => {
   });
 });
 
-describe("a taker that starts from a checkpoint while keys come", () => {
+describe("a target shard that starts from a checkpoint while keys come", () => {
   function restarted(): ShardDriver {
     const taker = new ShardDriver(1);
     taker.machine.apply(piece(1, [version(a, 10)]));
@@ -212,7 +212,7 @@ describe("a taker that starts from a checkpoint while keys come", () => {
     expect(keysIn(taker)).toEqual([]);
   });
 
-  test("SH-6: drops them when copying begins anew", () => {
+  test("SH-6: drops them when copying begins again", () => {
     const taker = restarted();
     taker.machine.apply(piece(1, [version(b, 20)], 2));
     taker.machine.apply(take(1, 2));
@@ -270,7 +270,7 @@ test("the last pass looks at new versions only, and watches see none that were g
   expect([...versions.everythingAfter(clock, () => true)]).toEqual([]);
 });
 
-test("a watch goes on at the taker without a look at all keys, unless it is behind the first pass", () => {
+test("a watch continues at the target shard without a look at all keys, unless it is behind the first pass", () => {
   const taker = new ShardDriver(1);
   const { machine } = taker;
   taker.commit({ proposed: 440, puts: { a: "its own" } });

@@ -37,7 +37,9 @@ export interface ShiftingState {
   /** The shifts whose keys were given and are still kept here, rising. */
   readonly given: readonly number[];
   readonly coming: Coming | undefined;
-  /** The last shift that brought keys, with the clock of the giver. All that came is at or below it. */
+  /**
+   * The last shift that brought keys, with the clock of the source shard. All that came is at or below it.
+   */
   readonly taken: { readonly shift: number; readonly clock: CommitTimestamp } | undefined;
 }
 
@@ -158,7 +160,7 @@ export class Shifting {
     this.#update({ ...this.#state, closing });
   }
 
-  /** The keys of `closing` belong to the taker from now on. No prepared transaction touches them. */
+  /** The keys of `closing` belong to the target shard from now on. No prepared transaction touches them. */
   give(): void {
     const { closing, given } = this.#state;
     if (closing === undefined) return;
@@ -166,7 +168,10 @@ export class Shifting {
     this.#update({ ...this.#state, layout, closing: undefined, given: [...given, shiftOf(closing).number] });
   }
 
-  /** The giver goes on as before, or the taker drops what has come. Too late, it changes nothing. */
+  /**
+   * The source shard continues as before, or the target shard drops what has come. Too late, it changes
+   * nothing.
+   */
   withdraw(shift: number, round: number): void {
     const { closing, coming } = this.#state;
     const isComing = coming !== undefined && shiftOf(coming).number === shift;

@@ -355,7 +355,8 @@ export class ShardStateMachine {
         break;
       case "take":
         if (!shifting.take(command)) break;
-        // SH-9: commits are above everything that the giver has answered, and reads above all that it purged.
+        // SH-9: commits are above everything that the source shard has answered, and reads above all that it
+        // purged.
         this.#raiseClock(command.clock);
         versions.raiseFloor(command.gcFloor);
         versions.takeNews(this.#clock);

@@ -196,7 +196,7 @@ export class Versions {
     this.#removing = this.#hasOthers ? { cursor: this.#store.ascend(""), hasKept: false } : undefined;
   }
 
-  /** Notes the end of the first pass. Watches that come from the giver ask for what follows it. */
+  /** Notes the end of the first pass. Watches that come from the source shard ask for what follows it. */
   expectNews(after: CommitTimestamp): void {
     this.#news.expect(after);
   }

@@ -1,6 +1,7 @@
 /**
- * Tests that keys move between shards while transactions, scans and watches go on: nothing is lost, doubled
- * or torn (docs/spec/shifts.md). One node has all shards, time is virtual, and each seed gives another run.
+ * Tests that keys move between shards while transactions, scans and watches continue: nothing is lost,
+ * doubled or torn (docs/spec/shifts.md). One node has all shards, time is virtual, and each seed gives
+ * another run.
  */
 
 import type { KeyRange } from "@khonsu/core/isolation";
@@ -56,7 +57,7 @@ async function total(session: ClusterSession): Promise<readonly [number, number]
   });
 }
 
-describe("keys move between shards while everything goes on", () => {
+describe("keys move between shards while everything continues", () => {
   const seeds = Array.from({ length: howMany(4, 200) }, (_, index) => index + 1);
   test.each(seeds)("seed %i", async (seed) => {
     const world = new World(seed);
@@ -165,7 +166,7 @@ function withGuest(steps: (world: World, session: ClusterSession) => Promise<voi
   });
 }
 
-test("SH-5: a replica that lags behind what the taker has sends nothing", () =>
+test("SH-5: a replica that lags behind what the target shard has sends nothing", () =>
   withGuest(async (world) => {
     const taker = world.node.replicaOf(1)!;
     const upTo = (world.node.replicaOf(0)!.log.machine.clock + 1) as never;
@@ -205,7 +206,7 @@ test("a step that no replica could decode is not proposed", () =>
     expect(propose).not.toHaveBeenCalled();
   }));
 
-test("a shift ends although the taker needs longer for its digest than a question may take", () =>
+test("a shift ends although the target shard needs longer for its digest than a question may take", () =>
   withGuest(async (world, session) => {
     await session.transact((tx) => {
       for (let index = 0; index < 3000; index++) tx.delete(`key-${index}`);
@@ -217,7 +218,7 @@ test("a shift ends although the taker needs longer for its digest than a questio
     expect(await world.copy(layout, () => false)).toBe(true);
   }));
 
-test("SH-12: a taker that has given keys on has no digest for a late copier", () =>
+test("SH-12: a target shard that has given keys on has no digest for a late copier", () =>
   withGuest(async (world) => {
     await world.copy(layout, () => false);
     const next = { ...layout.shifts[0]!, number: 2, giver: 1, taker: 2 };
@@ -280,12 +281,12 @@ test("a lost question for the digest is asked again", () =>
     expect(await world.copy(layout, () => world.time.now() > 15_000)).toBe(true);
   }));
 
-test("SH-12: the giver keeps keys that the taker has lost", () =>
+test("SH-12: the source shard keeps keys that the target shard has lost", () =>
   withGuest(async (world) => {
     const taker = world.node.replicaOf(1)!;
     const shift = taker.shift.bind(taker);
     taker.shift = (command) => {
-      // The memory of the taker is damaged.
+      // The memory of the target shard is damaged.
       if (command.kind === "take") taker.log.machine.versions.newest("guest")!.value = undefined;
       return shift(command);
     };
@@ -307,7 +308,7 @@ test("SH-13: an old snapshot with a lease outlasts a slow shift", () =>
     expect(await amountOf(reader, "guest")).toBe(1);
   }));
 
-test("SH-8: the version of an `ensure` moves too, and conflicts at the taker", () =>
+test("SH-8: the version of an `ensure` moves too, and conflicts at the target shard", () =>
   withGuest(async (world, session) => {
     const writer = session.begin({ isolation: "repeatable-read" });
     writer.write("guest", amount((await amountOf(writer, "guest")) + 1));
@@ -338,7 +339,7 @@ test("SH-9: a first read that waits for the keys reads at the clock that comes w
     expect(await answer).toMatchObject({ kind: "read", entries: [{ key: "guest" }] });
   }));
 
-test("SH-1: a watch that is behind hears the commits of the giver from the taker", () =>
+test("SH-1: a watch that is behind hears the commits of the source shard from the target shard", () =>
   withGuest(async (world, session) => {
     const watch = session.watch({});
     await watch.started;

@@ -1,11 +1,11 @@
 /**
- * Takes a shift from where it stands to its end, at the leader of the giver. Every step follows from the
- * states of the two shards alone, so that another leader can continue, and a step that comes twice changes
- * nothing.
+ * Takes a shift from where it stands to its end, at the leader of the source shard. Every step follows from
+ * the states of the two shards alone, so that another leader can continue, and a step that comes twice
+ * changes nothing.
  *
  * The keys are copied in passes while both shards serve. Each pass sends what was committed since the one
- * before. Once a pass is short, the giver closes the keys, gives them, and sends the rest. Then the taker
- * serves them.
+ * before. Once a pass is short, the source shard closes the keys, gives them, and sends the rest. Then the
+ * target shard serves them.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -29,7 +29,7 @@ import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPiec
 import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
-  /** The replica of the giver on this node, which leads. */
+  /** The replica of the source shard on this node, which leads. */
   readonly giver: ShardReplica;
   /** The layout after the shift, which is its last one. */
   readonly layout: KeyLayout;
@@ -40,7 +40,7 @@ export interface CopyOptions {
   readonly onProgress?: ((step: MigrationStep) => void) | undefined;
   /** The pause after each piece while clients write little, in milliseconds. Default 30. */
   readonly pieceMs?: number;
-  /** The most bytes of values in one entry of the taker's log. Default 256 KiB. */
+  /** The most bytes of values in one entry of the target shard's log. Default 256 KiB. */
   readonly pieceBytes?: number | undefined;
 }
 
@@ -57,18 +57,20 @@ const CLOSING_MS = 2000;
 const IN_DOUBT_MS = 10_000;
 /** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
 const WITHDRAWN_MS = 1000;
-/** How long one question for the taker's digest may take, in milliseconds, and how often it is asked. */
+/**
+ * How long one question for the target shard's digest may take, in milliseconds, and how often it is asked.
+ */
 const DIGEST_MS = 10_000;
 const DIGEST_QUESTIONS = 6;
 
 type Shifted = Extract<ShardAnswer, { kind: "shifting" }>;
 
 /**
- * Resolves with whether the taker owns the keys, and both shards had the same. Rejects if a shard does not
- * answer; the next call goes on.
+ * Resolves with whether the target shard owns the keys, and both shards had the same. Rejects if a shard does
+ * not answer; the next call continues.
  *
- * @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the shards do not have the same. Then the giver keeps
- * the keys.
+ * @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the shards do not have the same. Then the source shard
+ * keeps the keys.
  */
 export async function copyKeys(options: CopyOptions): Promise<boolean> {
   const copy = new Copy(options);
@@ -91,7 +93,7 @@ class Copy {
     this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
-  /** The giver's log may tell of a cancellation before the directory on this node does. */
+  /** The source shard's log may tell of a cancellation before the directory on this node does. */
   get isGivenUp(): boolean {
     return this.#options.giver.log.machine.shifting.isWithdrawn(this.#shift.number, LAST_ROUND);
   }
@@ -130,7 +132,8 @@ class Copy {
   /**
    * Sends the versions since the last pass.
    *
-   * @returns the position of the taker afterwards, and how many pieces were sent now; undefined if somebody
+   * @returns the position of the target shard afterwards, and how many pieces were sent now; undefined if
+   * somebody
    *   else has sent something meanwhile
    */
   async #pass(
@@ -220,7 +223,7 @@ class Copy {
     for (const version of versions) if (this.#isWanted(version.key)) yield version;
   }
 
-  /** SH-11: the giver's log decides whether the keys are given or the attempt is withdrawn. */
+  /** SH-11: the source shard's log decides whether the keys are given or the attempt is withdrawn. */
   async #give(): Promise<void> {
     if (this.isGivenUp) return;
     const { giver, layout, runtime } = this.#options;
@@ -247,7 +250,7 @@ class Copy {
     if (answer.kind === "read") await giver.comeTo(answer.at);
   }
 
-  /** SH-12: the giver forgets the keys once both shards are seen to have the same. */
+  /** SH-12: the source shard forgets the keys once both shards are seen to have the same. */
   async #finish(): Promise<boolean> {
     const { giver, runtime } = this.#options;
     const { number, taker } = this.#shift;
@@ -255,7 +258,7 @@ class Copy {
     // The `forget` of a former leader may come at any time.
     const isKept = () => machine.shifting.state.given.includes(number);
     if (isKept()) {
-      // The taker comes first, because its floor rises.
+      // The target shard comes first, because its floor rises.
       const digest = await this.#digestOfTaker();
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
       if (digest !== undefined && digest !== mine && isKept()) {

@@ -1,6 +1,7 @@
 /**
- * The taker's digest of the keys of a shift, as they came (SH-12). With millions of keys it takes longer than
- * a question may. So a replica makes it once, and a question that is asked again waits for the same one.
+ * The target shard's digest of the keys of a shift, as they came (SH-12). With millions of keys it takes
+ * longer than a question may. So a replica makes it once, and a question that is asked again waits for the
+ * same one.
  */
 import type { Runtime } from "@khonsu/core";
 import { KeyMap } from "../placement/key-map.ts";

@@ -11,7 +11,7 @@ function openDate() {
   return { clock, date };
 }
 
-test("a date more than a year ahead of the logs is passed over, and time goes on from the logs", () => {
+test("a date more than a year ahead of the logs is passed over, and time continues from the logs", () => {
   const { clock, date } = openDate();
   expect(date.of(1000 + YEAR + 1, 1000)).toBe(1000);
   clock.days = 20;

@@ -3,7 +3,8 @@
  * centuries ahead would use up all timestamps, and the cluster would never write again.
  *
  * A node knows how late it is at most: by the timestamps of the logs, and by the time that has passed since
- * it learned of them. A date that is more than a year above that is passed over, and time goes on from there.
+ * it learned of them. A date that is more than a year above that is passed over, and time continues from
+ * there.
  */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 

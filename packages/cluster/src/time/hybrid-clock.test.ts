@@ -57,7 +57,7 @@ test("clients that follow a node are told no time below the timestamps of the lo
   expect(clock.milliseconds()).toBe(5001);
 });
 
-test("after a clock was set back by far, timestamps go on from the logs", () => {
+test("after a clock was set back by far, timestamps continue from the logs", () => {
   let milliseconds = 1e12;
   const clock = new HybridClock(() => milliseconds, 10_000);
   clock.merge(at(1000 * UNITS));

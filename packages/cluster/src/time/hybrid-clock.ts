@@ -4,7 +4,8 @@
  * format holds until the year 2109.
  *
  * A wrong clock costs freshness. It decides nothing about data, and it stops no service: a timestamp that is
- * in a log is accepted everywhere, and a node whose clock is refused goes on from the timestamps of the logs.
+ * in a log is accepted everywhere, and a node whose clock is refused continues from the timestamps of the
+ * logs.
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { CredibleDate } from "./credible-date.ts";

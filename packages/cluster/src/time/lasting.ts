@@ -5,7 +5,7 @@ export class Lasting {
   #since = new Map<string, number>();
   #now = 0;
 
-  /** A condition that was not noted in the last round begins anew. */
+  /** A condition that was not noted in the last round begins again. */
   beginRound(now: number): void {
     this.#before = this.#since;
     this.#since = new Map();

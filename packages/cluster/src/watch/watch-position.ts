@@ -1,4 +1,4 @@
-/** The positions of watches: where one is in each shard, and where another one can go on. */
+/** The positions of watches: where one is in each shard, and where another one can continue. */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";

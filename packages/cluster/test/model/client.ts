@@ -26,7 +26,7 @@ export interface Session {
 
 const ATTEMPTS = 4;
 
-/** One transaction. Each `yield` is a place where others go on. */
+/** One transaction. Each `yield` is a place where others continue. */
 export class Client {
   readonly #world: World;
   readonly #plan: Plan;

@@ -1,5 +1,5 @@
 /**
- * A client of etcd's v3 API over gRPC. It uses one member at a time and goes on to the next when that one
+ * A client of etcd's v3 API over gRPC. It uses one member at a time and continues to the next when that one
  * does not answer. It never repeats a call by itself, because only the caller knows what a second one would
  * do.
  */
@@ -161,7 +161,7 @@ export class EtcdClient implements Etcd {
     }
   }
 
-  /** Goes on to the next endpoint, unless another call has done so, and returns the error to throw. */
+  /** Continues to the next endpoint, unless another call has done so, and returns the error to throw. */
   #failed(endpoint: Endpoint, reason: unknown): EtcdError {
     const error = fromConnectError(endpoint.address, reason);
     const isLost = error.code === "KHONSU_ETCD_UNREACHABLE" || error.code === "KHONSU_ETCD_MISMATCH";

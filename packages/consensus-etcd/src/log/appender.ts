@@ -1,6 +1,6 @@
 /**
  * Appends the commands that this replica proposes. All commands that wait when a request leaves share an
- * entry. A few entries are under way at a time, each at the place after the one before.
+ * entry. A few entries are in progress at a time, each at the place after the one before.
  *
  * ET-2: an entry is created only where none is, directly after the last one.
  *
@@ -31,7 +31,7 @@ import {
 
 /** How many commands may wait. */
 const WAITING_MAX = 8192;
-/** How many entries may be under way. */
+/** How many entries may be in progress. */
 const BATCHES_MAX = 4;
 /** How many entries a refused append reads at once. */
 const READ_MAX = 16;
@@ -41,7 +41,7 @@ export type StoredEntry = Pick<KeyValue, "key" | "modRevision" | "value">;
 
 export interface AppenderOptions {
   readonly group: number;
-  /** Drawn anew for each replica that opens. */
+  /** Drawn again for each replica that opens. */
   readonly writer: string;
   readonly keys: Keys;
   readonly requests: SharedRequests;
@@ -72,7 +72,7 @@ interface Batch {
   readonly isCut: boolean;
   /** The proposal of each command. Empty once they were refused; the entry may still come. */
   proposals: readonly Proposal[];
-  /** Whether a request with the entry is under way. */
+  /** Whether a request with the entry is in progress. */
   isSent: boolean;
   /** The place of the last attempt. */
   place: number;
@@ -103,7 +103,7 @@ export class Appender implements Append {
     return this.#waiting.length;
   }
 
-  /** The number of commands in the entries that are under way. */
+  /** The number of commands in the entries that are in progress. */
   get inFlight(): number {
     return this.#batches.reduce((sum, { proposals }) => sum + proposals.length, 0);
   }
@@ -176,11 +176,11 @@ export class Appender implements Append {
     this.#waiting = this.#waiting.filter((proposal) => !isOld(proposal));
   }
 
-  /** Refuses all commands. Those that are under way may still be applied. */
+  /** Refuses all commands. Those that are in progress may still be applied. */
   stop(reason: EtcdError): void {
     if (this.#stopped !== undefined) return;
     this.#stopped = reason;
-    const message = `${reason.message}: a command was under way`;
+    const message = `${reason.message}: a command was in progress`;
     const unknown = new EtcdError("KHONSU_OUTCOME_UNKNOWN", message, reason);
     for (const { proposals } of this.#batches) for (const { reject } of proposals) reject(unknown);
     for (const { reject, sent } of this.#waiting.splice(0)) reject(sent > 0 ? unknown : reason);
@@ -220,7 +220,7 @@ export class Appender implements Append {
 
   /**
    * Takes as many commands as fit into an entry, and cuts one that fits into none. ET-5: the pieces of a
-   * command stay together, because no other entry of this replica is under way beside them.
+   * command stay together, because no other entry of this replica is in progress beside them.
    */
   #take(bytesMax: number): Pick<Batch, "isCut" | "number" | "proposals" | "value"> | undefined {
     const proposals: Proposal[] = [];
@@ -287,7 +287,7 @@ export class Appender implements Append {
     this.#offer();
   }
 
-  /** Another entry has the place, or this replica is behind, or the entry before is still under way. */
+  /** Another entry has the place, or this replica is behind, or the entry before is still in progress. */
   #onRefused(batch: Batch, read: readonly KeyValue[]): void {
     const { catchUp, learn } = this.#options;
     const isFirst = this.#batches[0] === batch;
@@ -335,7 +335,7 @@ export class Appender implements Append {
   #giveUpLost(): void {
     for (const batch of [...this.#batches]) {
       if (!batch.isInDoubt || batch.isSent || batch.place > this.#jumpedTo) continue;
-      const message = "The log went on without this replica: it is not known whether a command was applied";
+      const message = "The log continued without this replica: it is not known whether a command was applied";
       this.#remove(batch);
       this.#refuse(batch.proposals, new EtcdError("KHONSU_OUTCOME_UNKNOWN", message));
     }

@@ -106,7 +106,7 @@ export class Applier {
   }
 
   /**
-   * Goes on after a checkpoint, once the application has its image.
+   * Continues after a checkpoint, once the application has its image.
    *
    * @param saved what `save` returned
    */

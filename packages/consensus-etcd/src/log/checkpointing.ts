@@ -67,7 +67,7 @@ export class Checkpointing {
     this.#sizes = [];
   }
 
-  /** Resolves once no checkpoint is under way. */
+  /** Resolves once no checkpoint is in progress. */
   async ended(): Promise<void> {
     await this.#saving;
   }

@@ -23,7 +23,7 @@ export const REQUEST_BYTES_MAX = 1024 * 1024;
  */
 const PARTS_MAX = 60;
 /**
- * How many requests of each kind are under way at a time. With one of them a command waits for half of
+ * How many requests of each kind are in progress at a time. With one of them a command waits for half of
  * another request before its own; more of them carry fewer commands each.
  */
 const IN_FLIGHT_MAX = 2;

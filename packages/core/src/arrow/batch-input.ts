@@ -13,7 +13,7 @@ import { adoptBatch } from "./retype.ts";
  * The input as one checked batch. The check takes O(columns), and O(1) for a batch that has been checked
  * before.
  *
- * A batch of this copy of apache-arrow is returned as it is. One of another copy is wrapped anew over the
+ * A batch of this copy of apache-arrow is returned as it is. One of another copy is wrapped again over the
  * same buffers; copies recognise each other's objects from apache-arrow 21.2 on.
  *
  * @throws KhonsuError `KHONSU_INVALID_BATCH` if it is neither a batch nor a table, has no columns, two

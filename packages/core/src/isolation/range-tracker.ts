@@ -9,8 +9,8 @@ import type { CommitTimestamp } from "./timestamp.ts";
 import type { CommitMark } from "./version-chain.ts";
 
 /**
- * The range that a transaction has read. It grows as the scan goes on, and never holds more than the scan has
- * seen.
+ * The range that a transaction has read. It grows as the scan continues, and never holds more than the scan
+ * has seen.
  */
 export interface RangeRead extends KeyRange {
   low: string;

@@ -54,7 +54,8 @@ export class TrackedReads<V> {
   }
 
   /**
-   * Notes that `transaction` has read `range`. A scan widens the result, and adds to `hidden`, as it goes on.
+   * Notes that `transaction` has read `range`. A scan widens the result, and adds to `hidden`, as it
+   * continues.
    */
   trackRange(transaction: ActiveTransaction<V>, range: KeyRange, hidden: readonly string[]): RangeRead {
     const seesNewest = transaction.level === "read-committed";

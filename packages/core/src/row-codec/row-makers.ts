@@ -1,6 +1,6 @@
 /**
  * Makes the plain rows of one schema. A loop over the columns meets another name and codec in each round, so
- * that V8 looks each of them up anew. Functions that are compiled for the schema need no look-up.
+ * that V8 looks each of them up again. Functions that are compiled for the schema need no look-up.
  */
 import type { Data } from "apache-arrow";
 import type { KeptRow } from "./kept-rows.ts";

@@ -129,7 +129,7 @@ export interface Storage {
 
   /**
    * Why the storage takes no more data at the moment, such as `KHONSU_STORAGE_FULL`. The store asks before
-   * each commit that adds data. If there is a reason, it rolls the transaction back, and goes on. Without
+   * each commit that adds data. If there is a reason, it rolls the transaction back, and continues. Without
    * this method all commits are passed to `write`.
    */
   refusal?(): KhonsuError | undefined;

@@ -143,7 +143,7 @@ export class KeyPlaces {
     return this.#bits === 0 ? 0 : hash >>> (32 - this.#bits);
   }
 
-  /** The index with the table of `hash` made anew, from the rows that the version has. */
+  /** The index with the table of `hash` made again, from the rows that the version has. */
   #grow(hash: number, version: KeyedPlaces): KeyPlaces {
     const at = this.#tableOf(hash);
     const old = this.#tables[at]!;

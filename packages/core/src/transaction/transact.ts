@@ -188,7 +188,7 @@ async function run<S extends ScopedState, T, O extends TransactOptions, R>(
       if (isPromise(committing)) await committing;
       return outcome.result;
     } catch (error) {
-      // The transaction is still open if a nested one goes on after the body has returned.
+      // The transaction is still open if a nested one continues after the body has returned.
       state.rollback(undefined);
       if (!host.isConflict(error)) throw error;
       if (++retries > maxRetries) throw exhausted(host.toConflict(error), retries);

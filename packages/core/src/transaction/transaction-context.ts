@@ -114,7 +114,7 @@ export interface TransactionContext {
   orElse<R>(first: (tx: this) => R, second: (tx: this) => R): R;
   /**
    * Runs `body` as a nested transaction. If it throws, its writes are undone, and the outer transaction can
-   * go on.
+   * continue.
    */
   nested<R>(body: (tx: this) => R): R;
   /** Names a point to which writes can be undone. A second point of one name hides the first. */

@@ -124,7 +124,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   /**
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_INVALID_BATCH`, `KHONSU_INVALID_OPTION`,
    *   `KHONSU_READ_ONLY`, and `KHONSU_VERSION_MISMATCH` if `ifVersion` or `ifAbsent` does not hold. The
-   *   transaction goes on as before.
+   *   transaction continues as before.
    */
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);

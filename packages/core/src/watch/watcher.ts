@@ -1,7 +1,7 @@
 /**
  * What a watch gives its consumer: an event for each commit, with the changes to the keys that are watched.
  * The buffer has a limit. A consumer that falls behind gets an error with the timestamp from which another
- * watch can go on.
+ * watch can continue.
  */
 
 import type { RecordBatch } from "apache-arrow";
@@ -175,7 +175,7 @@ export class Watcher implements Watch {
     this.end(
       new KhonsuError(
         "KHONSU_WATCH_OVERFLOW",
-        `Cannot keep more than ${this.#bufferCommits} commits for a watch that is not consumed: go on with fromTimestamp ${last?.timestamp ?? 0}`,
+        `Cannot keep more than ${this.#bufferCommits} commits for a watch that is not consumed: continue with fromTimestamp ${last?.timestamp ?? 0}`,
       ),
     );
   }

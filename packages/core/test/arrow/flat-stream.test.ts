@@ -158,7 +158,7 @@ test("names, nullability and metadata are those of the schema that was written",
   }
 });
 
-describe("bytes that were changed and sealed anew", () => {
+describe("bytes that were changed and sealed again", () => {
   const outcome = (decode: () => RecordBatch[]) => {
     try {
       return decode().flatMap(tuplesOf);

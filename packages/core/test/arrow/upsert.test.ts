@@ -202,7 +202,7 @@ test("an append of no rows is the value itself", () => {
   expect(appendRows(keyed, none, "c0", "k")).toBe(keyed);
 });
 
-test("a key index that abandoned branches filled is made anew", () => {
+test("a key index that abandoned branches filled is made again", () => {
   const random = new Random(9);
   const { type } = columnType();
   const row = (id: number) => batchOfColumns([buildSliced(type, [int32(id)], random, [])]);

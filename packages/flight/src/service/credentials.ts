@@ -21,7 +21,7 @@ export type Authenticate = (
 /** Whether the client with this token, which `Authenticate` has returned, may change data. */
 export type MayWrite = (token: string, request: Http2ServerRequest) => boolean | Promise<boolean>;
 
-/** What clients get as a token where none is needed. Some do not go on without one. */
+/** What clients get as a token where none is needed. Some do not continue without one. */
 const NO_TOKEN = "anybody";
 
 export const admitAnybody: Authenticate = () => NO_TOKEN;

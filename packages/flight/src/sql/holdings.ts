@@ -95,7 +95,7 @@ export class Holdings {
     this.#forget(nameOf(handle));
   }
 
-  /** The client of a connection that has ended goes on with another one. */
+  /** The client of a connection that has ended continues with another one. */
   #takeUp(former: Connection, connection: Connection): Connection {
     if (connection.isGone) return former;
     for (const [name, item] of former.held) {

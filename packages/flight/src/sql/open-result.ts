@@ -32,7 +32,7 @@ export class OpenResult implements Held {
     run: (signal: AbortSignal) => Promise<SqlRows>,
   ): Promise<OpenResult> {
     const controller = new AbortController();
-    // The signal of the call is aborted when the call ends, and the query goes on after it.
+    // The signal of the call is aborted when the call ends, and the query continues after it.
     const stop = () => controller.abort(signal.reason);
     if (signal.aborted) stop();
     signal.addEventListener("abort", stop);

@@ -45,7 +45,7 @@ export class OpenTransaction implements Held {
   checkOpen(): void {
     if (this.isOpen) return;
     const why = this.isLost ? "its connection was closed, which undid it" : "it has ended";
-    throw new FlightError("KHONSU_FLIGHT_UNKNOWN", `Cannot go on with the transaction: ${why}`);
+    throw new FlightError("KHONSU_FLIGHT_UNKNOWN", `Cannot continue with the transaction: ${why}`);
   }
 
   #next<T>(state: "used" | "ended" | "lost", work: () => Promise<T>): Promise<T> {

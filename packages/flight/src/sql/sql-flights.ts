@@ -95,7 +95,7 @@ export class SqlFlights implements CommandFlights {
     if (isMessage(command, pb.CommandPreparedStatementQuerySchema)) {
       const [prepared] = this.#holdings.get(command.preparedStatementHandle, PreparedStatement, call);
       prepared.parameters = parameters;
-      // JDBC takes an absent handle for an empty one, and goes on with that.
+      // JDBC takes an absent handle for an empty one, and continues with that.
       const { preparedStatementHandle } = command;
       const result = create(pb.DoPutPreparedStatementResultSchema, { preparedStatementHandle });
       return toBinary(pb.DoPutPreparedStatementResultSchema, result);

@@ -18,7 +18,7 @@ import type { Checkpoint } from "./checkpoint.ts";
 export class ImageTransfer {
   private readonly context: Context;
   private staged: StagedImage | undefined;
-  /** The member that is asked for pieces; undefined while no transfer is under way. */
+  /** The member that is asked for pieces; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
   private askedAt = 0;
   private askedTimes = 0;

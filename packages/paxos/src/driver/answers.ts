@@ -43,7 +43,7 @@ export class Answers {
         this.changes.reject(JSON.stringify(effect.change), new RefusedError(effect.refusal));
         break;
       case "configured":
-        // Only one change is under way at a time, so all callers wait for this one.
+        // Only one change is in progress at a time, so all callers wait for this one.
         this.changes.resolveAll(effect.configuration);
         break;
     }

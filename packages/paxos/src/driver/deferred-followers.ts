@@ -155,7 +155,7 @@ export class DeferredFollowers {
     return this.followers.findIndex((follower) => follower.replica === replica);
   }
 
-  /** The leader ranks its followers anew under each ballot, because a fast one may have died since. */
+  /** The leader ranks its followers again under each ballot, because a fast one may have died since. */
   private followBallot(ballot: Ballot): void {
     if (this.ballot !== undefined && sameBallot(this.ballot, ballot)) return;
     this.ballot = ballot;

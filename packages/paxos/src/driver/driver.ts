@@ -209,7 +209,7 @@ export class Driver {
   }
 
   /**
-   * Stops feeding the replica, as a crash would, and waits for the write under way. The storage stays open.
+   * Stops feeding the replica, as a crash would, and waits for the write in progress. The storage stays open.
    */
   async close(): Promise<void> {
     this.closed = true;

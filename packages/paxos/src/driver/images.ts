@@ -1,6 +1,6 @@
 /**
  * The driver's work with images of the state machine: making and storing them, reading pieces, and restoring.
- * A large image takes many turns of the event loop, so that other work goes on meanwhile.
+ * A large image takes many turns of the event loop, so that other work continues meanwhile.
  */
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";

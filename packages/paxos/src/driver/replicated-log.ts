@@ -189,8 +189,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * Stops the replica, as a crash would, after the write under way. Waiting commands are refused. The storage
-   * stays open.
+   * Stops the replica, as a crash would, after the write in progress. Waiting commands are refused. The
+   * storage stays open.
    */
   async close(): Promise<void> {
     this.#isClosed = true;

@@ -1,7 +1,7 @@
 /**
  * Hands the writes of one replica to its storage. Small writes of one turn of the event loop go as one.
- * Several may be under way, and the storage completes them in order. Messages leave once the write that they
- * depend on is durable (PX-3).
+ * Several may be in progress, and the storage completes them in order. Messages leave once the write that
+ * they depend on is durable (PX-3).
  */
 
 import type { PersistEffect } from "../effect.ts";

@@ -65,7 +65,7 @@ export class Transfer {
     const name = formatReplica(to);
     if (!isVoter(configuration, to)) return ["KHONSU_TRANSFER_TARGET_INVALID", `${name} is not a voter`];
     if (to === this.context.self) return ["KHONSU_TRANSFER_TARGET_INVALID", `${name} leads already`];
-    if (this.active) return ["KHONSU_MEMBERSHIP_BUSY", "another transfer is under way"];
+    if (this.active) return ["KHONSU_MEMBERSHIP_BUSY", "another transfer is in progress"];
     if (leader.membershipUnderWay || !leader.established) {
       return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry or a membership change is not decided"];
     }

@@ -74,8 +74,8 @@ export interface Recovered {
 /**
  * One write as it reaches the disk: the effect `persist` without its messages.
  *
- * The numbers of writes begin anew in each run of a replica, so numbers of different runs cannot be compared.
- * A write that `recover` cut from the end of one run must not count as settled in the next.
+ * The numbers of writes begin again in each run of a replica, so numbers of different runs cannot be
+ * compared. A write that `recover` cut from the end of one run must not count as settled in the next.
  */
 export interface WriteBatch {
   readonly write: WriteId;
@@ -98,7 +98,7 @@ export interface AcceptorStorage {
 
   /**
    * Appends the records of `batch` after those of every earlier call. Resolves once these records and all
-   * earlier ones survive a loss of power. Several calls may be under way; they resolve in order.
+   * earlier ones survive a loss of power. Several calls may be in progress; they resolve in order.
    *
    * Rejects when the storage cannot tell whether the records are durable. Every later call then rejects too.
    */

@@ -17,7 +17,7 @@ test.each([
   ["the leader's first entry", { established: false }, false],
   ["another change", { membershipUnderWay: true }, false],
   ["a transfer of leadership", {}, true],
-])("PX-11 the membership does not change while %s is under way", (_name, fields, active) => {
+])("PX-11 the membership does not change while %s is in progress", (_name, fields, active) => {
   const options = resolveOptions({ self, seed: 1, start: { kind: "join" } });
   const context: Context = {
     self,

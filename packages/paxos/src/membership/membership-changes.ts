@@ -2,7 +2,7 @@
  * Membership changes on the leader. It checks each request, proposes the new configuration, and promotes
  * learners that have caught up.
  *
- * Only one change is under way at a time, and the first one waits until an entry of the leader's own ballot
+ * Only one change is in progress at a time, and the first one waits until an entry of the leader's own ballot
  * is decided (PX-11).
  */
 
@@ -50,7 +50,7 @@ export class MembershipChanges {
     const { configuration } = this.learner;
     if (leader === undefined || configuration === undefined) return ["KHONSU_NOT_LEADER", "another leads"];
     if (this.isBusy(leader)) {
-      return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry, a change or a transfer is under way"];
+      return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry, a change or a transfer is in progress"];
     }
     if (change.kind === "remove" && change.replica === this.context.self) {
       return ["KHONSU_MEMBERSHIP_INVALID", "the leader does not remove itself: hand leadership over first"];

@@ -73,8 +73,8 @@ export class Reads {
   }
 
   /**
-   * Begins a confirmation at `index` if none is under way and a read waits, or if `force` is set. Returns its
-   * sequence.
+   * Begins a confirmation at `index` if none is in progress and a read waits, or if `force` is set. Returns
+   * its sequence.
    */
   beginConfirmation(index: Slot, force: boolean): number | undefined {
     if (this.confirmation !== undefined || (this.waiting.length === 0 && !force)) return undefined;

@@ -48,7 +48,7 @@ const outranks = (acceptor: Acceptor, at: number): boolean =>
     .promiseFrom(slot(1), NO_SLOT)
     .entries.some((told) => told.slot === at && compareBallots(told.ballot, ballot(1e9)) > 0);
 
-test("PX-14 an entry that is known to be decided outranks others' doubts, also once it was accepted anew", () => {
+test("PX-14 an entry that is known to be decided outranks others' doubts, also once it was accepted again", () => {
   const { acceptor } = damagedAcceptor();
   expect(acceptor.promiseFrom(slot(1), NO_SLOT).doubtful).toEqual([1]);
   expect([outranks(acceptor, 2), outranks(acceptor, 3)]).toEqual([true, true]);

@@ -1,6 +1,6 @@
 /**
  * Fetches decided entries that are missing here. A replica that hears of a higher decided index than it can
- * apply asks a member for the missing entries. It asks the leader first, and has one request under way at a
+ * apply asks a member for the missing entries. It asks the leader first, and has one request in progress at a
  * time.
  *
  * This serves replicas that lag, candidates with a short log, repairs of damaged entries (PX-14), and

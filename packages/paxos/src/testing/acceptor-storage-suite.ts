@@ -197,7 +197,7 @@ function basics(onDisk: OnDisk): void {
       ],
     );
   });
-  onDisk("several writes under way resolve in order", async (disk) => {
+  onDisk("several writes in progress resolve in order", async (disk) => {
     await disk.open();
     const order: number[] = [];
     const writes = [[identity, promised(1)], [accepted(1, 1, 3)], [], [decided(2)]] as DurableRecord[][];

@@ -1,5 +1,5 @@
 /**
- * The engine of a database with the tables that it has: started for the first statement, and anew if it has
+ * The engine of a database with the tables that it has: started for the first statement, and again if it has
  * ended.
  */
 import { totalmem } from "node:os";

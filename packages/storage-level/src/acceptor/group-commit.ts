@@ -31,7 +31,7 @@ export class GroupCommit {
   readonly #database: LevelDatabase;
   readonly #totals: Totals;
   #waiting: Waiting[] = [];
-  /** Resolves once the batch under way has landed or failed. */
+  /** Resolves once the batch in progress has landed or failed. */
   #landing: Promise<void> | undefined;
   #isScheduled = false;
   #failure: Error | undefined;
@@ -67,7 +67,7 @@ export class GroupCommit {
     });
   }
 
-  /** Writes the next batch now, unless one is under way. */
+  /** Writes the next batch now, unless one is in progress. */
   start(): void {
     if (this.#landing !== undefined || this.#waiting.length === 0) return;
     const group = this.#waiting;

@@ -407,7 +407,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkMonotonicReads,
-    name: "a deleted list starts anew",
+    name: "a deleted list starts again",
     valid: true,
     rows: [
       [0, [["r", "x", [1, 2]]]],

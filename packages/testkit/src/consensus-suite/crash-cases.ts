@@ -28,7 +28,7 @@ export const CRASH_CASES: Cases = {
     }
   },
 
-  "what was acknowledged survives when others were under way": async (replicas) => {
+  "what was acknowledged survives when others were in progress": async (replicas) => {
     for (let round = 0; round < 5; round++) {
       const acknowledged = new Set<string>();
       const proposed: string[] = [];
@@ -74,7 +74,7 @@ export const CRASH_CASES: Cases = {
       }
     },
 
-  "a replica that was applied to before starts anew, with the same commands": async (replicas) => {
+  "a replica that was applied to before starts again, with the same commands": async (replicas) => {
     await replicas.propose(replicas.id(0), "one");
     await replicas.propose(replicas.id(0), "two");
     const before = [...(await replicas.agreed())];
@@ -90,7 +90,7 @@ export const CRASH_CASES: Cases = {
 
 /** Cases for three or more replicas. */
 export const MINORITY_CASES: Cases = {
-  "while one replica is gone the others go on, and it catches up": async (replicas) => {
+  "while one replica is gone the others continue, and it catches up": async (replicas) => {
     const names: string[] = [];
     for (const gone of replicas.ids) {
       await replicas.barrier(gone);

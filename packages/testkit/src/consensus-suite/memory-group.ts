@@ -18,7 +18,7 @@ export const FAULTS = [
   "merges equal commands",
   "cuts large commands",
   "names itself the leader everywhere",
-  "starts anew with nothing",
+  "starts again with nothing",
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];
@@ -54,7 +54,7 @@ export class MemoryGroup implements ConsensusGroup {
         running.applied = this.#log.length;
       if (this.#fault === "restores what it had applied") running.applied -= 10;
     }
-    if (this.#fault === "starts anew with nothing") running.applied = this.#log.length;
+    if (this.#fault === "starts again with nothing") running.applied = this.#log.length;
     this.#running.set(replica, running);
     this.#applySoon(replica, running);
     return {

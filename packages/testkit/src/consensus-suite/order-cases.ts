@@ -91,7 +91,7 @@ export const ORDER_CASES: Cases = {
 };
 
 export const CHECKPOINT_CASES: Cases = {
-  "a replica goes on from its checkpoint, with what came after it": async (replicas) => {
+  "a replica continues from its checkpoint, with what came after it": async (replicas) => {
     const names = range(MANY).map((index) => `command ${index}`);
     for (let from = 0; from < MANY; from += 30) {
       const some = names.slice(from, from + 30);

@@ -97,7 +97,7 @@ export const FAILURE_CASES: Cases = {
     same(await late, answerTo(0));
   },
 
-  "what fails at the node that is asked is told, and it goes on": async (network) => {
+  "what fails at the node that is asked is told, and it continues": async (network) => {
     const asking = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
       if (numberIn(request) === 0) throw new Error("the disk is on fire");

@@ -88,7 +88,7 @@ export const QUESTION_CASES: Cases = {
     assert.deepEqual(told, [2, 0, 1]);
   },
 
-  "many questions are under way at once, to several nodes": async (network) => {
+  "many questions are in progress at once, to several nodes": async (network) => {
     const asking = await network.start(1, echo);
     const isEnough = gate();
     let waiting = 0;

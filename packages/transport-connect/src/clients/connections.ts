@@ -184,7 +184,7 @@ export class Connections implements ConnectionState {
     for (const link of this.#links) link.close(reason);
   }
 
-  /** Opens a link to a node, unless an attempt is under way or has failed recently. */
+  /** Opens a link to a node, unless an attempt is in progress or has failed recently. */
   #dial(node: number): void {
     const address = this.#leaders.addressOf(node);
     const isAvoided = (this.#avoided.get(node)?.until ?? 0) > this.#options.runtime.now();

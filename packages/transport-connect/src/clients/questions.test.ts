@@ -36,7 +36,7 @@ function open(questionsMax: number, waitsMax: number) {
 const bytesOf = (...bytes: number[]) => Uint8Array.from(bytes);
 
 /** CL-4, CL-5. */
-test("each question is answered once, with its own answer, in whatever order and parts; never more are under way than allowed", () => {
+test("each question is answered once, with its own answer, in whatever order and parts; never more are in progress than allowed", () => {
   const plan = fc.record({
     kinds: fc.array(fc.boolean(), { minLength: 1, maxLength: 30 }),
     order: fc.array(fc.nat(), { minLength: 30, maxLength: 30 }),
@@ -79,7 +79,7 @@ test("an answer that begins again forgets the parts from before", async () => {
   expect(await answer).toEqual(bytesOf(2, 3));
 });
 
-test("the end rejects what is under way, what waits, and what comes later; who waits was not sent", async () => {
+test("the end rejects what is in progress, what waits, and what comes later; who waits was not sent", async () => {
   const { questions } = open(1, 1);
   const asked = [asking(), asking(), asking()];
   const answers = asked.slice(0, 2).map((each) => questions.ask(each, LATE_MS));

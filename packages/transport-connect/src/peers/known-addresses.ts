@@ -22,7 +22,7 @@ export class KnownAddresses {
     return other.#all.length === this.#all.length && other.#all.every((each, i) => each === this.#all[i]);
   }
 
-  /** Goes on to the next address. @returns false if each address has failed in this round */
+  /** Continues to the next address. @returns false if each address has failed in this round */
   fail(): boolean {
     this.#failed++;
     this.#index = (this.#index + 1) % Math.max(1, this.#all.length);

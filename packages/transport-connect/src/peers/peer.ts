@@ -220,7 +220,7 @@ export class Peer {
       .finally(cancelTimeout);
   }
 
-  /** Ends the attempt that is under way. */
+  /** Ends the attempt that is in progress. */
   #giveUp(): void {
     this.#attempt?.abort(closed());
     this.#attempt = undefined;
@@ -381,6 +381,6 @@ function closed(): TransportError {
 function stale(node: number, why: string): TransportError {
   const what = `The data directory that node ${node} was started on ${why}`;
   const next =
-    "Stop this process. Start the node on its own directory, or on an empty one to be admitted anew";
+    "Stop this process. Start the node on its own directory, or on an empty one to be admitted again";
   return new TransportError("KHONSU_PEER_STALE", `${what}. ${next}`);
 }

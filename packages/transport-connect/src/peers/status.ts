@@ -5,7 +5,7 @@ import type { TransportError, TransportErrorCode } from "../errors.ts";
  * The state of a link:
  *
  * - `up`: the link can be used.
- * - `connecting`: the first attempt, or the first after a link broke, is under way.
+ * - `connecting`: the first attempt, or the first after a link broke, is in progress.
  * - `waiting`: the other node is expected to dial.
  * - `down`: the last attempt failed, and the next one follows after a pause.
  * - `unknown`: this node has no address, so only the other node can dial.

@@ -123,7 +123,7 @@ function attempt(of: Partial<Attempt>): Attempt {
   return { kind: "any", snapshot: 0, sent: 0, ended: 0, ...fresh, ...open, ...of };
 }
 
-test("what was under way when an attempt was aborted makes the abort needed, or does not", () => {
+test("what was in progress when an attempt was aborted makes the abort needed, or does not", () => {
   const keys = { reads: new Set(["k"]), writes: new Set(["k"]) };
   const abortedBy = { code: "KHONSU_WRITE_CONFLICT", kind: "busy" } as const;
   const aborted = attempt({ ...keys, snapshot: 5, sent: 2, ended: 3, abortedBy });

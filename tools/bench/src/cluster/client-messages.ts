@@ -36,7 +36,7 @@ export interface RanOperations {
   readonly kind: "ran";
   /** The latency of each operation, in microseconds. */
   readonly latencies: readonly number[];
-  /** The processor time that all threads of the clients' process used for the operations. */
+  /** The CPU time that all threads of the clients' process used for the operations. */
   readonly cpuSeconds: number;
 }
 

@@ -65,7 +65,7 @@ export class MemberProcess {
     await exited;
   }
 
-  /** The processor time that the process has used, in seconds; 0 if the system does not report it. */
+  /** The CPU time that the process has used, in seconds; 0 if the system does not report it. */
   async cpuSeconds(): Promise<number> {
     const text = await readFile(`/proc/${this.#child?.pid}/stat`, "utf8").catch(() => "");
     // The program's name, in brackets, may contain spaces. User and system time are the 12th and 13th field

@@ -46,8 +46,8 @@ export class Probe {
   }
 
   /**
-   * The longest gap in milliseconds, from the last acknowledgement before this call until writes go on. Ends
-   * the probe.
+   * The longest gap in milliseconds, from the last acknowledgement before this call until writes continue.
+   * Ends the probe.
    */
   async gap(): Promise<number> {
     this.#longest = 0;

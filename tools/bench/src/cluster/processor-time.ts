@@ -1,5 +1,5 @@
 /**
- * Measures the processor time that the members of a cluster and the clients' process use during each case.
+ * Measures the CPU time that the members of a cluster and the clients' process use during each case.
  * What idle members use is measured once and subtracted. The system's counters have steps of 10 ms.
  */
 import type { Detail } from "../report/row.ts";
@@ -20,7 +20,7 @@ interface Used {
 
 export class ProcessorTime {
   readonly #members: readonly MemberProcess[];
-  /** The processor time of all idle members a second. */
+  /** The CPU time of all idle members a second. */
   readonly idlePerSecond: number;
   readonly #cases = new Map<string, Used>();
 
@@ -38,7 +38,7 @@ export class ProcessorTime {
     return new ProcessorTime(members, (used * 1000) / (performance.now() - started));
   }
 
-  /** Adds the processor time of `run` to that of the case `name`. */
+  /** Adds the CPU time of `run` to that of the case `name`. */
   async during(name: string, run: () => Promise<RanOperations>): Promise<RanOperations> {
     const [started, before] = [performance.now(), await secondsOf(this.#members)];
     const ran = await run();

@@ -1,5 +1,5 @@
 /**
- * Runs a workload in a store of any kind. The callers go on where they stopped, so that no round repeats
+ * Runs a workload in a store of any kind. The callers continue where they stopped, so that no round repeats
  * another.
  */
 import type { Prng } from "@khonsu/testkit/simulator";

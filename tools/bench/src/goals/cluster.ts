@@ -51,7 +51,7 @@ function throughEtcd(rows: readonly MeasuredRow[]): Goal[] {
   const direct = rowOf(rows, name, SUBJECTS.etcd);
   const through = rowOf(rows, name, SUBJECTS.khonsuOnEtcd);
   if (direct === undefined || through === undefined) return [];
-  const goal = `writes a second with the logs in etcd, 64 in flight: at least ${THROUGH_ETCD} × those of etcd's own clients`;
+  const goal = `writes per second with the logs in etcd, 64 in flight: at least ${THROUGH_ETCD} × those of etcd's own clients`;
   return [ratioGoal(goal, through.ops_per_s / direct.ops_per_s, { atLeast: THROUGH_ETCD })];
 }
 
@@ -71,7 +71,7 @@ function idleGoal(details: readonly Detail[]): Goal[] {
   };
   const ratio = idle(SUBJECTS.khonsu) / idle(SUBJECTS.etcd);
   if (Number.isNaN(ratio)) return [];
-  return [ratioGoal("processor time while nothing happens: at most etcd's", ratio, { atMost: 1 })];
+  return [ratioGoal("CPU time while nothing happens: at most etcd's", ratio, { atMost: 1 })];
 }
 
 /** The unreplicated write is one on a single node, or one in the embedded store, which has no network. */

@@ -23,7 +23,7 @@ export const coreGoals: GoalsOf = ({ rows }) => {
     const peer = rowOf(rows, CORE_CASE, subject);
     if (peer === undefined || byHand === undefined) return [];
     const least = bound < 1 ? `1/${1 / bound} of` : `${bound} ×`;
-    const goal = `transactions a second: at least ${least} ${spoken}`;
+    const goal = `transactions per second: at least ${least} ${spoken}`;
     const made = ratioGoal(goal, peer.ratio_to_khonsu, { atLeast: bound });
     const ratio = Number((byHand.ops_per_s / peer.ops_per_s).toPrecision(3));
     return [{ ...made, figure: `${made.figure}; by hand ${ratio} ×` }];
@@ -44,7 +44,7 @@ export const durableGoals: GoalsOf = ({ rows }) => {
 };
 
 function aheadOf(peer: MeasuredRow): Goal {
-  const goal = `commits a second with 256 callers: more than ${peer.subject}`;
+  const goal = `commits per second with 256 callers: more than ${peer.subject}`;
   return ratioGoal(goal, peer.ratio_to_khonsu, { atLeast: 1 });
 }
 

@@ -5,7 +5,7 @@ export const filesGoals: GoalsOf = ({ rows }) =>
   rows
     .filter(({ subject }) => subject.startsWith("duckdb"))
     .map((peer) =>
-      ratioGoal(`${peer.case}: at least half of DuckDB's rows a second`, peer.ratio_to_khonsu, {
+      ratioGoal(`${peer.case}: at least half of DuckDB's rows per second`, peer.ratio_to_khonsu, {
         atLeast: 0.5,
       }),
     );

@@ -7,7 +7,7 @@ import { clusterGoals } from "./cluster.ts";
 import { coreGoals, durableGoals, growthGoals } from "./embedded.ts";
 import { failoverGoals } from "./failover.ts";
 
-/** @param ours Khonsu's operations a second in the case */
+/** @param ours Khonsu's operations per second in the case */
 const row = (name: string, subject: string, rate: number, ours: number): MeasuredRow =>
   madeUpRow(name, subject, rate, { ratio_to_khonsu: ours / rate });
 

@@ -37,7 +37,7 @@ export function chartOf(suite: string, rows: readonly MeasuredRow[], from: Prove
   const chart = init(null, null, { renderer: "svg", ssr: true, width: WIDTH, height });
   try {
     chart.setOption(optionsOf(suite, panels, from));
-    return titled(chart.renderToSVGString(), `${suite}: operations a second`);
+    return titled(chart.renderToSVGString(), `${suite}: operations per second`);
   } finally {
     chart.dispose();
   }
@@ -61,7 +61,7 @@ function optionsOf(suite: string, panels: readonly Panel[], from: Provenance): E
   return {
     animation: false,
     backgroundColor: "#ffffff",
-    title: [heading(`${suite}: operations a second, logarithmic`, from), ...panels.map(panelTitle)],
+    title: [heading(`${suite}: operations per second, logarithmic`, from), ...panels.map(panelTitle)],
     grid: panels.map(({ top, height }) => ({ left: LEFT, right: RIGHT, top, height })),
     // Without a start value, bars begin at 1, and values below 1 grow to the left.
     xAxis: panels.map((_, gridIndex) => ({

@@ -40,7 +40,7 @@ test("a row of the JSON file has exactly the agreed fields", () => {
 
 test("the chart names every case and subject, where it comes from, and is the same each time", () => {
   const svg = chartOf("core", rows, from);
-  expect(svg).toMatch(/^<svg [^>]*xmlns[^>]*><title>core: operations a second<\/title>/);
+  expect(svg).toMatch(/^<svg [^>]*xmlns[^>]*><title>core: operations per second<\/title>/);
   for (const text of [
     "reads",
     "writes",

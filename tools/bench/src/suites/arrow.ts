@@ -143,7 +143,7 @@ function combining(rows: number): Subject[] {
     });
   return [
     repeated("khonsu concatBatches", () => concatBatches(chunks)),
-    repeated("apache-arrow, vectors built anew", rebuild, 0.05),
+    repeated("apache-arrow, vectors built again", rebuild, 0.05),
   ];
 }
 
@@ -164,7 +164,7 @@ const NO_DISK: LevelDatabase = {
   close: async () => {},
 };
 
-/** Where processor time goes in commits that write one batch of `rows` rows and encode it for LevelDB. */
+/** Where CPU time goes in commits that write one batch of `rows` rows and encode it for LevelDB. */
 async function commitShares(rows: number, operations: number): Promise<Detail> {
   const db = await Khonsu.open({ storage: await LevelStorage.over(NO_DISK), detectLeaks: false });
   const batches = Array.from({ length: 8 }, (_, index) => accounts(index, rows));

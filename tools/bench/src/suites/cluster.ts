@@ -9,7 +9,7 @@
  *
  * V8 compiles code that has run often, so a write costs a new cluster twice as much as one that has served
  * 20,000. Before each case, both clusters and their clients therefore do the same number of such operations,
- * which count in no figure. The processor time of nodes and clients is reported as well. It shows the
+ * which count in no figure. The CPU time of nodes and clients is reported as well. It shows the
  * bottleneck, since all share one machine.
  */
 import { ClientFork } from "../cluster/client-fork.ts";

@@ -1,7 +1,7 @@
 /**
  * The cost of replication for the node that leads.
  *
- * The suite counts the writes of one key that a node completes in a second of its processor time. It compares
+ * The suite counts the writes of one key that a node completes in a second of its CPU time. It compares
  * a leader with a node that replicates nothing and with an embedded store. All of them sync their writes,
  * with 64 in flight. The client writes to shards that the node leads and is connected to that node. The node
  * therefore coordinates and leads, and the others only follow. What the node uses while idle is not counted.
@@ -22,7 +22,7 @@ const IN_FLIGHT = 64;
 const IDLE_MS = 3000;
 const KEYS = 10_000;
 
-/** Processor time of a write, in microseconds. */
+/** CPU time of a write, in microseconds. */
 interface Cost {
   readonly leader: number;
   readonly all: number;

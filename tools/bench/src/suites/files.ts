@@ -1,7 +1,7 @@
 /**
- * The speed of reading CSV, JSON lines and Parquet into Arrow batches with inferred types, in rows a second,
- * beside DuckDB and pyarrow on one thread. The files of all formats have the same rows: numbers, a few names,
- * times, and a text that differs in every row.
+ * The speed of reading CSV, JSON lines and Parquet into Arrow batches with inferred types, in rows per
+ * second, beside DuckDB and pyarrow on one thread. The files of all formats have the same rows: numbers, a
+ * few names, times, and a text that differs in every row.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -198,15 +198,15 @@ export class Import {
       return ofFile
         ? new FileError(error.code, `${error.message}. Nothing was imported`, error.cause)
         : error;
-    const anew =
+    const restart =
       this.#options.exists === "append"
         ? "import the others as a file of their own, with --restart"
         : "import it with --restart --exists replace";
     const next = ofFile
-      ? `once the file is mended, ${anew}`
+      ? `once the file is mended, ${restart}`
       : this.#source === undefined
-        ? `standard input and pipes cannot be resumed, so keep it as a file and ${anew}`
-        : "the same command goes on behind them";
+        ? `standard input and pipes cannot be resumed, so keep it as a file and ${restart}`
+        : "the same command continues after them";
     const message = `${reasonOf(error)}. The first ${this.#rows} rows are in: ${next}`;
     return ofFile
       ? new FileError(error.code, message, error.cause)

@@ -47,7 +47,7 @@ export async function runClusterDemo(options: ClusterDemoOptions): Promise<Clust
   await using auditor = new Auditor(traffic, load.totals, first.observed);
   await untilMoving(traffic, (seconds / 3) * 1000);
   moving.end();
-  const killing = progress.begin("Killing the leader; the others go on");
+  const killing = progress.begin("Killing the leader; the others continue");
   const { failover, appliedBefore } = await killLeader(cluster, traffic, (seconds / 3) * 1000);
   killing.end();
   const restarting = progress.begin("Starting it again");
@@ -69,7 +69,7 @@ export async function runClusterDemo(options: ClusterDemoOptions): Promise<Clust
   const { firstWrong } = auditor;
   const checks = [
     check(
-      "Service went on without the leader",
+      "Service continued without the leader",
       failover.commitsMeanwhile > 0,
       `${failover.commitsMeanwhile} commits`,
     ),

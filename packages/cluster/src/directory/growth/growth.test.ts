@@ -161,7 +161,7 @@ describe("by load", () => {
 });
 
 describe("merging", () => {
-  test("comes after an hour, which a division begins anew", async () => {
+  test("comes after an hour, which a division begins again", async () => {
     const leader = new Leader(two, 1);
     expect(await leader.after(58)).toBe("small");
     leader.state = shifted(two, { kind: "split", shard: 1 });

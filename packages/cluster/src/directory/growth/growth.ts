@@ -121,7 +121,7 @@ export class Growth {
     const { runtime, self } = this.#options;
     const { bytesMax, isAutomatic, usage } = this.report();
     const { shards } = keysOf(state);
-    // After a division every trigger begins anew, so that no half is merged at once.
+    // After a division every trigger begins again, so that no half is merged at once.
     if (shards.some((shard) => !this.#shards.includes(shard))) this.#triggers = new Lasting();
     this.#shards = shards;
     this.#triggers.beginRound(runtime.now());

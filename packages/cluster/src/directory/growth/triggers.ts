@@ -11,7 +11,7 @@ import { activeMembers, type DirectoryState } from "../state.ts";
 import type { NodeUsage, ReplicaUsage } from "./usage.ts";
 
 export interface Situation {
-  /** No shift is under way in it. */
+  /** No shift is in progress in it. */
   readonly state: DirectoryState;
   /** The shards with keys. */
   readonly shards: readonly number[];

@@ -21,12 +21,12 @@ export interface ReplicaUsage {
 export interface UsageMeterOptions {
   readonly node: Pick<ClusterNode, "replicas">;
   readonly runtime: Pick<Runtime, "now">;
-  /** The milliseconds of processor time that the process has used. Default: always 0. */
+  /** The milliseconds of CPU time that the process has used. Default: always 0. */
   readonly processorMs?: (() => number) | undefined;
 }
 
 /**
- * The most processor time that one request explains, in milliseconds. The process may do other work, such as
+ * The most CPU time that one request explains, in milliseconds. The process may do other work, such as
  * that of a program with a node in it, and no division would lessen that.
  */
 const REQUEST_MAX_MS = 5;

@@ -1,5 +1,5 @@
 /**
- * Checks the groups that have no move under way, one in each round. It removes replicas that the directory
+ * Checks the groups that have no move in progress, one in each round. It removes replicas that the directory
  * does not list, replaces missing ones, and hands leadership to the wanted node.
  */
 import type { DirectoryCommand } from "../command.ts";

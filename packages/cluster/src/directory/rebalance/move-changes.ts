@@ -26,7 +26,7 @@ export function beginMove(
 ): Change {
   const record = state.groups.get(group);
   if (record === undefined) return misfit(group, "there is no such group");
-  if (record.move !== undefined) return misfit(group, "another change is under way");
+  if (record.move !== undefined) return misfit(group, "another change is in progress");
   if (add === undefined && remove === undefined) return misfit(group, "nothing would change");
   if (remove !== undefined && !hasReplica(record.replicas, remove))
     return misfit(group, "what is to go is not there");
@@ -53,14 +53,14 @@ export function beginMove(
 export function endMove(state: DirectoryState, group: number, move: GroupMove): Change {
   const record = state.groups.get(group);
   if (record === undefined || !sameMove(record.move, move))
-    return misfit(group, "no such change is under way");
+    return misfit(group, "no such change is in progress");
   return withGroup(state, { ...record, replicas: afterMove(record), move: undefined });
 }
 
 export function cancelMove(state: DirectoryState, group: number, add: ReplicaIdentity): Change {
   const record = state.groups.get(group);
   if (record === undefined || !sameReplica(record.move?.add, add))
-    return misfit(group, "no such change is under way");
+    return misfit(group, "no such change is in progress");
   const isViable = isSound(state, add) && state.members.get(add.node)?.state === "active";
   if (isViable) return misfit(group, `node ${add.node} can still take the replica`);
   return withGroup(state, { ...record, move: { add: undefined, remove: add } });

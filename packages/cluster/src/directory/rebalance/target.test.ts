@@ -30,7 +30,7 @@ function settle(start: DirectoryState): { state: DirectoryState; moves: number }
   }
 }
 
-test("a fourth node takes its share and nothing else moves, also when the target is made anew after every move", () => {
+test("a fourth node takes its share and nothing else moves, also when the target is made again after every move", () => {
   const four = applyCommand(founded(3, 32), {
     kind: "admit",
     admission: { ...admissionOf(4), zone: undefined },

@@ -121,7 +121,7 @@ describe('consistency: "available"', () => {
       expect((await look(cluster, cluster.node(3).session())).found).toEqual([60, 1]);
     }));
 
-  test("a shard without a replica at hand is unavailable, and the others are read", () =>
+  test("a shard without a reachable replica is unavailable, and the others are read", () =>
     inCluster({ nodes: 4, replicas: 1, shards: 8 }, async (cluster) => {
       const keys = Array.from({ length: 12 }, (_, index) => `key/${index}`);
       await write(cluster, cluster.node(1).session(), 1, keys);

@@ -75,7 +75,7 @@ test("a node joins and takes its share of the replicas; another leaves and has n
   cluster.close();
 });
 
-test("a node that lost its disk comes back under a higher incarnation, and gets its replicas anew", async () => {
+test("a node that lost its disk comes back under a higher incarnation, and gets its replicas again", async () => {
   const cluster = await TestCluster.open({ seed: 3, nodes: 3, shards: 4 });
   await write(cluster, 1, 1);
   const before = cluster.member(3).record.current;
@@ -99,7 +99,7 @@ test("a node that lost its disk comes back under a higher incarnation, and gets 
   cluster.close();
 });
 
-test("all nodes are killed at once, and go on where they were", async () => {
+test("all nodes are killed at once, and continue where they were", async () => {
   const cluster = await TestCluster.open({ seed: 4, nodes: 5, shards: 4 });
   await cluster.runtime.settle(cluster.start(6));
   await write(cluster, 6, 5);
@@ -122,7 +122,7 @@ test("a node that is down holds up its own moves and nobody else's", async () =>
   await cluster.until(() => moving().length > 0);
   cluster.crash(4);
   await cluster.runtime.elapse(3000);
-  // The moves that were under way continue, and no new ones begin.
+  // The moves that were in progress continue, and no new ones begin.
   expect(moving().length).toBeGreaterThan(0);
   expect(moving().length).toBeLessThanOrEqual(4);
   cluster.wipe(3);

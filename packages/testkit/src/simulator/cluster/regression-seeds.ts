@@ -22,7 +22,10 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     found:
       "a validation met something prepared that its home had forgotten, and asked again without end and without a pause",
   },
-  { seed: "amid-shifts:a-425", found: "a late copier compared its keys with a taker that had given them on" },
+  {
+    seed: "amid-shifts:a-425",
+    found: "a late copier compared its keys with a target shard that had given them on",
+  },
   { seed: "amid-shifts:b-135", found: "the last check looked at a replica that had just begun to join" },
   { seed: "amid-shifts:d-83", found: "the simulated operator left a node down that was fenced in its start" },
 ];

@@ -1,5 +1,6 @@
-// Checks every shift at the entries that change the owner of its keys. The taker may own them only after the
-// giver has given them, and then has the newest version of each and no other key (PL-1, SH-8).
+// Checks every shift at the entries that change the owner of its keys. The target shard may own them only
+// after the source shard has given them, and then has the newest version of each and no other key (PL-1,
+// SH-8).
 
 import { isDeepStrictEqual } from "node:util";
 import { KeyMap, type ShardStateMachine } from "@khonsu/cluster";
@@ -8,10 +9,10 @@ import { ensure } from "../failure.ts";
 export class ShiftChecks {
   /** The highest edition that any replica has reached, by shard. */
   readonly #editions = new Map<number, number>();
-  /** What the giver had, by shift. */
+  /** What the source shard had, by shift. */
   readonly #given = new Map<number, readonly unknown[]>();
 
-  /** The feature version of the giver when it gave the keys, by shift. */
+  /** The feature version of the source shard when it gave the keys, by shift. */
   readonly #versions = new Map<number, number>();
 
   /** Is called after each entry that a replica applies. */

@@ -136,7 +136,7 @@ function join(cluster: TestCluster, start: (node: number) => void): boolean {
 /** The most shards. A new one for each division would be more than a run can serve. */
 const SHARDS_MAX = 5;
 
-/** Divides a shard, merges two, or gives up the shift that is under way. */
+/** Divides a shard, merges two, or gives up the shift that is in progress. */
 function shift(cluster: TestCluster, argument: number): boolean {
   const [member] = cluster.members;
   if (member?.directory.state === undefined) return false;

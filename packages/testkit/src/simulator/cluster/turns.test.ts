@@ -64,7 +64,7 @@ describe("many who want the same keys", () => {
       }
     }));
 
-  test("go on when a node is lost that had turns, as soon as those run out", () =>
+  test("continue when a node is lost that had turns, as soon as those run out", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
       const leader = cluster.leaderOf(0)!;
@@ -79,7 +79,7 @@ describe("many who want the same keys", () => {
       expect(await totals(cluster, leader)).toEqual([16, 16]);
     }));
 
-  test("go on when the leader is lost that gives the turns", () =>
+  test("continue when the leader is lost that gives the turns", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
       const leader = cluster.leaderOf(0)!;

@@ -84,7 +84,7 @@ test("a watch from below the floor, or aborted, ends with an error that says so"
   cluster.close();
 });
 
-test("a watch goes on where another one was: nothing is told twice, nothing is left out", async () => {
+test("a watch continues where another one was: nothing is told twice, nothing is left out", async () => {
   const cluster = await TestCluster.open({ seed: 5, nodes: 3, shards: 3 });
   const { runtime } = cluster;
   const session = cluster.node(1).session();
@@ -124,7 +124,7 @@ test("a watch goes on where another one was: nothing is told twice, nothing is l
   cluster.close();
 });
 
-test("where to go on from is checked before anything is asked", async () => {
+test("where to continue from is checked before anything is asked", async () => {
   const cluster = await TestCluster.open({ seed: 6, nodes: 1, shards: 2 });
   const session = cluster.node(1).session();
   const invalid = expect.objectContaining({ code: "KHONSU_INVALID_OPTION" });

@@ -41,7 +41,7 @@ export function runLivenessPhase(
   for (const client of cluster.clients) if (client.isPinned) client.stop();
   const probes = addProbes(cluster, core);
   const wanted = cluster.clients.filter(({ isPinned }) => !isPinned);
-  // A change under way may still remove a healed node. The run does not wait for that node.
+  // A change in progress may still remove a healed node. The run does not wait for that node.
   const isServed = () =>
     wanted.every(({ isDone }) => isDone) &&
     core.every((node) => probes.get(node)?.isDone || !isVoter(cluster, node));

@@ -28,12 +28,12 @@ export class Operator {
     this.#scheduleRound();
   }
 
-  /** Whether no change is under way. */
+  /** Whether no change is in progress. */
   get isIdle(): boolean {
     return this.#goal === undefined;
   }
 
-  /** The configurations that may follow `configuration`, by a change that is under way or was requested. */
+  /** The configurations that may follow `configuration`, by a change that is in progress or was requested. */
   outcomesFor(configuration: Configuration): Configuration[] {
     const promoted = configuration.learners.map(({ replica }) => replica);
     const joining = this.#goal?.kind === "add" ? [this.#goal.node.self] : [];
@@ -54,8 +54,8 @@ export class Operator {
   }
 
   /**
-   * Makes a spare node join as a voter. Returns false if another change is under way or the node is already a
-   * member.
+   * Makes a spare node join as a voter. Returns false if another change is in progress or the node is already
+   * a member.
    */
   add(node: SimulatedNode): boolean {
     if (!this.isIdle || this.#memberOf(this.#configuration, node) !== undefined) return false;

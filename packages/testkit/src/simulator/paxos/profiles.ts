@@ -224,7 +224,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     operations: 2,
   },
   checkpoints: {
-    description: "hard cases 9, 10: checkpoints are made, sent and installed while everything goes on",
+    description: "hard cases 9, 10: checkpoints are made, sent and installed while everything continues",
     setup: (prng) => ({
       checkpointEntries: prng.pick([4, 10]),
       retainEntries: prng.pick([0, 2]),

@@ -16,7 +16,7 @@ export const REGRESSION_SEEDS: readonly RegressionSeed[] = [
   { seed: "client-retries:r-28", found: STORM },
   {
     seed: "d29550605ef7-1183",
-    found: "a write under way at the heal fenced a node, and nobody restarted it",
+    found: "a write in progress at the heal fenced a node, and nobody restarted it",
   },
   {
     seed: "6e19230c493c-410",
@@ -39,6 +39,6 @@ export const REGRESSION_SEEDS: readonly RegressionSeed[] = [
   {
     seed: "223b9db6ccbf-342",
     found:
-      "a replica that knew a slot to be decided no longer said so once it had accepted the entry anew, so nobody could resolve another's doubt",
+      "a replica that knew a slot to be decided no longer said so once it had accepted the entry again, so nobody could resolve another's doubt",
   },
 ];

@@ -51,7 +51,7 @@ const STATUS: Readonly<Record<string, Code>> = {
 /** The status of an error. Codes that are not listed concern the caller's arguments. */
 export function toConnectError(error: unknown, onInternal: (error: unknown) => void): ConnectError {
   if (error instanceof ConnectError) return error;
-  // The cause says why a stream ended: from a node that stops, the client goes on to another one. It must
+  // The cause says why a stream ended: from a node that stops, the client continues to another one. It must
   // not hide that a commit may have taken effect (CL-10).
   const isInDoubt = codeOf(error) === "KHONSU_IN_DOUBT";
   if (!isInDoubt && error instanceof Error && error.cause instanceof ConnectError) return error.cause;

@@ -29,7 +29,7 @@ export class RequestCount {
    */
   enter(): () => void {
     if (this.#count >= this.#most) {
-      const message = `Cannot serve the request: ${this.#most} of clients are under way`;
+      const message = `Cannot serve the request: ${this.#most} of clients are in progress`;
       throw new TransportError("KHONSU_OVERLOADED", message);
     }
     this.#count++;

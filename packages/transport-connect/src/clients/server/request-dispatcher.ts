@@ -187,11 +187,11 @@ export class RequestDispatcher {
     const { limits } = this;
     const total = kind === "questions" ? limits.questionsTotalMax : limits.waitsTotalMax;
     const own = kind === "questions" ? limits.questionsMax : limits.waitsMax;
-    if (mine[kind] >= own) throw overloaded(`${own} ${kind} of this client are under way`);
-    if (this.#total[kind] >= total) throw overloaded(`${total} ${kind} of clients are under way`);
+    if (mine[kind] >= own) throw overloaded(`${own} ${kind} of this client are in progress`);
+    if (this.#total[kind] >= total) throw overloaded(`${total} ${kind} of clients are in progress`);
     // A question that is alone is accepted at any size below the limit for a single one.
     if (this.#bytes > 0 && this.#bytes + bytes > limits.questionBytesTotalMax) {
-      throw overloaded(`questions of clients with ${this.#bytes} bytes are under way`);
+      throw overloaded(`questions of clients with ${this.#bytes} bytes are in progress`);
     }
     mine[kind]++;
     this.#total[kind]++;

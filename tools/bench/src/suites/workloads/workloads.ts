@@ -2,7 +2,7 @@
  * SmallBank, YCSB A to F and TPC-C, on the embedded store and on a cluster of three processes with synced
  * writes.
  *
- * The suites measure the commits a second of callers that begin a transaction when their last one is
+ * The suites measure the commits per second of callers that begin a transaction when their last one is
  * acknowledged. A second, recorded run then counts how many attempts a conflict aborted, why, and how many of
  * these aborts were unnecessary. After each run the store is checked against the workload's conditions. The
  * same workload runs on both kinds of store, each time in a process of its own.

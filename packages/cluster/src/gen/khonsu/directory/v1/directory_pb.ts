@@ -235,7 +235,7 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
   underWay?: Shift | undefined;
 
   /**
-   * Whether the one under way is to be given up.
+   * Whether the one in progress is to be given up.
    *
    * @generated from field: bool cancelled = 4;
    */
@@ -575,7 +575,7 @@ export type EndShift = Message<"khonsu.directory.v1.EndShift"> & {
   shift: number;
 
   /**
-   * Whether the taker has the keys.
+   * Whether the target shard has the keys.
    *
    * @generated from field: bool done = 2;
    */

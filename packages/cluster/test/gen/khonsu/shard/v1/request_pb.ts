@@ -193,7 +193,7 @@ export const ShiftRequestSchema: GenMessage<ShiftRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 2);
 
 /**
- * For a digest of the keys of the taker's last shift, as they came.
+ * For a digest of the keys of the target shard's last shift, as they came.
  *
  * @generated from message khonsu.shard.v1.DigestRequest
  */
@@ -795,7 +795,7 @@ export const ReachAnswerSchema: GenMessage<ReachAnswer> = /*@__PURE__*/
  */
 export type TurnAnswer = Message<"khonsu.shard.v1.TurnAnswer"> & {
   /**
-   * Otherwise the transaction goes on without.
+   * Otherwise the transaction continues without.
    *
    * @generated from field: bool granted = 1;
    */

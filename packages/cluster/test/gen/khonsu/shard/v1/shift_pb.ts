@@ -2,7 +2,7 @@
 // @generated from file khonsu/shard/v1/shift.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// Shifts of keys from one shard, the giver, to another, the taker.
+// Shifts of keys from one shard, the source shard, to another, the target shard.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -362,7 +362,7 @@ export type Taken = Message<"khonsu.shard.v1.Taken"> & {
   shift: number;
 
   /**
-   * That of the giver.
+   * That of the source shard.
    *
    * @generated from field: uint64 clock = 2;
    */

@@ -98,7 +98,7 @@ export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   addresses: string[];
 
   /**
-   * Questions of a client that may be under way, those that wait for a change apart.
+   * Questions of a client that may be in progress, those that wait for a change apart.
    *
    * @generated from field: uint32 questions_max = 9;
    */
@@ -272,7 +272,7 @@ export const ExchangeResponseSchema: GenMessage<ExchangeResponse> = /*@__PURE__*
  */
 export type Question = Message<"khonsu.client.v1.Question"> & {
   /**
-   * Chosen by the client, another one for each question under way.
+   * Chosen by the client, another one for each question in progress.
    *
    * @generated from field: uint32 number = 1;
    */

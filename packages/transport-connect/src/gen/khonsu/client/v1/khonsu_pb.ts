@@ -40,7 +40,7 @@ export const GetRequestSchema: GenMessage<GetRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_client_v1_khonsu, 0);
 
 /**
- * Read what the replicas at hand have, without a majority: each commit whole or not at all.
+ * Read what the reachable replicas have, without a majority: each commit whole or not at all.
  *
  * @generated from message khonsu.client.v1.Available
  */
