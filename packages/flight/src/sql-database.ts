@@ -45,6 +45,8 @@ export interface SqlTransaction {
 /** A prepared statement. It can run many times, and in other transactions than the one that prepared it. */
 export interface SqlStatement {
   readonly kind: "query" | "change";
+  /** True for a change that `run` also takes, since it has RETURNING. */
+  readonly hasRows?: boolean | undefined;
   /** The columns of the result. Their types may depend on those of the parameters. A change has none. */
   readonly schema: Schema;
   /** One field for each parameter, in order. */

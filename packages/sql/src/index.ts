@@ -6,7 +6,7 @@ export type { Parameter, Parameters } from "./parameters.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
 export type { PlannedTable } from "./query/plan.ts";
 export { type IngestTarget, type Outcome, SqlSession, type SqlTable } from "./session.ts";
-export { live, type SqlOptions, sql } from "./sql.ts";
+export { live, type SqlOptions, type StatementOptions, sql } from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";

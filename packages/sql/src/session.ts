@@ -2,12 +2,12 @@
 import { orEmpty } from "@khonsu/core/tables";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
-import { KEY_COLUMN } from "./change/row-keys.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { planStatement } from "./query/plan.ts";
 import { SqlStatement } from "./statement.ts";
+import { listTables } from "./tables/catalog.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
@@ -61,7 +61,10 @@ export class SqlSession {
     );
     if (result !== undefined) return { rows: result };
     const statement = new SqlStatement(this.#host, this.#work, plan);
-    return { changed: await statement.change(parameterRow(plan.parameters, parameters), call) };
+    const row = parameterRow(plan.parameters, parameters);
+    return statement.hasRows
+      ? { rows: await statement.run(row, call) }
+      : { changed: await statement.change(row, call) };
   }
 
   /** The transaction takes its snapshot at its first statement. */
@@ -89,18 +92,13 @@ export class SqlSession {
     columns = false,
     ...call
   }: SqlCall & { readonly columns?: boolean } = {}): Promise<readonly SqlTable[]> {
-    return this.#work.read(call, async ({ tx }) => {
-      const tables: SqlTable[] = [];
-      for await (const [key, { schema }] of tx.scan()) {
-        const hasKey = schema.fields.some(({ name }) => name === KEY_COLUMN);
-        tables.push({
-          ...nameOf(key),
-          ...(columns && { columns: schema }),
-          primaryKey: hasKey ? [KEY_COLUMN] : [],
-        });
-      }
-      return tables;
-    });
+    return this.#work.read(call, async ({ tx }) =>
+      (await listTables(tx)).map(({ key, schema, primaryKey }) => ({
+        ...nameOf(key),
+        ...(columns && { columns: schema }),
+        primaryKey,
+      })),
+    );
   }
 
   async close(): Promise<void> {}

@@ -5,11 +5,17 @@ import { SqlDatabase } from "./database.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import type { SqlSession } from "./session.ts";
+import { SqlError } from "./sql-error.ts";
 import type { SqlStatement } from "./statement.ts";
 import type { SqlStore } from "./store.ts";
 
 export interface SqlOptions {
   readonly signal?: AbortSignal | undefined;
+}
+
+export interface StatementOptions extends SqlOptions {
+  /** A transaction of the store, such as the argument of `transact`, in which the statement runs. */
+  readonly tx?: TransactionContext | undefined;
 }
 
 /** One for each store, so that tables are handed to the engine once. */
@@ -36,7 +42,7 @@ export async function sql(
   store: SqlStore,
   text: string,
   parameters?: Parameters,
-  options: SqlOptions = {},
+  options: StatementOptions = {},
 ): Promise<Table> {
   const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
   return rows === undefined ? countTable(changed) : tableOf(rows);
@@ -56,6 +62,8 @@ export async function* live(
 ): AsyncGenerator<Table, void, undefined> {
   const { signal, interval, onConnectionChange } = options;
   const statement = await sessionOf(store).prepare(text, { signal });
+  if (statement.kind === "change")
+    throw new SqlError("KHONSU_SQL_INVALID", "A live query cannot be a change");
   const row = parameterRow(statement.parameters, parameters);
   if (store.live === undefined) return yield* liveByWatches(store, statement, row, signal);
   const run = async (tx: TransactionContext) =>

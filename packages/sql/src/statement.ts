@@ -1,7 +1,8 @@
 /** A prepared statement. It can run many times, also in other transactions than the one that prepared it. */
 import { sameSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
-import { runChange } from "./change/run-change.ts";
+import { type Changed, runChange } from "./change/run-change.ts";
+import { runDefinition } from "./definition/run-definition.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { type Plan, planStatement } from "./query/plan.ts";
@@ -22,13 +23,18 @@ export class SqlStatement {
     this.parameters = plan.parameters;
   }
 
-  /** The columns of the result. A change has none. */
+  /** The columns of the result. A change has none, unless it has RETURNING. */
   readonly schema: Schema;
   /** One field for each parameter, in order. */
   readonly parameters: Schema;
 
   get kind(): "query" | "change" {
     return this.#plan.kind === "query" ? "query" : "change";
+  }
+
+  /** Whether `run` gives rows: the statement is a query, or a change with RETURNING. */
+  get hasRows(): boolean {
+    return this.kind === "query" || this.#plan.target?.returning !== undefined;
   }
 
   /** What the statement reads. */
@@ -52,8 +58,8 @@ export class SqlStatement {
 
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
   async run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
-    if (this.kind !== "query")
-      throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
+    if (!this.hasRows) throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
+    if (this.kind === "change") return resultOf((await this.#change(parameters, call)).rows!);
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,
@@ -73,10 +79,17 @@ export class SqlStatement {
    * @throws SqlError; errors of the store, such as `KHONSU_WRITE_CONFLICT`
    */
   async change(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<number> {
+    return (await this.#change(parameters, call)).count;
+  }
+
+  async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<Changed> {
     const { engine, cache } = await this.#host.get();
     const { signal } = call;
     return this.#work.write(call, async (snapshot) => {
       const context = { engine, cache, snapshot, signal };
+      const { definition } = this.#plan;
+      if (definition !== undefined)
+        return { count: await runDefinition(context, this.#work, definition, parameters) };
       for (;;) {
         const changed = await runChange(context, this.#plan, parameters);
         if (changed !== undefined) return changed;
@@ -86,4 +99,15 @@ export class SqlStatement {
   }
 
   async close(): Promise<void> {}
+}
+
+function resultOf(rows: RecordBatch): SnapshotResult {
+  return {
+    schema: rows.schema,
+    readAt: undefined,
+    close: async () => {},
+    async *[Symbol.asyncIterator]() {
+      if (rows.numRows > 0) yield rows;
+    },
+  };
 }

@@ -5,8 +5,10 @@ import type { SqlTransaction } from "./transaction.ts";
 
 /** With what a statement runs. */
 export interface SqlCall {
-  /** Without one, the statement is a transaction of its own. */
+  /** Without one, and without `tx`, the statement is a transaction of its own. */
   readonly transaction?: SqlTransaction | undefined;
+  /** A transaction of the store, such as the argument of `transact`, in which the statement runs. */
+  readonly tx?: TransactionContext | undefined;
   /**
    * The transaction of a live query.
    *
@@ -22,6 +24,20 @@ export interface WorkSnapshot {
 }
 
 type Body<R> = (snapshot: WorkSnapshot) => Promise<R>;
+
+/** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
+export async function atomically<R>(tx: TransactionContext, body: () => Promise<R>): Promise<R> {
+  const name = "khonsu:statement";
+  tx.savepoint(name);
+  try {
+    return await body();
+  } catch (error) {
+    tx.rollbackTo(name);
+    throw error;
+  } finally {
+    tx.release(name);
+  }
+}
 
 export class Work {
   readonly store: SqlStore;
@@ -41,9 +57,10 @@ export class Work {
     return this.#run(call, false, body);
   }
 
-  #run<R>({ transaction, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
+  #run<R>({ transaction, tx, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
     if (snapshot !== undefined) return body(snapshot);
     if (transaction !== undefined) return body(transaction.snapshot);
+    if (tx !== undefined) return body({ tx, written: new Set() });
     const { isolation } = this;
     return this.store.transact((tx) => body({ tx, written: new Set() }), { isolation, readOnly, signal });
   }

@@ -76,11 +76,8 @@ test("what does not fit is refused, and nothing is changed", async () => {
   await expect(run("insert into strict values (1, 'x', 'no number')")).rejects.toMatchObject({
     code: "KHONSU_SQL_INVALID",
   });
-  await expect(run("delete from strict returning id")).rejects.toMatchObject({
-    code: "KHONSU_SQL_UNSUPPORTED",
-  });
   await expect(run("insert or ignore into strict values (1, 'x', 0)")).rejects.toMatchObject({
-    code: "KHONSU_SQL_UNSUPPORTED",
+    code: "KHONSU_SQL_INVALID",
   });
   expect(await run("select count(*) as n from strict")).toEqual([{ n: 3n }]);
 });

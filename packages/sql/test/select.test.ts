@@ -115,7 +115,7 @@ test("statements that are not for tables are refused by name", async () => {
     "attach 'x.db'",
     "SET threads = 1",
     "begin",
-    "drop table flights",
+    "drop view flights",
   ])
     await expect(run(statement), statement).rejects.toMatchObject({
       code: "KHONSU_SQL_UNSUPPORTED",

@@ -19,6 +19,7 @@ import {
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
+  BatchTable,
   declaredTable,
   defineOf,
   describeTable,
@@ -55,6 +56,7 @@ import {
   prepareDefinition,
   requireDefinitions,
 } from "./tables/own-tables.ts";
+import { ShardRows } from "./tables/shard-rows.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
 import { type Intent, mayChangeRows, withRows } from "./write-buffer.ts";
@@ -304,6 +306,31 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
     };
     return await state.operations.modify(describe, (description) => description);
+  }
+
+  /** @internal */
+  batchTable(key: string): BatchTable {
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    checkKey(key);
+    const policy = rowPolicy(state.policy, undefined);
+    const rows = new ShardRows(state, key, policy);
+    return new BatchTable(this, key, {
+      defaultKey: rows.defaultKey,
+      isWritten: () => state.writes.get(key) !== undefined,
+      head: () =>
+        state.operations.modify(
+          () => rows.head(),
+          (head) => head,
+        ),
+      find: (type, row) => state.operations.read(() => rows.find(type, row)),
+      select: (keyColumn, query) => rows.select(keyColumn, query),
+      readAll: () => this.#value(key),
+      write: (keyColumn, { schema }, writes) => {
+        this.#checkWritable(key);
+        state.operations.write(() => changeRows(state, key, keyColumn, schema, writes, policy));
+      },
+    });
   }
 
   #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {

@@ -7,7 +7,9 @@ import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
+import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
+import { embeddedBatches } from "../row-api/embedded-batches.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { definingValue } from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
@@ -239,6 +241,13 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   override describeTable(key: string): TableDescription | undefined {
     const value = readValue(this.#state, this.#scope, key);
     return value && describeTable(headOf(value)!, value.numRows);
+  }
+
+  /** @internal */
+  batchTable(key: string): BatchTable {
+    this.#state.checkUsable(this.#scope);
+    checkKey(key);
+    return new BatchTable(this, key, embeddedBatches(this.#state, this.#scope, key));
   }
 
   /** @internal */

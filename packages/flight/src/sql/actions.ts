@@ -36,7 +36,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
           transaction === undefined
             ? await session.prepare(query, { signal })
             : await transaction.run((current) => session.prepare(query, { transaction: current, signal }));
-        const isQuery = statement.kind === "query";
+        const isQuery = statement.kind === "query" || statement.hasRows === true;
         return packed(pb.ActionCreatePreparedStatementResultSchema, {
           preparedStatementHandle: holdings.add(new PreparedStatement(statement, query, transaction), call),
           // JDBC tells changes from queries by the schema being absent.

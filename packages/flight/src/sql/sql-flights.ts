@@ -139,12 +139,18 @@ export class SqlFlights implements CommandFlights {
     call: FlightCall,
   ): Promise<{ readonly flight: Flight; readonly result?: OpenResult }> {
     const descriptor = { command };
-    if (statement.kind === "change") {
+    const isChange = statement.kind === "change";
+    if (isChange && statement.hasRows !== true) {
       const rows = await within((sqlCall) => change(statement, parameters, sqlCall, call));
       return { flight: { descriptor, schema: NO_COLUMNS, tickets: [], rows } };
     }
+    if (isChange) await call.authorizeWrite?.();
     const result = await within(({ transaction }) =>
-      OpenResult.open(call, (signal) => statement.run(parameters, { transaction, signal })),
+      OpenResult.open(call, async (signal) => {
+        const rows = await statement.run(parameters, { transaction, signal });
+        if (isChange) await transaction?.validate?.();
+        return rows;
+      }),
     );
     const handle = this.#holdings.add(result, call);
     result.onEnd = () => this.#holdings.delete(handle);

@@ -6,7 +6,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { keyOf } from "../tables/names.ts";
 import type { SqlCall, Work } from "../work.ts";
-import { fitted } from "./run-change.ts";
+import { fitted } from "./fitted.ts";
 
 /** Where whole tables go, and what becomes of a table that is there or not. */
 export interface IngestTarget {

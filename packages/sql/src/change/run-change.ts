@@ -1,199 +1,203 @@
 /**
- * Runs INSERT, UPDATE and DELETE. The engine runs the statement on a table of its own that has the rows of
- * the target, and says with RETURNING what it did. That becomes a write of the transaction.
+ * Runs INSERT, UPDATE and DELETE. The engine runs the statement on a table of its own that has rows of the
+ * target, and says with RETURNING what it did. That becomes a write of the transaction.
  */
 import { concatBatches } from "@khonsu/core";
-import { FileError } from "@khonsu/files";
-import { fitRows } from "@khonsu/files/values";
-import { DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+
+import { toRecordBatch } from "@khonsu/core/values";
+import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Engine } from "../engine/engine.ts";
-import { currentValue, type Inputs, openInputs } from "../query/inputs.ts";
-import { type Plan, pathOf, positionsOf, schemaFor, withAllColumns } from "../query/plan.ts";
+import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
+import { fetchByKey } from "../query/key-access.ts";
+import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../query/plan.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
-import { definitionOf } from "../tables/columns.ts";
-import type { Lease, TableCache } from "../tables/table-cache.ts";
-import type { Snapshot, TableValue } from "../tables/table-value.ts";
-import { quotedName } from "../text/quote.ts";
-import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
-import { hasRowKeys, KEY_COLUMN, rowTypeOf } from "./row-keys.ts";
-
-/** The column of the engine's table that has the position of each row. */
-const ROW = "_khonsu_row";
+import type { TableCache } from "../tables/table-cache.ts";
+import { readShape, type TableShape } from "../tables/table-shape.ts";
+import { KEY_COLUMN, type TableValue } from "../tables/table-value.ts";
+import { atomically, type WorkSnapshot } from "../work.ts";
+import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
+import { takeRows } from "./merge-rows.ts";
+import { insertResolving } from "./on-conflict.ts";
+import { isInsert, ROW, scratchFor } from "./scratch-table.ts";
+import { TableWriter } from "./table-writer.ts";
 
 export interface ChangeContext {
   readonly engine: Engine;
   readonly cache: TableCache;
-  readonly snapshot: Snapshot & { readonly written: Set<string> };
+  readonly snapshot: WorkSnapshot;
   readonly signal: AbortSignal | undefined;
 }
 
-type Target = NonNullable<Plan["target"]>;
+export interface Changed {
+  readonly count: number;
+  /** The result of RETURNING. */
+  readonly rows?: RecordBatch | undefined;
+}
+
+/** Runs the statement on these rows of its target, and returns what `Scratch.text` describes. */
+export type RunOn = (value: TableValue | undefined) => Promise<RecordBatch>;
+
+/** A table has changed its columns since the statement was planned. */
+class StalePlan extends Error {}
 
 /**
  * @param parameters the statement runs once for each row
- * @returns the number of rows; undefined if a table has changed its columns since the statement was planned
+ * @returns undefined if a table has changed its columns since the statement was planned
  */
 export async function runChange(
   context: ChangeContext,
   plan: Plan,
   parameters: RecordBatch | undefined,
-): Promise<number | undefined> {
+): Promise<Changed | undefined> {
   try {
-    return await attempt(context, plan, parameters);
+    return await attempt(context, plan, parameters).catch((error: unknown) => {
+      if (!(error instanceof ColumnNotLoaded)) throw error;
+      return attempt(context, withAllColumns(plan), parameters);
+    });
   } catch (error) {
-    if (!(error instanceof ColumnNotLoaded)) throw error;
-    return attempt(context, withAllColumns(plan), parameters);
+    if (error instanceof StalePlan) return undefined;
+    throw error;
   }
+}
+
+function planned<T>(value: T | undefined): T {
+  if (value === undefined) throw new StalePlan();
+  return value;
 }
 
 async function attempt(
   context: ChangeContext,
   plan: Plan,
   parameters: RecordBatch | undefined,
-): Promise<number | undefined> {
-  const { engine, cache, snapshot, signal } = context;
+): Promise<Changed> {
+  const { snapshot } = context;
   const target = changeable(plan);
   const { table } = target;
-  const inputs = await openInputs(
-    cache,
-    snapshot,
-    plan.tables.filter((each) => each !== table),
-  );
-  if (inputs === undefined) return undefined;
-  let value: TableValue | undefined;
-  let lease: Lease | undefined;
-  try {
-    value = await currentValue(snapshot, table);
-    lease = value && (await cache.lease(value, table.columns, table.needed));
-  } finally {
-    if (lease === undefined) inputs.release();
+  const shape = planned(await currentShape(snapshot, table));
+  const run: RunOn = (value) => runOn(context, plan, value, parameters);
+  const readAll = async () => planned(await currentValue(snapshot, table));
+  let rows: RecordBatch;
+  let ownStart = table.columns.length;
+  if (isInsert(target)) {
+    const writer = new TableWriter(snapshot, table.ref.key!, shape);
+    if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
+    else {
+      rows = await run(table.isRead ? await readAll() : undefined);
+      const added = fittedFrom(rows, 0, shape.schemaOfRows);
+      if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
+    }
+  } else {
+    // To assign an inferred key writes the whole table, since the new values may repeat.
+    const isKeyLost =
+      shape.constraints.length === 0 &&
+      positionsOf(table.columns, target.assigned).some(
+        (i) => shape.schemaOfRows.fields[i]!.name === shape.head?.keyColumn,
+      );
+    const some = isKeyLost ? undefined : await fetchByKey(snapshot, plan, shape, parameters);
+    const value = some === undefined ? await readAll() : valueOfRows(some);
+    rows = await run(value);
+    ownStart = 1 + positionsOf(table.columns, target.assigned).length;
+    if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }
-  if (value === undefined || lease === undefined) return undefined;
-  const release = () => {
-    lease.release();
-    inputs.release();
-  };
-  const setup = `${inputs.setup}\n${scratchTable(target, lease)}`;
-  const all: Inputs = { setup, release };
-  const result = await runQuery(engine, returning(target), all, parameters, signal);
-  const batches: RecordBatch[] = [];
-  for await (const batch of result) batches.push(batch);
-  if (batches.length === 0) return 0;
-  const rows = concatBatches(batches);
-  await write(context, target, value, rows);
-  return rows.numRows;
+  if (target.returning === undefined) return { count: rows.numRows };
+  const own = rows.schema.fields.flatMap(({ name }, i) => (i < ownStart || name === ROW ? [] : [i]));
+  const names = plan.schema.fields.map(({ name }) => name);
+  return { count: rows.numRows, rows: columnsAt(rows, own, names.length === own.length ? names : undefined) };
 }
 
-function changeable({ kind, target }: Plan): Target {
-  if (target === undefined)
-    throw new SqlError(
-      "KHONSU_SQL_UNSUPPORTED",
-      `Only SELECT, INSERT, UPDATE and DELETE are possible here (${kind})`,
-    );
-  if (target.table.ref.key === undefined)
-    throw new SqlError(
-      "KHONSU_SQL_UNSUPPORTED",
-      "A table of several keys can only be read: change one key at a time",
+async function runOn(
+  { engine, cache, snapshot, signal }: ChangeContext,
+  plan: Plan,
+  value: TableValue | undefined,
+  parameters: RecordBatch | undefined,
+): Promise<RecordBatch> {
+  const target = plan.target!;
+  const { table } = target;
+  const others = plan.tables.filter((each) => each !== table);
+  const inputs = planned(await openInputs(cache, snapshot, others));
+  const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
+  const lease = await (value && cache.lease(value, table.columns, needed))?.catch((error: unknown) => {
+    inputs.release();
+    throw error;
+  });
+  const release = () => {
+    lease?.release();
+    inputs.release();
+  };
+  const { setup, text } = scratchFor(target, lease);
+  const result = await runQuery(
+    engine,
+    text,
+    { setup: `${inputs.setup}\n${setup}`, release },
+    parameters,
+    signal,
+  );
+  const batches: RecordBatch[] = [];
+  for await (const batch of result) batches.push(batch);
+  return batches.length === 0 ? toRecordBatch(new Table(result.schema)) : concatBatches(batches);
+}
+
+function changeable({ kind, target }: Plan): PlannedTarget {
+  if (target === undefined) throw unsupported(`This kind of statement is not supported (${kind})`);
+  const { ref, columns } = target.table;
+  if (ref.key !== undefined) return target;
+  if (ref.isList) throw unsupported("The tables of the catalog can only be read");
+  if (isInsert(target)) throw unsupported("INSERT into several keys is not supported. Name one key.");
+  if (positionsOf(columns, target.assigned).includes(0))
+    throw unsupported(
+      `${KEY_COLUMN} cannot be assigned. Insert the rows into the other key, and delete them here.`,
     );
   return target;
 }
 
-/**
- * A table of the engine that the statement changes. For UPDATE and DELETE it has only the needed columns, so
- * that any other one is an error and not null (SQ-2).
- */
-function scratchTable(target: Target, lease: Lease): string {
-  const { table } = target;
-  const columns = isInsert(target) ? table.columns : table.needed.map((i) => table.columns[i]!);
-  const row = isInsert(target) ? [] : [{ name: ROW, type: "BIGINT", isNullable: true }];
-  const path = pathOf(table);
-  const create = `${schemaFor(table)}CREATE TABLE ${path} (${[...columns, ...row].map(definitionOf).join(", ")});`;
-  if (!table.isRead) return create;
-  const values = [...table.needed.map((i) => `c${i}`), ...(isInsert(target) ? [] : ["rowid"])];
-  return `${create}INSERT INTO ${path} SELECT ${values.join(", ")} FROM ${lease.source};`;
+function unsupported(message: string): SqlError {
+  return new SqlError("KHONSU_SQL_UNSUPPORTED", message);
 }
 
-function isInsert({ kind }: Target): boolean {
-  return kind === "insert" || kind === "upsert";
-}
-
-function returning(target: Target): string {
-  const { kind, table, text, assigned } = target;
-  if (kind === "truncate") return `DELETE FROM ${pathOf(table)} RETURNING ${ROW}`;
-  if (isInsert(target)) return `${text} RETURNING *`;
-  const changed = positionsOf(table.columns, assigned).map((i) => quotedName(table.columns[i]!.name));
-  return `${text} RETURNING ${[ROW, ...changed].join(", ")}`;
-}
-
-async function write(
-  { engine, cache, snapshot }: ChangeContext,
-  target: Target,
+/** @param isWhole whether `value` has all rows of the table */
+async function writeChanged(
+  snapshot: WorkSnapshot,
+  { kind, table, assigned }: PlannedTarget,
+  shape: TableShape,
   value: TableValue,
+  isWhole: boolean,
   rows: RecordBatch,
 ): Promise<void> {
-  const { kind, table, assigned } = target;
-  const { tx, written } = snapshot;
-  const key = table.ref.key!;
-  const { schema } = value;
-  // Not read again: under read committed that could give other rows than the statement has seen.
-  const current = () => concatBatches(value.batches);
-  if (kind === "insert") tx.append(key, fitted(columnsFrom(rows, 0, schema), schema));
-  else if (kind === "upsert") tx.upsert(key, fitted(columnsFrom(rows, 0, schema), schema));
-  else {
-    const places = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
-    const hasKeys = () => hasRowKeys(engine, cache, table, value);
-    if (kind === "update") {
-      const named = new Schema(positionsOf(table.columns, assigned).map((i) => schema.fields[i]!));
-      const changed = changedRows(value.batches, places, fitted(columnsFrom(rows, 1, named), named));
-      const keepsKeys = !named.fields.some(({ name }) => name === KEY_COLUMN);
-      if (keepsKeys && (await hasKeys())) tx.upsert(key, changed.rows);
-      else tx.write(key, replaceRows(current(), changed));
-    } else {
-      const type = kind === "delete" ? rowTypeOf(schema) : undefined;
-      if (type !== undefined && (await hasKeys())) {
-        const table = tx.table(key, type);
-        for (const row of type.each([takeRows(value.batches, places)])) await table.delete(row[KEY_COLUMN]);
-      } else tx.write(key, removeRows(current(), places));
+  const places = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
+  const valuesFor = (schema: Schema, skipped: number) => {
+    const fields = positionsOf(table.columns, assigned).map((i) => schema.fields[i - skipped]!);
+    return (part: RecordBatch) => (kind === "update" ? fittedFrom(part, 1, new Schema(fields)) : undefined);
+  };
+  if (table.ref.key !== undefined) {
+    const writer = new TableWriter(snapshot, table.ref.key, shape);
+    return writer.change(value.batches, isWhole, places, valuesFor(value.schema, 0)(rows));
+  }
+  // Each batch of a prefix is one key. A violation in one of them undoes the others.
+  const { tx } = snapshot;
+  const order = [...places.keys()].sort((a, b) => places[a]! - places[b]!);
+  await atomically(tx, async () => {
+    let [start, next] = [0, 0];
+    for (const batch of value.batches) {
+      const first = next;
+      while (next < order.length && places[order[next]!]! < start + batch.numRows) next++;
+      const own = order.slice(first, next);
+      if (own.length > 0) {
+        const key = batch.getChildAt(0)!.get(0) as string;
+        const keyShape = planned(await readShape(snapshot, { key }));
+        const { schemaOfRows: schema } = keyShape;
+        const current = batchFromColumns(
+          schema.fields,
+          batch.data.children.slice(1),
+          batch.numRows,
+          schema.metadata,
+        );
+        const values = valuesFor(schema, 1)(takeRows([rows], own));
+        const positions = own.map((i) => places[i]! - start);
+        await new TableWriter(snapshot, key, keyShape).change([current], true, positions, values);
+      }
+      start += batch.numRows;
     }
-  }
-  written.add(key);
-}
-
-/** The columns from a position on, with the names of `schema`: the engine may have others for them. */
-function columnsFrom(
-  { schema: found, data }: RecordBatch,
-  start: number,
-  { fields: wanted }: Schema,
-): RecordBatch {
-  const fields = found.fields.slice(start).map(({ type }, i) => new Field(wanted[i]!.name, type, true));
-  const children = data.children.slice(start);
-  return new RecordBatch(
-    new Schema(fields),
-    makeData({ type: new Struct(fields), length: data.length, nullCount: 0, children }),
-  );
-}
-
-function hasUnion(type: DataType): boolean {
-  return DataType.isUnion(type) || (type.children ?? []).some((child) => hasUnion(child.type));
-}
-
-/** The rows in the types that the table has. */
-export function fitted(rows: RecordBatch, schema: Schema): RecordBatch {
-  const union = rows.schema.fields.find(({ name, type }) => {
-    const stored = schema.fields.find((field) => field.name === name)?.type;
-    return stored !== undefined && hasUnion(stored) && !hasUnion(type);
   });
-  if (union !== undefined)
-    throw new SqlError(
-      "KHONSU_SQL_UNSUPPORTED",
-      `SQL cannot write the union column ${quotedName(union.name)}`,
-    );
-  try {
-    return fitRows(rows, schema, { isPartial: true });
-  } catch (error) {
-    if (error instanceof FileError) throw new SqlError("KHONSU_SQL_INVALID", error.message, { cause: error });
-    throw error;
-  }
 }

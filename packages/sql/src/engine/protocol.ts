@@ -15,6 +15,8 @@ export interface Requests {
   readonly run: {
     readonly setup: string;
     readonly text: string;
+    /** One statement of the user that defines a table. It runs between `setup` and `text`. */
+    readonly definition?: string | undefined;
     readonly parameters?: Uint8Array | undefined;
   };
   readonly next: { readonly result: number };
@@ -52,6 +54,8 @@ export interface PlanRequest {
   /** Creates empty tables with the names that the statement uses. */
   readonly setup: string;
   readonly text: string;
+  /** Whether it is a change with RETURNING. */
+  readonly returns?: boolean | undefined;
 }
 
 export type PlanAnswer =

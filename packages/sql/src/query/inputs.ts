@@ -1,29 +1,52 @@
 /** Hands the rows that a statement reads to the engine, and names them as the statement does. */
+
+import type { RecordBatch } from "apache-arrow";
 import { NOT_LOADED } from "../engine/column-not-loaded.ts";
 import { type Column, columnsOf, sameColumns } from "../tables/columns.ts";
 import type { Lease, TableCache } from "../tables/table-cache.ts";
+import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
 import { readValue, type Snapshot, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
-import { type PlannedTable, pathOf, schemaFor } from "./plan.ts";
+import { fetchByKey } from "./key-access.ts";
+import { type Plan, type PlannedTable, pathOf, schemaFor } from "./plan.ts";
 
 export interface Inputs {
   /** Makes the tables for the statement, in the engine. */
   readonly setup: string;
+  /** A statement of the user that defines a table. It runs after `setup`. */
+  readonly definition?: string | undefined;
   release(): void;
 }
 
+/** Undefined if the columns or constraints are no longer those of the plan. */
+export async function currentShape(snapshot: Snapshot, table: PlannedTable): Promise<TableShape | undefined> {
+  const shape = await readShape(snapshot, table.ref);
+  return shape !== undefined && sameShape(shape, table) ? shape : undefined;
+}
+
 /** The rows of a planned table; undefined if its columns are no longer those of the plan. */
-export async function currentValue(
+export async function currentValue(snapshot: Snapshot, table: PlannedTable): Promise<TableValue | undefined> {
+  const value = await readValue(snapshot, table.ref);
+  return value !== undefined && sameColumns(columnsOf(value.schema), table.columns) ? value : undefined;
+}
+
+/** Some rows of a table, which the engine does not keep. */
+export function valueOfRows(rows: RecordBatch): TableValue {
+  return { schema: rows.schema, batches: [rows], identity: undefined };
+}
+
+/** As `openInputs`, with only the rows that the key or an index finds, if the query allows that. */
+export async function openQueryInputs(
+  cache: TableCache,
   snapshot: Snapshot,
-  { ref, columns }: PlannedTable,
-): Promise<TableValue | undefined> {
-  const value = await readValue(snapshot, ref);
-  if (value === undefined) return undefined;
-  const current = columnsOf(value.schema);
-  const isAsPlanned =
-    sameColumns(current, columns) &&
-    current.every(({ isNullable }, i) => isNullable === columns[i]!.isNullable);
-  return isAsPlanned ? value : undefined;
+  plan: Plan,
+  parameters: RecordBatch | undefined,
+): Promise<Inputs | undefined> {
+  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables);
+  const shape = await currentShape(snapshot, plan.tables[0]!);
+  if (shape === undefined) return undefined;
+  const rows = await fetchByKey(snapshot, plan, shape, parameters);
+  return openInputs(cache, snapshot, plan.tables, rows && valueOfRows(rows));
 }
 
 /** @returns undefined if a table has changed its columns since the statement was planned */
@@ -31,6 +54,7 @@ export async function openInputs(
   cache: TableCache,
   snapshot: Snapshot,
   tables: readonly PlannedTable[],
+  given?: TableValue,
 ): Promise<Inputs | undefined> {
   const leases: Lease[] = [];
   const release = () => {
@@ -39,7 +63,7 @@ export async function openInputs(
   try {
     const setup: string[] = [];
     for (const table of tables) {
-      const value = await currentValue(snapshot, table);
+      const value = given ?? (await currentValue(snapshot, table));
       if (value === undefined) {
         release();
         return undefined;

@@ -5,7 +5,7 @@ import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Running } from "../engine/engine-host.ts";
 import type { Snapshot } from "../tables/table-value.ts";
 import type { SqlCall, Work } from "../work.ts";
-import { type Inputs, openInputs } from "./inputs.ts";
+import { type Inputs, openQueryInputs } from "./inputs.ts";
 import { type Plan, planStatement, withAllColumns } from "./plan.ts";
 import { type QueryResult, runQuery } from "./run-query.ts";
 
@@ -56,20 +56,20 @@ async function attempt(
     await work.read(call, async (snapshot) => {
       inputs?.release();
       inputs = undefined;
-      if (call.transaction === undefined)
+      if (call.transaction === undefined && call.tx === undefined)
         snapshot.tx.onCommit((timestamp) => {
           readAt = timestamp;
         });
       plan = widen(await planned(snapshot));
       while (plan.kind === "query") {
-        inputs = await openInputs(cache, snapshot, plan.tables);
+        row = rowFor(plan);
+        inputs = await openQueryInputs(cache, snapshot, plan, row);
         if (inputs !== undefined) return;
         // A table has other columns than when the statement was planned.
         plan = widen(await planStatement(engine, snapshot, plan.text, signal));
       }
     });
     if (inputs === undefined) return { plan, result: undefined };
-    row = rowFor(plan);
   } catch (error) {
     inputs?.release();
     throw error;

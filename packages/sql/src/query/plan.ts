@@ -2,26 +2,27 @@
  * Finds out what a statement needs. The engine binds it against empty tables and tells the first table that
  * it misses. That table is looked up in the store, and the engine tries again.
  */
-import type { Schema } from "apache-arrow";
+import { Schema } from "apache-arrow";
+import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
 import { SqlError } from "../sql-error.ts";
-import { type Column, columnsOf, definitionOf } from "../tables/columns.ts";
-import { LIST, MAIN, refOf, type TableName, type TableRef } from "../tables/names.ts";
-import { readValue, type Snapshot } from "../tables/table-value.ts";
+import { type Column, definitionOf } from "../tables/columns.ts";
+import { INFORMATION, LIST, MAIN, refOf, type TableName, type TableRef } from "../tables/names.ts";
+import { constraintsOf, readShape, type TableShape } from "../tables/table-shape.ts";
+import type { Snapshot } from "../tables/table-value.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
 import { checkStatement, checkText, isShowTables } from "../text/check-statement.ts";
+import { type Condition, conditionsOf } from "../text/conditions.ts";
 import { quotedName } from "../text/quote.ts";
 import { readsUnnamedColumns } from "../text/target-use.ts";
-import { nameAt, type Token, tokensOf } from "../text/tokens.ts";
+import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
 import { similarRef } from "./similar-ref.ts";
 
 /** A table as a statement names it. */
-export interface PlannedTable extends TableName {
+export interface PlannedTable extends TableName, TableShape {
   readonly ref: TableRef;
-  readonly schemaOfRows: Schema;
-  readonly columns: readonly Column[];
   /** The positions of the columns to load. If the statement reads another one, it runs again with all. */
   readonly needed: readonly number[];
   /** Whether the statement can read rows of the table. */
@@ -35,8 +36,14 @@ export interface Plan {
   readonly parameters: Schema;
   readonly tables: readonly PlannedTable[];
   /** The table that a change is for. */
-  readonly target: (ChangeTarget & { readonly table: PlannedTable }) | undefined;
+  readonly target: PlannedTarget | undefined;
+  /** What each row of the only table has to meet. */
+  readonly conditions: readonly Condition[];
+  /** The statement, if it creates, changes or drops a table or an index. */
+  readonly definition?: Definition | undefined;
 }
+
+export type PlannedTarget = ChangeTarget & { readonly table: PlannedTable };
 
 type Found = Omit<PlannedTable, "needed" | "isRead">;
 
@@ -50,15 +57,36 @@ export async function planStatement(
   checkText(text);
   const tokens = tokensOf(text);
   if (isShowTables(tokens)) return planStatement(engine, snapshot, SHOW_TABLES, signal);
+  if (tokens.some((_, i) => isInformationSchema(tokens, i)))
+    return planStatement(engine, snapshot, withOwnCatalog(text, tokens), signal);
   checkStatement(tokens);
+  const definition = parseDefinition(text, tokens);
+  if (definition !== undefined) {
+    const query = definition.kind === "create" ? definition.query : undefined;
+    const inner = query === undefined ? undefined : await planStatement(engine, snapshot, query, signal);
+    const [schema, parameters] = [new Schema([]), inner?.parameters ?? new Schema([])];
+    return {
+      text,
+      kind: "other",
+      schema,
+      parameters,
+      tables: [],
+      target: undefined,
+      conditions: [],
+      definition,
+    };
+  }
   const target = changeTarget(text, tokens);
-  if (target?.extra !== undefined)
-    throw new SqlError("KHONSU_SQL_UNSUPPORTED", `${target.extra} is not possible here`);
+  const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
   const found: Found[] = [];
   for (;;) {
     const answer = await engine.ask(
       "plan",
-      { setup: emptyTables(found), text: target?.text ?? text },
+      {
+        setup: emptyTables(found, target?.resolves === true),
+        text: target ? target.text + suffix : text,
+        returns: suffix !== "",
+      },
       signal,
     );
     if (!("missing" in answer)) {
@@ -79,6 +107,7 @@ export async function planStatement(
         schema: schemaFrom(answer.schema),
         parameters,
         tables,
+        conditions: tables.length === 1 ? conditionsOf(text, tokens) : [],
         target: targetTable && { ...target!, table: targetTable },
       };
     }
@@ -91,6 +120,20 @@ export async function planStatement(
     }
     found.push(await findTable(snapshot, parts));
   }
+}
+
+function withOwnCatalog(text: string, tokens: readonly Token[]): string {
+  let result = text;
+  for (const [i, { start, end }] of tokens.entries()) {
+    if (!isInformationSchema(tokens, i)) continue;
+    result = result.slice(0, start) + INFORMATION.padStart(end - start) + result.slice(end);
+  }
+  return result;
+}
+
+function isInformationSchema(tokens: readonly Token[], at: number): boolean {
+  const { kind, text } = tokens[at]!;
+  return kind !== "string" && text.toLowerCase() === "information_schema" && isSymbol(tokens[at + 1], ".");
 }
 
 const SHOW_TABLES = `SELECT * FROM ${LIST} ORDER BY ALL`;
@@ -107,10 +150,9 @@ async function findTable(snapshot: Snapshot, parts: readonly string[]): Promise<
     );
   }
   const written = refOf(parts);
-  const exact = await readValue(snapshot, written);
+  const exact = await readShape(snapshot, written);
   const ref = exact === undefined ? await similarRef(snapshot, written) : written;
-  const { schema } = exact ?? (await readValue(snapshot, ref))!;
-  return { ...nameIn(parts), ref, schemaOfRows: schema, columns: columnsOf(schema) };
+  return { ...nameIn(parts), ref, ...(exact ?? (await readShape(snapshot, ref))!) };
 }
 
 function nameIn(parts: readonly string[]): TableName {
@@ -122,12 +164,12 @@ function isSame(a: TableName, b: TableName): boolean {
   return a.schema.toLowerCase() === b.schema.toLowerCase() && a.name.toLowerCase() === b.name.toLowerCase();
 }
 
-function emptyTables(found: readonly Found[]): string {
+function emptyTables(found: readonly Found[], hasConstraints: boolean): string {
   return found
-    .map(
-      ({ columns, ...name }) =>
-        `${schemaFor(name)}CREATE TABLE ${pathOf(name)} (${columns.map(definitionOf).join(", ")});`,
-    )
+    .map((table) => {
+      const parts = [...table.columns.map(definitionOf), ...(hasConstraints ? constraintsOf(table) : [])];
+      return `${schemaFor(table)}CREATE TABLE ${pathOf(table)} (${parts.join(", ")});`;
+    })
     .join("\n");
 }
 
@@ -173,10 +215,22 @@ export function positionsOf(columns: readonly Column[], names: readonly string[]
 }
 
 /** The target is copied before the statement runs, so a missing column could not fail on use (SQ-2). */
-function asTarget(table: Found, { kind, nameIndex }: ChangeTarget, tokens: readonly Token[]): PlannedTable {
+function asTarget(
+  table: Found,
+  { kind, nameIndex, returning, resolves }: ChangeTarget,
+  tokens: readonly Token[],
+): PlannedTable {
   const columns = table.columns.map(({ name }) => name);
-  if (readsUnnamedColumns(tokens, nameIndex, columns)) return whole(table);
-  if (kind === "insert" || kind === "upsert") return { ...table, needed: [], isRead: false };
+  // Without a subquery, DO UPDATE sees only the colliding row.
+  const isInsert = kind === "insert" || kind === "upsert";
+  const own = tokens.findIndex(
+    (token, i) => resolves && isWord(token, "do") && isWord(tokens[i + 1], "update"),
+  );
+  const hasSubquery = tokens.slice(own).some((token) => isWord(token, "from"));
+  if (readsUnnamedColumns(own < 0 || hasSubquery ? tokens : tokens.slice(0, own), nameIndex, columns))
+    return whole(table);
+  if (!isInsert && returning !== undefined) return whole(table);
+  if (isInsert) return { ...table, needed: [], isRead: false };
   const names = tokens.map((token) => token.text);
   return { ...table, needed: positionsOf(table.columns, names), isRead: true };
 }

@@ -1,7 +1,10 @@
 /** The columns of a table as statements name them. */
 import type { Schema } from "apache-arrow";
-import { quotedName } from "../text/quote.ts";
+import { quotedName, quotedText } from "../text/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
+
+/** Field metadata with the default of a column. It is a value as text, and never an expression. */
+export const DEFAULT = "khonsu:default";
 
 export interface Column {
   readonly name: string;
@@ -9,6 +12,7 @@ export interface Column {
   readonly isNullable: boolean;
   /** The engine has no type for the values, so it gets them as text. */
   readonly isText: boolean;
+  readonly default?: string | undefined;
 }
 
 /** SQL does not tell upper from lower case, so the second of two such names gets a number. */
@@ -21,7 +25,9 @@ export function columnsOf(schema: Schema): readonly Column[] {
     for (let i = 1; taken.has(name.toLowerCase()); i++) name = `${own}_${i}`;
     taken.add(name.toLowerCase());
     const type = sqlTypeOf(field);
-    return { name, type: type ?? "VARCHAR", isNullable: field.nullable, isText: type === undefined };
+    const column = { name, type: type ?? "VARCHAR", isNullable: field.nullable, isText: type === undefined };
+    const value = field.metadata.get(DEFAULT);
+    return value === undefined || value.includes("\0") ? column : { ...column, default: value };
   });
 }
 
@@ -35,10 +41,7 @@ export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean
   );
 }
 
-export function definitionOf({
-  name,
-  type,
-  isNullable,
-}: Pick<Column, "name" | "type" | "isNullable">): string {
-  return `${quotedName(name)} ${type}${isNullable ? "" : " NOT NULL"}`;
+export function definitionOf({ name, type, isNullable, default: value }: Column): string {
+  const fallback = value === undefined ? "" : ` DEFAULT CAST(${quotedText(value)} AS ${type})`;
+  return `${quotedName(name)} ${type}${fallback}${isNullable ? "" : " NOT NULL"}`;
 }

@@ -20,10 +20,15 @@ export type TableRef =
       readonly key?: undefined;
       /** Not the rows of the keys, but one row for each key. */
       readonly isList?: true;
+      /** With `isList`: a view of `information_schema` instead. */
+      readonly view?: string;
     };
 
 /** The table that lists all tables. SHOW TABLES reads it. */
 export const LIST = "khonsu_tables";
+
+/** The engine has its own `information_schema`, so statements get this name, which is as long. */
+export const INFORMATION = "khonsu_information";
 
 /** @param parts the names that the statement joins with dots */
 export function refOf(parts: readonly string[]): TableRef {
@@ -36,6 +41,8 @@ export function refOf(parts: readonly string[]): TableRef {
     );
   }
   if (parts.length === 1 && parts[0] === LIST) return { prefix: "", isList: true };
+  if (parts.length === 2 && parts[0] === INFORMATION)
+    return { prefix: "", isList: true, view: parts[1]!.toLowerCase() };
   const path = parts[0] === MAIN && parts.length === 2 ? parts[1]! : parts.join("/");
   return path.endsWith("*") ? { prefix: path.slice(0, -1) } : { key: path };
 }

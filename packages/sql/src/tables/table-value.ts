@@ -1,7 +1,7 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 import type { CommitTimestamp, MaybePromise, TransactionContext } from "@khonsu/core";
+import { batchTableOf } from "@khonsu/core/tables";
 import { sameSchema, toRecordBatch } from "@khonsu/core/values";
-import { batchOfRows, type PlainRow, parseSchema } from "@khonsu/files/values";
 import {
   Dictionary,
   Field,
@@ -14,8 +14,9 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
+import { readCatalog } from "./catalog.ts";
 import { columnsOf, sameColumns } from "./columns.ts";
-import { nameOf, type TableRef } from "./names.ts";
+import type { TableRef } from "./names.ts";
 
 /** The column that holds the key of each row in a table of several keys. */
 export const KEY_COLUMN = "_key";
@@ -34,7 +35,10 @@ export interface Snapshot {
 }
 
 export async function readValue(snapshot: Snapshot, ref: TableRef): Promise<TableValue | undefined> {
-  if (ref.isList) return readList(snapshot);
+  if (ref.isList) {
+    const rows = await readCatalog(snapshot.tx, ref.view);
+    return { schema: rows.schema, batches: [rows], identity: undefined };
+  }
   return ref.prefix === undefined ? readKey(snapshot, ref.key) : readPrefix(snapshot, ref.prefix);
 }
 
@@ -47,7 +51,7 @@ async function versioned<T>(
   key: string,
   read: () => MaybePromise<T>,
 ): Promise<readonly [value: T, version: CommitTimestamp | undefined]> {
-  if (written.has(key)) return [await read(), undefined];
+  if (written.has(key) || batchTableOf(tx, key)?.isWritten) return [await read(), undefined];
   const version = await tx.version(key);
   const value = await read();
   return version === (await tx.version(key)) ? [value, version] : [await read(), undefined];
@@ -90,14 +94,6 @@ async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValu
   const versions = isCommitted ? found.map(([key, , version]) => [key, version]) : undefined;
   const batches = found.map(([key, batch]) => withKey(key, batch));
   return { schema: batches[0]!.schema, batches, identity: versions && JSON.stringify(versions) };
-}
-
-const LIST_SCHEMA = parseSchema("schema: utf8, name: utf8, rows: int64");
-
-async function readList({ tx }: Snapshot): Promise<TableValue> {
-  const tables: PlainRow[] = [];
-  for await (const [key, { numRows }] of tx.scan()) tables.push({ ...nameOf(key), rows: numRows });
-  return { schema: LIST_SCHEMA, batches: [batchOfRows(tables, LIST_SCHEMA)], identity: undefined };
 }
 
 /** A schema refuses two dictionaries with one id, and those of stored batches are numbered from 0. */

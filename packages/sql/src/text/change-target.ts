@@ -3,6 +3,7 @@
  * afterwards.
  */
 import { assignedNames } from "./assigned-names.ts";
+import { outermost, withoutEnd } from "./clauses.ts";
 import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
 
 export interface ChangeTarget {
@@ -11,12 +12,14 @@ export interface ChangeTarget {
   readonly parts: readonly string[];
   /** The index of the first token of its name. */
   readonly nameIndex: number;
-  /** The columns that UPDATE gives new values. */
+  /** The columns that UPDATE or DO UPDATE gives new values. */
   readonly assigned: readonly string[];
-  /** The statement for the engine, without what this package does itself. Positions are the same. */
+  /** The statement for the engine, without OR REPLACE and RETURNING. Positions are the same. */
   readonly text: string;
-  /** Words that ask for what is not done here, such as RETURNING. */
-  readonly extra: string | undefined;
+  /** The list after RETURNING. */
+  readonly returning: string | undefined;
+  /** Whether it has ON CONFLICT or OR IGNORE. */
+  readonly resolves: boolean;
 }
 
 const BEFORE_NAME = ["into", "from", "table", "only"];
@@ -33,15 +36,20 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
   const isUpsert = isResolved && isWord(tokens[start + 1], "replace");
   let at = isResolved ? start + 2 : start;
   while (isWord(tokens[at], ...BEFORE_NAME) && !isSymbol(tokens[at + 1], ".")) at++;
-  const last = tokens.findLast((token) => !isSymbol(token, ";"))!;
-  const whole = text.slice(0, last.end);
+  const own = withoutEnd(tokens);
+  const clause = top.find((token) => isWord(token, "returning"));
+  const before = clause === undefined ? own.at(-1)! : tokens[tokens.indexOf(clause) - 1]!;
+  const whole = text.slice(0, before.end);
+  const conflict = top.findIndex((token, i) => isWord(token, "on") && isWord(top[i + 1], "conflict"));
+  const assigns = kind === "update" ? first : conflict;
   return {
     kind: isUpsert ? "upsert" : kind,
     parts: nameAt(tokens, at).parts,
     nameIndex: at,
-    assigned: kind === "update" ? assignedNames(tokens, afterSet(tokens, top, first)) : [],
+    assigned: assigns < 0 ? [] : assignedNames(tokens, afterSet(tokens, top, assigns)),
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
-    extra: isResolved && !isUpsert ? "INSERT OR IGNORE" : extraOf(top),
+    returning: clause && text.slice(clause.end, own.at(-1)!.end),
+    resolves: kind === "insert" && (conflict >= 0 || (isResolved && !isUpsert)),
   };
 }
 
@@ -52,21 +60,4 @@ function afterSet(tokens: readonly Token[], top: readonly Token[], first: number
 
 function blanked(text: string, start: number, end: number): string {
   return text.slice(0, start) + " ".repeat(end - start) + text.slice(end);
-}
-
-function extraOf(top: readonly Token[]): string | undefined {
-  if (top.some((token) => isWord(token, "returning"))) return "RETURNING";
-  if (top.some((token, i) => isWord(token, "on") && isWord(top[i + 1], "conflict"))) return "ON CONFLICT";
-  return undefined;
-}
-
-/** The tokens outside of all parentheses. */
-function outermost(tokens: readonly Token[]): readonly Token[] {
-  let depth = 0;
-  return tokens.filter((token) => {
-    if (isSymbol(token, "(")) depth++;
-    else if (isSymbol(token, ")")) depth--;
-    else return depth === 0;
-    return false;
-  });
 }

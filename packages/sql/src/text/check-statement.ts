@@ -8,38 +8,26 @@ export function isShowTables(tokens: readonly Token[]): boolean {
   return words.length === 2 && isWord(words[0], "show") && isWord(words[1], "tables");
 }
 
-const TRANSACTIONS = ["begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release"];
+const FILES = "Use khonsu put and khonsu get to read and write files.";
+const PREPARED = "Prepare statements through the client.";
+const SETTINGS = "Statements cannot change settings, or reach other databases or extensions.";
+const NOT_NEEDED = "The store maintains its tables automatically.";
 
-const REFUSED = [
-  ...[
-    "alter",
-    "analyze",
-    "attach",
-    "call",
-    "checkpoint",
-    "comment",
-    "copy",
-    "create",
-    "deallocate",
-    "detach",
-    "drop",
-  ],
-  ...[
-    "execute",
-    "export",
-    "force",
-    "import",
-    "install",
-    "load",
-    "merge",
-    "pragma",
-    "prepare",
-    "reindex",
-    "reset",
-    "set",
-  ],
-  ...["update_extensions", "use", "vacuum"],
-];
+/** First words that are refused, with the alternative. */
+const REFUSED: ReadonlyMap<string, string> = new Map([
+  ...each("begin start commit end rollback abort savepoint release", "Use the client's transaction calls."),
+  ...each("copy export import", FILES),
+  ...each("prepare execute deallocate", PREPARED),
+  ...each("attach detach use set reset pragma install load force update_extensions", SETTINGS),
+  ...each("analyze checkpoint reindex vacuum", NOT_NEEDED),
+  ["call", "Use SELECT * FROM the function."],
+  ["comment", "Tables and columns have no comments."],
+  ["merge", "Use INSERT … ON CONFLICT."],
+]);
+
+function each(words: string, alternative: string): readonly (readonly [string, string])[] {
+  return words.split(" ").map((word) => [word, alternative]);
+}
 
 /** The time that the engine takes to plan grows with the square of these. */
 const PARTS_MAX = 2000;
@@ -65,15 +53,24 @@ export function checkStatement(tokens: readonly Token[]): void {
       "KHONSU_SQL_TOO_LARGE",
       `A statement has at most ${PARTS_MAX} of SELECT, FROM and JOIN`,
     );
-  const [first] = tokens;
+  const first = tokens[explainedIndex(tokens)];
   const word = first?.kind === "word" ? first.text.toLowerCase() : "";
-  if (TRANSACTIONS.includes(word))
-    throw unsupported(word, "a transaction begins and ends by calls of the client");
-  if (REFUSED.includes(word)) throw unsupported(word, "SELECT, INSERT, UPDATE, DELETE and TRUNCATE are");
+  const alternative = REFUSED.get(word);
+  if (alternative !== undefined) throw unsupported(word.toUpperCase(), alternative, first!.start);
+  // EXPLAIN ANALYZE runs its statement, and only that of a query leaves nothing behind.
+  if (first !== tokens[0] && isWord(first, "create", "alter", "drop", "explain"))
+    throw unsupported(`EXPLAIN ${word.toUpperCase()}`, "Explain a query.", first!.start);
 }
 
-function unsupported(word: string, why: string): SqlError {
-  return new SqlError("KHONSU_SQL_UNSUPPORTED", `${word.toUpperCase()} is not possible here: ${why}`, {
-    position: 0,
-  });
+/** The index of the statement that EXPLAIN is for; 0 for any other statement. */
+export function explainedIndex(tokens: readonly Token[]): number {
+  if (!isWord(tokens[0], "explain")) return 0;
+  let at = 1;
+  while (isWord(tokens[at], "analyze", "analyse", "verbose")) at++;
+  const hasOptions = isSymbol(tokens[at], "(") && !isWord(tokens[at + 1], "select", "from", "with", "values");
+  return hasOptions ? tokens.findIndex((token) => isSymbol(token, ")")) + 1 : at;
+}
+
+export function unsupported(what: string, alternative: string, position?: number): SqlError {
+  return new SqlError("KHONSU_SQL_UNSUPPORTED", `${what} is not supported. ${alternative}`, { position });
 }

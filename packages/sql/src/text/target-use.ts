@@ -2,13 +2,11 @@
  * Whether a change can read columns of its target without naming them. The engine's plan does not list all
  * columns that a change reads, so this is decided from the text, and any doubt counts as yes.
  */
-import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
+import { isName, tableAt } from "./clauses.ts";
+import { isSymbol, isWord, type Token } from "./tokens.ts";
 
 /** Words that select columns by pattern or by common name, or that run a statement given as a string. */
 const INDIRECT = ["columns", "natural", "query", "query_table", "json_execute_serialized_sql"];
-
-/** Words that can follow the name of the target, and are not its alias. */
-const CLAUSES = ["set", "where", "using", "values", "select", "from", "with", "by", "default", "table"];
 
 /**
  * @param nameIndex the index of the first token of the target's name
@@ -19,11 +17,8 @@ export function readsUnnamedColumns(
   nameIndex: number,
   columns: readonly string[],
 ): boolean {
-  const { parts, next } = nameAt(tokens, nameIndex);
-  const aliasIndex = isWord(tokens[next], "as") ? next + 1 : next;
-  const [alias] = isWord(tokens[aliasIndex], ...CLAUSES) ? [] : nameAt(tokens, aliasIndex).parts;
+  const { parts, alias, next: end } = tableAt(tokens, nameIndex);
   const names = [parts.at(-1), alias].map((name) => name?.toLowerCase());
-  const end = alias === undefined ? next : aliasIndex + 1;
   const known = new Set(columns.map((name) => name.toLowerCase()));
   const qualifiesColumn = (at: number) =>
     isSymbol(tokens[at + 1], ".") &&
@@ -37,8 +32,4 @@ export function readsUnnamedColumns(
     if (token.kind === "string" && isWord(tokens[at - 1], "from", "join")) return true;
     return names.includes(token.text.toLowerCase()) && !qualifiesColumn(at);
   });
-}
-
-function isName(token: Token | undefined): boolean {
-  return token?.kind === "word" || token?.kind === "name";
 }

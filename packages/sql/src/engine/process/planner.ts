@@ -44,10 +44,10 @@ export class Planner {
     return new Planner(new Workplaces(instance));
   }
 
-  async plan({ setup, text }: PlanRequest): Promise<PlanAnswer> {
+  async plan({ setup, text, returns = false }: PlanRequest): Promise<PlanAnswer> {
     const place = await this.#places.take(setup);
     try {
-      return await planned(place, text);
+      return await planned(place, text, returns);
     } catch (error) {
       const fault = faultOf(error, text);
       const missing = missingTable(fault);
@@ -59,12 +59,12 @@ export class Planner {
   }
 }
 
-async function planned(place: Workplace, text: string): Promise<PlanAnswer> {
+async function planned(place: Workplace, text: string, returns: boolean): Promise<PlanAnswer> {
   const { connection } = place;
   const prepared = await duckdb.prepare(connection, text);
   const kind = KINDS.get(duckdb.prepared_statement_type(prepared)) ?? "other";
   const parameters = parametersOf(prepared);
-  const schema = kind === "query" ? columnsOf(prepared) : new Schema([]);
+  const schema = kind === "query" || returns ? columnsOf(prepared) : new Schema([]);
   const scans = kind === "other" ? [] : await scansOf(place, text, parameters.fields.length);
   return { kind, schema: schemaBytes(schema), parameters: schemaBytes(parameters), scans };
 }

@@ -39,18 +39,24 @@ export class Results {
     this.#places = new Workplaces(instance);
   }
 
-  async run({ setup, text, parameters }: Requests["run"], signal: AbortSignal): Promise<Answers["run"]> {
-    const ready = this.#kept.take(setup, text);
+  async run(
+    { setup, text, definition, parameters }: Requests["run"],
+    signal: AbortSignal,
+  ): Promise<Answers["run"]> {
+    const ready = definition === undefined ? this.#kept.take(setup, text) : undefined;
     const isKept = ready !== undefined;
     const place = ready?.place ?? (await this.#places.take(setup));
     try {
       const running = await interruptible(place, signal, async () => {
+        if (definition !== undefined)
+          await duckdb.execute_prepared(await duckdb.prepare(place.connection, definition));
         const prepared = ready?.prepared ?? (await duckdb.prepare(place.connection, text));
         return { place, prepared, isKept, ...(await start(prepared, parameters)) };
       });
       const piece = await interruptible(place, signal, () => pieceOf(running));
       if (piece.isLast) {
-        await this.#finish(running, setup, text);
+        if (definition === undefined) await this.#finish(running, setup, text);
+        else await this.#leave(running);
         return { ...piece, result: undefined };
       }
       const result = ++this.#count;

@@ -1,6 +1,7 @@
 /** Which columns of which tables a statement needs, as the plan of the engine tells. */
 import duckdb, { type Connection } from "@duckdb/node-bindings";
-import { isSymbol, isWord, nameAt, tokensOf } from "../../text/tokens.ts";
+import { explainedIndex } from "../../text/check-statement.ts";
+import { isWord, nameAt, tokensOf } from "../../text/tokens.ts";
 import type { Scan } from "../protocol.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { readText } from "./read-text.ts";
@@ -53,10 +54,8 @@ async function explain(connection: Connection, text: string, parameters: number)
 /** The statement that EXPLAIN is for; any other statement as it is. */
 function explained(text: string): string {
   const tokens = tokensOf(text);
-  if (!isWord(tokens[0], "explain")) return text;
-  let at = isWord(tokens[1], "analyze") ? 2 : 1;
-  if (isSymbol(tokens[at], "(")) at = tokens.findIndex((token) => isSymbol(token, ")")) + 1;
-  return text.slice(tokens[at]?.start ?? text.length);
+  const at = explainedIndex(tokens);
+  return at === 0 ? text : text.slice(tokens[at]?.start ?? text.length);
 }
 
 /** One column is a string, several are a list. A name with line breaks is a list of its lines. */

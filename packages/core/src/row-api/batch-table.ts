@@ -1,0 +1,189 @@
+/**
+ * Rows of a table as batches with their exact bits, for SQL. Reads and writes conflict by row, as those of
+ * `tx.table` do, and the same code runs in every kind of store.
+ */
+import type { RecordBatch } from "apache-arrow";
+import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { concatWidening } from "../arrow/concat.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { columnsOfKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { columnsOf } from "../row-codec/plain-columns.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
+import { describeKey, keyColumnIndex } from "../table/key-column.ts";
+import type { RowWrite } from "../table/row-write.ts";
+import { deletionsOf, findRows, keysIn } from "../table/rows-by-key.ts";
+import type { StoredValue } from "../table/stored-value.ts";
+import { FIRST, type IndexQuery, LAST } from "../table-index/index-range.ts";
+import { type SortValue, sortReader } from "../table-index/sort-value.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import type { TransactionContext } from "../transaction/transaction-context.ts";
+import type { Selection } from "./range-reads.ts";
+import { type FoundRow, upsertsOf } from "./row-changes.ts";
+import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
+import { rowTypeOf, type TableHead } from "./table-head.ts";
+
+/** What a store supplies for one table in one transaction. Reads include the transaction's writes. */
+export interface BatchAccess {
+  readonly defaultKey: string | undefined;
+  isWritten(): boolean;
+  /** Waits for the operations that the program has not awaited. */
+  head(): MaybePromise<TableHead | undefined>;
+  find(type: SomeRowType, key: KeyValue): MaybePromise<FoundRow | undefined>;
+  select(keyColumn: string, query: IndexQuery): MaybePromise<Selection | undefined>;
+  readAll(): MaybePromise<StoredValue | undefined>;
+  write(keyColumn: string, rows: RecordBatch, writes: readonly RowWrite[]): void;
+}
+
+/** For more values than this, one read of the whole table costs less than a read for each. */
+const LOOKUPS_MAX = 1000;
+
+/** The primary key as an index. */
+export function keyIndexOf(keyColumn: string): IndexDefinition {
+  return { name: "", on: columnsOfKey(keyColumn), unique: true };
+}
+
+/** Undefined for a transaction that is not one of this project's stores. */
+export function batchTableOf(tx: TransactionContext, key: string): BatchTable | undefined {
+  return (tx as { batchTable?(key: string): BatchTable }).batchTable?.(key);
+}
+
+export class BatchTable {
+  readonly #tx: Pick<TransactionContext, "append" | "upsert">;
+  readonly #name: string;
+  readonly #access: BatchAccess;
+
+  constructor(tx: Pick<TransactionContext, "append" | "upsert">, name: string, access: BatchAccess) {
+    this.#tx = tx;
+    this.#name = name;
+    this.#access = access;
+  }
+
+  /** The store's `keyColumn`. */
+  get defaultKey(): string | undefined {
+    return this.#access.defaultKey;
+  }
+
+  /** Whether the transaction has written the table. */
+  get isWritten(): boolean {
+    return this.#access.isWritten();
+  }
+
+  /** It does not count as a read of the rows. */
+  async head(): Promise<TableHead | undefined> {
+    return this.#access.head();
+  }
+
+  /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
+  matching(head: TableHead, index: IndexDefinition, values: RecordBatch): Promise<RecordBatch> {
+    const keys = keysIn(values, keyNameOf(index.on), this.#name);
+    const wanted = new Map<KeyValue, number>();
+    for (const [row, key] of keys.entries()) if (key !== null) wanted.set(key, row);
+    return this.#lookUp(head, index, values, wanted);
+  }
+
+  /**
+   * The rows of a declared table between two bounds, both inclusive.
+   *
+   * @param low one row with the first columns of the index; undefined for no bound
+   */
+  async between(
+    head: TableHead,
+    index: IndexDefinition,
+    low: RecordBatch | undefined,
+    high: RecordBatch | undefined,
+    limit: number,
+  ): Promise<RecordBatch> {
+    const found = await this.#access.select(head.keyColumn!, {
+      index: index.name,
+      low: low === undefined ? FIRST : { values: valuesAt(low, index, 0), isAfter: false },
+      high: high === undefined ? LAST : { values: valuesAt(high, index, 0), isAfter: true },
+      isReverse: false,
+      limit,
+    });
+    return found?.table.rowsAt(found.places) ?? emptyBatchOf(head.schema);
+  }
+
+  /**
+   * Replaces rows that the transaction has read by others, as one operation (TB-7).
+   *
+   * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
+   * @param old complete rows, none with a null key
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. Nothing has changed then.
+   */
+  async replace(head: TableHead, keyColumn: string, old: RecordBatch, rows: RecordBatch): Promise<void> {
+    const name = this.#name;
+    const keys = keysIn(rows, keyColumn, name);
+    if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
+    const unique = head.definition?.indexes.filter((index) => index.unique) ?? [];
+    for (const index of [keyIndexOf(keyColumn), ...unique])
+      await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
+    const kept = new Set(old.numRows === 0 ? [] : keys);
+    const deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
+    const isLarge = rows.numRows > ROWS_BY_NAME_MAX;
+    const replaced = new Set(keysIn(old, keyColumn, name));
+    const puts = (isLarge ? [] : upsertsOf(rows, keyColumn, name)).map((write) =>
+      replaced.has(write.key) ? write : { ...write, isInsert: true },
+    );
+    if (deletions.length + puts.length > 0) this.#access.write(keyColumn, rows, [...deletions, ...puts]);
+    if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
+    else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
+  }
+
+  async #checkUnique(head: TableHead, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
+    const [name, columns] = [this.#name, keyNameOf(index.on)];
+    const violated = (key: KeyValue) => {
+      const shown = describeKey(rows.schema, keyColumnIndex(rows.schema, columns, name), key);
+      return constraintViolated(name, index.name || PRIMARY_KEY, shown);
+    };
+    const added = new Map<KeyValue, number>();
+    for (const [row, key] of keysIn(rows, columns, name).entries()) {
+      if (key === null) continue;
+      if (added.has(key)) throw violated(key);
+      added.set(key, row);
+    }
+    for (const key of keysIn(old, columns, name)) added.delete(key!);
+    if (added.size === 0) return;
+    const taken = await this.#lookUp(head, index, rows, added);
+    if (taken.numRows > 0) throw violated(keysIn(taken, columns, name)[0]!);
+  }
+
+  /** @param wanted the keys of the values, each with its row in `values` */
+  async #lookUp(
+    head: TableHead,
+    index: IndexDefinition,
+    values: RecordBatch,
+    wanted: ReadonlyMap<KeyValue, number>,
+  ): Promise<RecordBatch> {
+    const [access, name] = [this.#access, this.#name];
+    if (wanted.size > LOOKUPS_MAX) {
+      const value = await access.readAll();
+      if (value === undefined) return emptyBatchOf(head.schema);
+      return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
+    }
+    const type = rowTypeOf(name, head, access.defaultKey) as SomeRowType;
+    const lookUp = async ([key, row]: readonly [KeyValue, number]) => {
+      if (index.name === "") return batchOfFound(await access.find(type, key));
+      const bound = values.slice(row, row + 1);
+      return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY);
+    };
+    const found = (await Promise.all([...wanted].map(lookUp))).flatMap((each) =>
+      each?.numRows ? [each] : [],
+    );
+    return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
+  }
+}
+
+function batchOfFound(found: FoundRow | undefined): RecordBatch | undefined {
+  if (found === undefined) return undefined;
+  const { schema } = found.binding;
+  return found.exact ?? batchOfColumns(schema, columnsOf(schema, [found.stored]));
+}
+
+/** The values of those columns of the index that the batch has. */
+function valuesAt({ schema, data }: RecordBatch, { on }: IndexDefinition, row: number): SortValue[] {
+  return on
+    .map((name) => schema.fields.findIndex((field) => field.name === name))
+    .filter((at) => at >= 0)
+    .map((at) => sortReader(schema.fields[at]!.type)(data.children[at]!, row));
+}

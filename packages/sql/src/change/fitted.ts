@@ -1,0 +1,69 @@
+/** Converts the rows that the engine returns to the types of a table. */
+import { FileError } from "@khonsu/files";
+import { fitRows } from "@khonsu/files/values";
+import { DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { SqlError } from "../sql-error.ts";
+import { quotedName } from "../text/quote.ts";
+
+/** The columns at these positions. @param names replace those of the engine */
+export function columnsAt(
+  { schema, data }: RecordBatch,
+  positions: readonly number[],
+  names: readonly string[] = positions.map((i) => schema.fields[i]!.name),
+): RecordBatch {
+  const fields = positions.map((i, at) => new Field(names[at]!, schema.fields[i]!.type, true));
+  return batchFromColumns(
+    fields,
+    positions.map((i) => data.children[i]!),
+    data.length,
+  );
+}
+
+/** The first columns from a position on, as rows of `schema`. */
+export function fittedFrom(rows: RecordBatch, start: number, schema: Schema): RecordBatch {
+  const names = schema.fields.map(({ name }) => name);
+  return fitted(
+    columnsAt(
+      rows,
+      names.map((_, i) => start + i),
+      names,
+    ),
+    schema,
+  );
+}
+
+export function batchFromColumns(
+  fields: readonly Field[],
+  children: RecordBatch["data"]["children"],
+  length: number,
+  metadata?: Map<string, string>,
+): RecordBatch {
+  const type = new Struct([...fields]);
+  return new RecordBatch(
+    new Schema([...fields], metadata),
+    makeData({ type, length, nullCount: 0, children }),
+  );
+}
+
+function hasUnion(type: DataType): boolean {
+  return DataType.isUnion(type) || (type.children ?? []).some((child) => hasUnion(child.type));
+}
+
+/** The rows in the types that the table has. */
+export function fitted(rows: RecordBatch, schema: Schema): RecordBatch {
+  const union = rows.schema.fields.find(({ name, type }) => {
+    const stored = schema.fields.find((field) => field.name === name)?.type;
+    return stored !== undefined && hasUnion(stored) && !hasUnion(type);
+  });
+  if (union !== undefined)
+    throw new SqlError(
+      "KHONSU_SQL_UNSUPPORTED",
+      `SQL cannot write the union column ${quotedName(union.name)}`,
+    );
+  try {
+    return fitRows(rows, schema, { isPartial: true });
+  } catch (error) {
+    if (error instanceof FileError) throw new SqlError("KHONSU_SQL_INVALID", error.message, { cause: error });
+    throw error;
+  }
+}

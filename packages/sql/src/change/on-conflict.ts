@@ -1,0 +1,110 @@
+/**
+ * INSERT with ON CONFLICT or OR IGNORE. The statement runs on the stored rows that are known to collide with
+ * its own. If it then returns a row that collides with another one, it runs again with that one too (SQ-6).
+ */
+import { concatBatches } from "@khonsu/core";
+import { concatWidening, type KeyValue } from "@khonsu/core/values";
+import { type RecordBatch, Schema } from "apache-arrow";
+import { valueOfRows } from "../query/inputs.ts";
+import { type PlannedTarget, positionsOf } from "../query/plan.ts";
+import { SqlError } from "../sql-error.ts";
+import { positionsIn } from "../tables/table-shape.ts";
+import type { TableValue } from "../tables/table-value.ts";
+import { columnsAt, fitted, fittedFrom } from "./fitted.ts";
+import { changedRows, takeRows } from "./merge-rows.ts";
+import type { TableWriter } from "./table-writer.ts";
+
+/** After so many runs the statement gets the whole table. */
+const ROUNDS_MAX = 3;
+
+type Run = (value: TableValue | undefined) => Promise<RecordBatch>;
+
+/** @returns the rows that the statement has returned */
+export async function insertResolving(
+  writer: TableWriter,
+  target: PlannedTarget,
+  run: Run,
+  readAll: () => Promise<TableValue>,
+): Promise<RecordBatch> {
+  const { constraints, schemaOfRows: schema, columns } = writer.shape;
+  const assigned = positionsOf(columns, target.assigned);
+  const [key] = constraints;
+  if (key === undefined)
+    throw new SqlError(
+      "KHONSU_SQL_INVALID",
+      "ON CONFLICT needs a key. Add one with ALTER TABLE … ADD PRIMARY KEY.",
+    );
+  if (positionsIn(schema, key.on).some((i) => assigned.includes(i)))
+    throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
+  let found = target.table.isRead ? undefined : await runOnColliding(writer, run);
+  if (found === undefined) {
+    const value = await readAll();
+    found = { known: concatBatches(value.batches), rows: await run(value) };
+  }
+  const { known, rows } = found;
+  if (rows.numRows === 0) return rows;
+  const all = fittedFrom(rows, 0, schema);
+  const placeOf = new Map(known === undefined ? [] : writer.keysOf(known).map((each, row) => [each, row]));
+  const last = [...new Map(writer.keysOf(all).map((each, row) => [each, row]))];
+  const added = takeRows(
+    [all],
+    last.flatMap(([each, row]) => (placeOf.has(each) ? [] : [row])),
+  );
+  const updates = last.filter(([each]) => placeOf.has(each));
+  if (updates.length === 0) await writer.replace(all.slice(0, 0), added);
+  else {
+    // Columns that are not assigned keep their exact bits.
+    const own = new Schema(assigned.map((i) => schema.fields[i]!));
+    const values = fitted(
+      columnsAt(
+        takeRows(
+          [all],
+          updates.map(([, row]) => row),
+        ),
+        assigned,
+      ),
+      own,
+    );
+    const changed = changedRows(
+      [known!],
+      updates.map(([each]) => placeOf.get(each)!),
+      values,
+    );
+    await writer.replace(takeRows([known!], changed.positions), concatWidening([changed.rows, added]));
+  }
+  return rows;
+}
+
+/** @returns undefined if the statement needs the whole table */
+async function runOnColliding(
+  writer: TableWriter,
+  run: Run,
+): Promise<{ readonly known: RecordBatch | undefined; readonly rows: RecordBatch } | undefined> {
+  const parts: RecordBatch[] = [];
+  const keys = new Set<KeyValue | null>();
+  const unknownIn = (rows: RecordBatch) =>
+    takeRows(
+      [rows],
+      writer.keysOf(rows).flatMap((key, row) => (keys.has(key) ? [] : [row])),
+    );
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const known = parts.length === 0 ? undefined : concatWidening(parts);
+    let rows: RecordBatch;
+    try {
+      rows = await run(known && valueOfRows(known));
+    } catch (error) {
+      // The row that fails may be one that a stored row would have kept out.
+      if (error instanceof SqlError && error.code === "KHONSU_SQL_INVALID") return undefined;
+      throw error;
+    }
+    const added = unknownIn(fittedFrom(rows, 0, writer.shape.schemaOfRows));
+    const count = keys.size;
+    for (const index of writer.shape.constraints) {
+      const colliding = unknownIn(await writer.matching(index, added));
+      if (colliding.numRows > 0) parts.push(colliding);
+      for (const key of writer.keysOf(colliding)) keys.add(key);
+    }
+    if (keys.size === count) return { known, rows };
+  }
+  return undefined;
+}

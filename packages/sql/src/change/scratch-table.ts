@@ -1,0 +1,112 @@
+/** The table of the engine that a change runs on, and the statement that reports what it did there. */
+import { type PlannedTarget, pathOf, positionsOf, schemaFor } from "../query/plan.ts";
+import { definitionOf } from "../tables/columns.ts";
+import type { Lease } from "../tables/table-cache.ts";
+import { constraintsOf } from "../tables/table-shape.ts";
+import { isName, isSameName, tableAt } from "../text/clauses.ts";
+import { quotedName } from "../text/quote.ts";
+import { isSymbol, isWord, nameAt, tokensOf } from "../text/tokens.ts";
+
+/** The column of the engine's table that has the position of each row. */
+export const ROW = "_khonsu_row";
+const SCRATCH = quotedName("khonsu:target");
+
+export interface Scratch {
+  readonly setup: string;
+  /**
+   * It returns all columns for INSERT, and otherwise the position and the assigned columns. The columns of the
+   * statement's own RETURNING follow.
+   */
+  readonly text: string;
+}
+
+export function isInsert({ kind }: PlannedTarget): boolean {
+  return kind === "insert" || kind === "upsert";
+}
+
+/** @param lease the rows that the table starts with; undefined for none */
+export function scratchFor(target: PlannedTarget, lease: Lease | undefined): Scratch {
+  const { table, returning } = target;
+  const create = (path: string, parts: readonly string[], values: readonly string[]) => {
+    const fill = lease && `INSERT INTO ${path} SELECT ${values.join(", ")} FROM ${lease.source};`;
+    return `${schemaFor(table)}CREATE TABLE ${path} (${parts.join(", ")});${fill ?? ""}`;
+  };
+  const path = pathOf(table);
+  const own = returning === undefined ? "" : `, ${returning}`;
+  if (isInsert(target)) {
+    const parts = [...table.columns.map(definitionOf), ...(target.resolves ? constraintsOf(table) : [])];
+    const values = table.columns.map((_, i) => `c${i}`);
+    return { setup: create(path, parts, values), text: `${target.text} RETURNING *${own}` };
+  }
+  // Only the needed columns exist, so that any other one is an error and not null (SQ-2).
+  const parts = [...table.needed.map((i) => definitionOf(table.columns[i]!)), `${ROW} BIGINT`];
+  const values = [...table.needed.map((i) => `c${i}`), "rowid"];
+  if (target.kind === "truncate")
+    return { setup: create(path, parts, values), text: `DELETE FROM ${path} RETURNING ${ROW}` };
+  const assigned = positionsOf(table.columns, target.assigned).map((i) => quotedName(table.columns[i]!.name));
+  const text = `${target.text} RETURNING ${[ROW, ...assigned].join(", ")}${own}`;
+  const hidden = withoutRowColumn(target, text);
+  if (!hidden.isRenamed) return { setup: create(path, parts, values), text: hidden.text };
+  const view = `CREATE VIEW ${path} AS SELECT * EXCLUDE (${ROW}) FROM ${SCRATCH};`;
+  return { setup: create(SCRATCH, parts, values) + view, text: hidden.text };
+}
+
+const IN_FROM = ["from", "join", "using"];
+const IN_EXPRESSION = ["select", "where", "set", "on", "returning", "by", "having"];
+
+/**
+ * Keeps the column with the positions out of the statement's sight. The target as a value becomes a struct of
+ * its columns. If the statement also reads the table, that name is left to a view.
+ */
+function withoutRowColumn({ nameIndex, table }: PlannedTarget, text: string) {
+  const tokens = tokensOf(text);
+  const { parts, alias, next } = tableAt(tokens, nameIndex);
+  const name = alias ?? parts.at(-1)!;
+  const isColumn = table.columns.some((column) => isSameName(column.name, name));
+  const members = table.columns.map(
+    (each) => `${quotedName(each.name)} := ${quotedName(name)}.${quotedName(each.name)}`,
+  );
+  const edits: [start: number, end: number, text: string][] = [];
+  /** For each open parenthesis, whether it is in a list of tables. */
+  const inFrom = [false];
+  let isRenamed = false;
+  /** Whether the name may also stand for another table. */
+  let isShadowed = tokens.slice(0, nameIndex).some((token) => isSameName(token.text, name));
+  for (let at = 0; at < tokens.length; at++) {
+    const token = tokens[at]!;
+    if (at >= nameIndex && at < next) continue;
+    if (isSymbol(token, "(")) inFrom.push(false);
+    else if (isSymbol(token, ")")) inFrom.pop();
+    else if (isWord(token, ...IN_FROM, ...IN_EXPRESSION))
+      inFrom[inFrom.length - 1] = isWord(token, ...IN_FROM);
+    if (!isName(token) || isSymbol(tokens[at + 1], ".") || isSymbol(tokens[at + 1], "(")) continue;
+    if (inFrom.at(-1)) {
+      const isTarget = isSameName(token.text, parts.at(-1)!);
+      isRenamed ||= isTarget;
+      isShadowed ||= !isTarget && isSameName(token.text, name);
+    } else if (!isColumn && isSameName(token.text, name) && !isSymbol(tokens[at - 1], ".")) {
+      if (isWord(tokens[at - 1], "as")) isShadowed = true;
+      else if (startsValue(tokens[at - 1]))
+        edits.push([token.start, token.end, `struct_pack(${members.join(", ")})`]);
+    }
+  }
+  if (isShadowed) edits.length = 0;
+  if (isRenamed) {
+    const end = tokens[nameAt(tokens, nameIndex).next - 1]!.end;
+    edits.push([
+      tokens[nameIndex]!.start,
+      end,
+      alias === undefined ? `${SCRATCH} AS ${quotedName(name)}` : SCRATCH,
+    ]);
+  }
+  let result = text;
+  for (const [start, end, replacement] of edits.sort((a, b) => b[0] - a[0]))
+    result = result.slice(0, start) + replacement + result.slice(end);
+  return { text: result, isRenamed };
+}
+
+/** Whether a name after this token is a value, and not an alias or a type. */
+function startsValue(token: ReturnType<typeof tokensOf>[number] | undefined): boolean {
+  if (token?.kind === "symbol") return !")]}:".includes(token.text);
+  return isWord(token, ...IN_EXPRESSION, "and", "or", "not", "when", "then", "else");
+}

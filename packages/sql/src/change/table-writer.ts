@@ -1,0 +1,135 @@
+/**
+ * Writes the effect of a statement to one key: by row if the table has a key, and otherwise whole. The size
+ * of the table does not change the outcome (SQ-5).
+ */
+import { concatBatches, isKhonsuError } from "@khonsu/core";
+import { type BatchTable, batchTableOf, type IndexDefinition, keyNameOf } from "@khonsu/core/tables";
+import { concatWidening, type KeyValue, keysIn, narrowed, toRecordBatch } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { NO_KEY } from "../tables/catalog.ts";
+import type { TableShape } from "../tables/table-shape.ts";
+import type { WorkSnapshot } from "../work.ts";
+import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
+
+export class TableWriter {
+  readonly shape: TableShape;
+  readonly #snapshot: WorkSnapshot;
+  readonly #key: string;
+  readonly #table: BatchTable | undefined;
+
+  constructor(snapshot: WorkSnapshot, key: string, shape: TableShape) {
+    this.shape = shape;
+    this.#snapshot = snapshot;
+    this.#key = key;
+    this.#table = batchTableOf(snapshot.tx, key);
+  }
+
+  /** The keys of rows, for a table that has a key. */
+  keysOf(rows: RecordBatch): readonly (KeyValue | null)[] {
+    return keysIn(rows, keyNameOf(this.shape.constraints[0]!.on), this.#key);
+  }
+
+  /** The stored rows that equal one of `rows` in a unique index. */
+  async matching(index: IndexDefinition, rows: RecordBatch): Promise<RecordBatch> {
+    return toRecordBatch(await this.#table!.matching(this.shape.head!, index, rows));
+  }
+
+  async replace(old: RecordBatch, rows: RecordBatch, keyColumn = this.shape.head!.keyColumn!): Promise<void> {
+    await this.#table!.replace(this.shape.head!, keyColumn, old, rows);
+    this.#snapshot.written.add(this.#key);
+  }
+
+  async insert(rows: RecordBatch): Promise<void> {
+    const { tx, written } = this.#snapshot;
+    const none = rows.slice(0, 0);
+    if (this.shape.constraints.length > 0) return this.replace(none, rows);
+    if (this.shape.head?.keyColumn === undefined) {
+      // Without this read, the rows would create the table again after a concurrent DROP TABLE.
+      await tx.has(this.#key);
+      tx.append(this.#key, rows);
+      written.add(this.#key);
+      return;
+    }
+    try {
+      await this.replace(none, rows);
+    } catch (error) {
+      if (!isDuplicate(error)) throw error;
+      // An inferred key ends with its first duplicate.
+      this.#write(narrowed(concatWidening([toRecordBatch((await tx.read(this.#key))!), rows])));
+    }
+  }
+
+  /** INSERT OR REPLACE. Of several rows with one key the last one counts. */
+  async upsert(rows: RecordBatch): Promise<void> {
+    const [key] = this.shape.constraints;
+    if (key === undefined) {
+      const { tx, written } = this.#snapshot;
+      await tx.has(this.#key);
+      tx.upsert(this.#key, rows);
+      written.add(this.#key);
+      return;
+    }
+    const last = new Map(this.keysOf(rows).map((each, row) => [each, row]));
+    const distinct = takeRows([rows], [...last.values()]);
+    await this.replace(await this.matching(key, distinct), distinct);
+  }
+
+  /**
+   * @param batches the rows that the statement has read. They are not read again: under read committed that
+   *   could give other rows.
+   * @param isWhole whether they are all rows of the table
+   * @param places the positions of the changed rows in `batches`
+   * @param values the assigned columns, one row for each place; undefined to delete the rows
+   */
+  async change(
+    batches: readonly RecordBatch[],
+    isWhole: boolean,
+    places: readonly number[],
+    values: RecordBatch | undefined,
+  ): Promise<void> {
+    const changed = values && changedRows(batches, places, values);
+    const positions = changed?.positions ?? [...new Set(places)].sort((a, b) => a - b);
+    const total = batches.reduce((sum, { numRows }) => sum + numRows, 0);
+    const { head, constraints } = this.shape;
+    if (isWhole && changed === undefined && positions.length === total)
+      return this.#write(narrowed(batches[0]!.slice(0, 0)));
+    const keyColumn = isWhole ? this.#keyOfWhole(batches) : head!.keyColumn;
+    const old = takeRows(batches, positions);
+    const movesKeys = values?.schema.fields.some(({ name }) => name === keyColumn) === true;
+    const isByRow =
+      keyColumn !== undefined &&
+      (constraints.length > 0 || !movesKeys) &&
+      !keysIn(old, keyColumn, this.#key).includes(null);
+    if (isByRow) return this.replace(old, changed?.rows ?? old.slice(0, 0), keyColumn);
+    const all = concatBatches(batches);
+    this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
+  }
+
+  /** The key, or the store's key column if it tells these rows apart. */
+  #keyOfWhole(batches: readonly RecordBatch[]): string | undefined {
+    const { head, schemaOfRows: schema } = this.shape;
+    if (head === undefined || head.definition !== undefined) return head?.keyColumn;
+    const keyColumn = head.keyColumn ?? (schema.metadata.has(NO_KEY) ? undefined : this.#table!.defaultKey);
+    if (keyColumn === undefined) return undefined;
+    try {
+      const keys = batches.flatMap((batch) => keysIn(batch, keyColumn, this.#key));
+      const distinct = new Set(keys);
+      return distinct.size === keys.length && !distinct.has(null) ? keyColumn : undefined;
+    } catch (error) {
+      // There is no such column, or its values cannot be compared.
+      if (isKhonsuError(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #write(rows: RecordBatch): void {
+    this.#snapshot.tx.write(this.#key, rows);
+    this.#snapshot.written.add(this.#key);
+  }
+}
+
+function isDuplicate(error: unknown): boolean {
+  return (
+    isKhonsuError(error) && ["KHONSU_CONSTRAINT_VIOLATED", "KHONSU_KEY_COLUMN_DUPLICATE"].includes(error.code)
+  );
+}

@@ -1,0 +1,127 @@
+/** Runs ALTER TABLE. A declared table changes its definition, and any other one is written again. */
+
+import { concatBatches } from "@khonsu/core";
+import { emptyBatchOf, transferOf } from "@khonsu/core/tables";
+import { toRecordBatch } from "@khonsu/core/values";
+import { type Field, type RecordBatch, Schema } from "apache-arrow";
+import { batchFromColumns, fittedFrom } from "../change/fitted.ts";
+import type { ChangeContext } from "../change/run-change.ts";
+import { runQuery } from "../query/run-query.ts";
+import { SqlError } from "../sql-error.ts";
+import { columnsOf } from "../tables/columns.ts";
+import { keyOf, nameOf } from "../tables/names.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { quotedText } from "../text/quote.ts";
+import { columnNamed, type FoundTable, findTable, hasColumn, keyFor, present, verify } from "./find-table.ts";
+import { interpretColumns } from "./interpret-columns.ts";
+import type { Alteration } from "./parse-definition.ts";
+
+export async function alterTable(
+  context: ChangeContext,
+  table: FoundTable,
+  change: Alteration,
+): Promise<void> {
+  const { snapshot } = context;
+  const { tx } = snapshot;
+  const { key } = table;
+  const definition = table.head?.definition;
+  if (change.kind === "add") return addColumn(context, table, change.column, change.ifNotExists);
+  if (change.kind === "key") {
+    if (definition !== undefined) throw invalid("The table already has a primary key");
+    await tx.defineTable(key, { key: change.columns.map((name) => columnNamed(table, name)) });
+    return verify(snapshot, key);
+  }
+  if (change.kind === "renameTable") {
+    const to = keyFor([keyOf({ schema: nameOf(key).schema, name: change.to })]);
+    const other = await findTable(snapshot, [to], true);
+    if (other !== undefined && other.key !== key) throw present(other.key);
+    const rows = await rowsOf(context, key);
+    tx.delete(key);
+    snapshot.written.add(to);
+    return transferOf(tx).replaceTable(to, rows, definition);
+  }
+  if (change.kind === "drop" && change.ifExists && !hasColumn(table, change.column)) return;
+  const name = columnNamed(table, change.column);
+  if (change.kind === "drop" && table.columns.length === 1)
+    throw invalid("The only column cannot be dropped");
+  if (change.kind === "rename" && hasColumn(table, change.to) && columnNamed(table, change.to) !== name)
+    throw takenName(change.to);
+  if (definition !== undefined)
+    return tx.alterTable(key, change.kind === "drop" ? { drop: [name] } : { rename: { [name]: change.to } });
+  const { schema, data, numRows } = await rowsOf(context, key);
+  const at = schema.fields.findIndex((field) => field.name === name);
+  const [fields, children] = [[...schema.fields], [...data.children]];
+  if (change.kind === "rename") fields[at] = fields[at]!.clone({ name: change.to });
+  else for (const list of [fields, children]) list.splice(at, 1);
+  tx.write(key, batchFromColumns(fields, children, numRows, schema.metadata));
+}
+
+async function addColumn(
+  context: ChangeContext,
+  table: FoundTable,
+  text: string,
+  ifNotExists: boolean,
+): Promise<void> {
+  const { tx } = context.snapshot;
+  const { fields, key, unique } = await interpretColumns(context, text);
+  if (fields.length > 1 || key !== undefined || unique.length > 0)
+    throw unsupported("ADD COLUMN with a constraint or several columns", "Use a statement for each.");
+  const field = fields[0]!;
+  if (hasColumn(table, field.name)) {
+    if (ifNotExists) return;
+    throw takenName(field.name);
+  }
+  const schema = new Schema([field]);
+  const definition = table.head?.definition;
+  if (definition !== undefined && field.nullable && field.metadata.size === 0)
+    return tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true });
+  const old = await rowsOf(context, table.key);
+  const added = await defaults(context, field, old.numRows);
+  const all = [...old.schema.fields, field];
+  const rows = batchFromColumns(
+    all,
+    [...old.data.children, added.data.children[0]!],
+    old.numRows,
+    old.schema.metadata,
+  );
+  const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
+  if (definition === undefined) tx.write(table.key, rows);
+  else transferOf(tx).replaceTable(table.key, rows, { ...definition, retiredColumns });
+}
+
+/** A column that holds the default in each row. */
+async function defaults(
+  { engine, signal }: ChangeContext,
+  field: Field,
+  count: number,
+): Promise<RecordBatch> {
+  const schema = new Schema([field]);
+  const { type, default: value } = columnsOf(schema)[0]!;
+  if (value === undefined && !field.nullable && count > 0)
+    throw invalid(
+      `The column ${JSON.stringify(field.name)} is NOT NULL and the table has rows: give it a DEFAULT`,
+    );
+  const query = `SELECT CAST(${value === undefined ? "NULL" : quotedText(value)} AS ${type}) FROM range(${count})`;
+  const batches: RecordBatch[] = [];
+  for await (const batch of await runQuery(
+    engine,
+    query,
+    { setup: "", release: () => {} },
+    undefined,
+    signal,
+  ))
+    batches.push(batch);
+  return count === 0 ? emptyBatchOf(schema) : fittedFrom(concatBatches(batches), 0, schema);
+}
+
+async function rowsOf({ snapshot }: ChangeContext, key: string): Promise<RecordBatch> {
+  return toRecordBatch((await snapshot.tx.read(key))!);
+}
+
+function takenName(name: string): SqlError {
+  return invalid(`The table already has a column ${JSON.stringify(name)}`);
+}
+
+function invalid(message: string): SqlError {
+  return new SqlError("KHONSU_SQL_INVALID", message);
+}

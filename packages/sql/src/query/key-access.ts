@@ -1,0 +1,134 @@
+/** Fetches the rows that a statement's conditions allow through the key or an index (SQ-4). */
+import { isKhonsuError } from "@khonsu/core";
+import { batchTableOf, type IndexDefinition, keyIndexOf } from "@khonsu/core/tables";
+import { toRecordBatch } from "@khonsu/core/values";
+import { batchOf } from "@khonsu/files/values";
+import { DataType, Field, Int64, type RecordBatch, Schema, Utf8 } from "apache-arrow";
+import { fitted } from "../change/fitted.ts";
+import { positionsIn, type TableShape } from "../tables/table-shape.ts";
+import type { Snapshot } from "../tables/table-value.ts";
+import { isSameName } from "../text/clauses.ts";
+import type { Condition, Constant } from "../text/conditions.ts";
+import type { Plan } from "./plan.ts";
+
+/** A range with more rows is read from the engine's copy of the table. */
+const RANGE_ROWS_MAX = 4096;
+
+type Value = bigint | string;
+
+/** The values that the conditions of a statement give for a column, by its name in the store. */
+type Values = (column: string, kind: Condition["kind"]) => readonly Value[] | undefined;
+
+/**
+ * @param parameters the statement runs once for each row
+ * @returns at least the rows that the statement can match; undefined if it has to read the whole table
+ */
+export async function fetchByKey(
+  { tx }: Snapshot,
+  plan: Plan,
+  shape: TableShape,
+  parameters: RecordBatch | undefined,
+): Promise<RecordBatch | undefined> {
+  const { head, schemaOfRows: schema } = shape;
+  if (plan.conditions.length === 0 || head?.keyColumn === undefined) return undefined;
+  const table = batchTableOf(tx, plan.tables[0]!.ref.key!)!;
+  const key = keyIndexOf(head.keyColumn);
+  const indexes = [key, ...(head.definition?.indexes ?? [])];
+  const runs = Array.from({ length: parameters?.numRows ?? 1 }, (_, row) =>
+    valuesOf(plan, shape, parameters, row),
+  );
+  if (runs.length === 0) return undefined;
+  try {
+    for (const index of indexes.filter(({ unique }) => unique)) {
+      const points = runs.map((values) => pointsOf(index, values));
+      if (points.includes(undefined)) continue;
+      const wanted = batchFor(
+        schema,
+        index,
+        points.flatMap((each) => each!),
+      );
+      return toRecordBatch(await table.matching(head, index, wanted));
+    }
+    if (head.definition === undefined || runs.length > 1) return undefined;
+    const [range] = indexes.map((index) => rangeOf(index, runs[0]!)).sort((a, b) => b.rank - a.rank);
+    if (range!.rank === 0) return undefined;
+    const [low, high] = [range!.low, range!.high].map((bound) =>
+      bound.length === 0 ? undefined : batchFor(schema, range!.index, [bound]),
+    );
+    const rows = await table.between(head, range!.index, low, high, RANGE_ROWS_MAX + 1);
+    return rows.numRows > RANGE_ROWS_MAX ? undefined : toRecordBatch(rows);
+  } catch (error) {
+    // A constant does not fit its column, or an earlier release has let a duplicate into a working key.
+    const codes = ["KHONSU_SQL_INVALID", "KHONSU_KEY_COLUMN_DUPLICATE"];
+    if (isKhonsuError(error) && codes.includes(error.code)) return undefined;
+    throw error;
+  }
+}
+
+function valuesOf(plan: Plan, shape: TableShape, parameters: RecordBatch | undefined, row: number): Values {
+  const resolve = (constant: Constant): unknown => {
+    if ("value" in constant) return constant.value;
+    const vector = parameters?.getChildAt(
+      plan.parameters.fields.findIndex(({ name }) => name === constant.parameter),
+    );
+    const value: unknown = vector?.get(row);
+    if (typeof value === "string") return value;
+    return value !== null && DataType.isInt(vector?.type) ? BigInt(value as number) : undefined;
+  };
+  return (name, kind) => {
+    const column = shape.columns[positionsIn(shape.schemaOfRows, [name])[0]!]!;
+    // With any other pair of types the engine casts the column, or compares inexactly.
+    const type = column.type === "VARCHAR" ? "string" : /^U?(\w+INT|INTEGER)$/.test(column.type) && "bigint";
+    if (column.isText) return undefined;
+    return plan.conditions
+      .filter((each) => each.kind === kind && isSameName(each.column, column.name))
+      .map(({ constants }) => constants.map(resolve))
+      .find((values): values is Value[] => values.every((value) => isExact(value, type)));
+  };
+}
+
+function isExact(value: unknown, type: string | false): boolean {
+  if (typeof value === "bigint") return type === "bigint" && BigInt.asIntN(64, value) === value;
+  return typeof value === "string" && type === "string" && !/\p{Surrogate}/u.test(value);
+}
+
+/** All combinations of the values for the columns of an index; undefined if a column has none. */
+function pointsOf({ on }: IndexDefinition, values: Values): readonly (readonly Value[])[] | undefined {
+  let points: readonly (readonly Value[])[] = [[]];
+  for (const column of on) {
+    const own = values(column, "in");
+    if (own === undefined || own.length * points.length > RANGE_ROWS_MAX) return undefined;
+    points = points.flatMap((point) => own.map((value) => [...point, value]));
+  }
+  return points;
+}
+
+interface Range {
+  readonly index: IndexDefinition;
+  readonly low: readonly Value[];
+  readonly high: readonly Value[];
+  /** Higher for a range that is likely to be narrower; 0 for the whole index. */
+  readonly rank: number;
+}
+
+function rangeOf(index: IndexDefinition, values: Values): Range {
+  const [low, high]: [Value[], Value[]] = [[], []];
+  for (const column of index.on) {
+    const equal = values(column, "in");
+    const isFixed = equal?.length === 1;
+    low.push(...((isFixed ? equal : values(column, "from")) ?? []));
+    high.push(...((isFixed ? equal : values(column, "to")) ?? []));
+    if (!isFixed) break;
+  }
+  return { index, low, high, rank: low.length + high.length };
+}
+
+/** Rows with the first columns of an index, in the types of the table. */
+function batchFor(schema: Schema, { on }: IndexDefinition, rows: readonly (readonly Value[])[]): RecordBatch {
+  const fields = positionsIn(schema, on.slice(0, rows[0]!.length)).map((i) => schema.fields[i]!);
+  const plain = fields.map(
+    ({ name }, i) => new Field(name, typeof rows[0]![i] === "string" ? new Utf8() : new Int64()),
+  );
+  const columns = fields.map((_, i) => rows.map((row) => row[i]!));
+  return fitted(batchOf(new Schema(plain), columns), new Schema(fields));
+}

@@ -1,0 +1,60 @@
+/** What a statement needs to know of a table before it reads rows: columns, key and indexes. */
+import { batchTableOf, type IndexDefinition, keyIndexOf, type TableHead } from "@khonsu/core/tables";
+import { ownSchema } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
+import { quotedName } from "../text/quote.ts";
+import { type Column, columnsOf } from "./columns.ts";
+import type { TableRef } from "./names.ts";
+import { readValue, type Snapshot } from "./table-value.ts";
+
+export interface TableShape {
+  readonly schemaOfRows: Schema;
+  readonly columns: readonly Column[];
+  /** Undefined unless it is one key of a store that reads and writes single rows. */
+  readonly head: TableHead | undefined;
+  /** The primary key and the unique indexes that a change must obey. The key comes first. */
+  readonly constraints: readonly IndexDefinition[];
+}
+
+/** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
+export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
+  const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
+  const head = await table?.head();
+  if (head !== undefined) return shapeOf(head, table!.defaultKey);
+  const value = await readValue(snapshot, ref);
+  return value && { schemaOfRows: value.schema, columns: columnsOf(value.schema), head, constraints: [] };
+}
+
+function shapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
+  const schema = ownSchema(head.schema);
+  const { definition, keyColumn } = head;
+  // SQL may have inferred this key, which must not turn a later duplicate into an error.
+  const isInferred =
+    definition === undefined &&
+    keyColumn === defaultKey &&
+    schema.fields.some(({ name, nullable }) => name === keyColumn && nullable);
+  const key = keyColumn === undefined || isInferred ? [] : [keyIndexOf(keyColumn)];
+  const constraints = [...key, ...(definition?.indexes.filter(({ unique }) => unique) ?? [])];
+  const columns = columnsOf(schema).map((column, i) =>
+    definition?.key.includes(schema.fields[i]!.name) ? { ...column, isNullable: false } : column,
+  );
+  return { schemaOfRows: schema, columns, head, constraints };
+}
+
+/** Whether a plan for one shape also holds for the other. */
+export function sameShape(a: TableShape, b: TableShape): boolean {
+  return JSON.stringify([a.columns, a.constraints]) === JSON.stringify([b.columns, b.constraints]);
+}
+
+/** The positions of columns, by their names in the store. */
+export function positionsIn({ fields }: Schema, names: readonly string[]): readonly number[] {
+  return names.map((name) => fields.findIndex((field) => field.name === name));
+}
+
+/** The constraints as parts of CREATE TABLE. */
+export function constraintsOf({ schemaOfRows, columns, constraints }: TableShape): readonly string[] {
+  return constraints.map(({ name, on }) => {
+    const names = positionsIn(schemaOfRows, on).map((i) => quotedName(columns[i]!.name));
+    return `${name === "" ? "PRIMARY KEY" : "UNIQUE"} (${names.join(", ")})`;
+  });
+}

@@ -1,0 +1,124 @@
+/**
+ * The comparisons of columns with constants that every row of a statement's result must meet. Only plain
+ * statements that read one table once have any: the engine still applies the whole condition (SQ-4).
+ */
+import { isName, isSameName, outermost, tableAt, withoutEnd } from "./clauses.ts";
+import { isSymbol, isWord, type Token } from "./tokens.ts";
+
+export type Constant = { readonly value: bigint | string } | { readonly parameter: string };
+
+export interface Condition {
+  readonly column: string;
+  /** Bounds are inclusive, whatever the operator. */
+  readonly kind: "in" | "from" | "to";
+  readonly constants: readonly Constant[];
+}
+
+const AFTER_WHERE = ["group", "order", "limit", "offset", "having", "window", "qualify", "returning"];
+/** Words that read a table again, or that depend on the rows before the condition. */
+const NOT_PLAIN = "with join union intersect except table pivot unpivot sample summarize describe show".split(
+  " ",
+);
+
+export function conditionsOf(text: string, all: readonly Token[]): readonly Condition[] {
+  const tokens = withoutEnd(all);
+  const count = (word: string) => tokens.filter((token) => isWord(token, word)).length;
+  const isUpdate = isWord(tokens[0], "update");
+  const isPlain =
+    isWord(tokens[0], "select", "from", "update", "delete") &&
+    count("select") === (isWord(tokens[0], "select") ? 1 : 0) &&
+    count("from") === (isUpdate ? 0 : 1) &&
+    !tokens.some((token) => isWord(token, ...NOT_PLAIN));
+  if (!isPlain) return [];
+  const top = outermost(tokens);
+  const where = top.findIndex((token) => isWord(token, "where"));
+  const table = tableAt(tokens, isUpdate ? 1 : tokens.findIndex((token) => isWord(token, "from")) + 1);
+  if (where < 0 || !isWord(tokens[table.next], isUpdate ? "set" : "where")) return [];
+  const end = top.findIndex((token, i) => i > where && isWord(token, ...AFTER_WHERE));
+  // Some of the words that end the clause can also be names, so OR counts anywhere behind WHERE.
+  if (top.slice(where).some((token) => isWord(token, "or", "case", "lambda"))) return [];
+  const reader = new ConditionReader(text, tokens, table.alias ?? table.parts.at(-1)!);
+  const conditions: Condition[] = [];
+  let start = tokens.indexOf(top[where]!) + 1;
+  let isBetween = false;
+  for (const token of [...top.slice(where + 1, end < 0 ? undefined : end), undefined]) {
+    if (isWord(token, "between")) isBetween = true;
+    else if (isBetween && isWord(token, "and")) isBetween = false;
+    else if (token === undefined || isWord(token, "and")) {
+      const last = token ?? top[end];
+      const stop = last === undefined ? tokens.length : tokens.indexOf(last, start);
+      conditions.push(...reader.read(tokens.slice(start, stop)));
+      start = stop + 1;
+    }
+  }
+  return conditions;
+}
+
+const KINDS: Readonly<Record<string, Condition["kind"]>> = {
+  "=": "in",
+  "==": "in",
+  ">": "from",
+  ">=": "from",
+  "<": "to",
+  "<=": "to",
+};
+
+class ConditionReader {
+  readonly #text: string;
+  readonly #table: string;
+  /** The number of each `?`. Empty if the statement also has other kinds of parameters. */
+  readonly #numbers: ReadonlyMap<Token, number>;
+
+  constructor(text: string, tokens: readonly Token[], table: string) {
+    this.#text = text;
+    this.#table = table;
+    const parameters = tokens.filter(({ kind }) => kind === "parameter");
+    const areAnonymous = parameters.every((token) => token.text === "?");
+    this.#numbers = new Map(areAnonymous ? parameters.map((token, i) => [token, i + 1]) : []);
+  }
+
+  /** @param term the tokens between two ANDs */
+  read(term: readonly Token[]): readonly Condition[] {
+    const isQualified = isName(term[0]) && isSameName(term[0].text, this.#table) && isSymbol(term[1], ".");
+    const [name, ...rest] = term.slice(isQualified ? 2 : 0);
+    if (!isName(name) || isWord(name, "null", "true", "false", "not")) return [];
+    const condition = (kind: Condition["kind"] | undefined, parts: readonly (readonly Token[])[]) => {
+      const constants = parts.flatMap((part) => this.#constant(part) ?? []);
+      return kind && constants.length === parts.length ? [{ column: name.text, kind, constants }] : [];
+    };
+    if (isWord(rest[0], "in") && isSymbol(rest[1], "(") && isSymbol(rest.at(-1), ")"))
+      return condition(
+        "in",
+        split(rest.slice(2, -1), (token) => isSymbol(token, ",")),
+      );
+    if (isWord(rest[0], "between")) {
+      const [low = [], high = []] = split(rest.slice(1), (token) => isWord(token, "and"));
+      const both = [...condition("from", [low]), ...condition("to", [high])];
+      return both.length === 2 ? both : [];
+    }
+    if (rest[0]?.kind !== "symbol") return [];
+    const length = isSymbol(rest[1], "=") ? 2 : 1;
+    return condition(KINDS[rest[0].text + (length === 2 ? "=" : "")], [rest.slice(length)]);
+  }
+
+  #constant(tokens: readonly Token[]): Constant | undefined {
+    const isNegative = isSymbol(tokens[0], "-");
+    const token = tokens.at(-1);
+    if (token === undefined || tokens.length !== (isNegative ? 2 : 1)) return undefined;
+    if (token.kind === "number" && /^\d+$/.test(token.text))
+      return { value: isNegative ? -BigInt(token.text) : BigInt(token.text) };
+    if (isNegative) return undefined;
+    if (token.kind === "string" && this.#text[token.start] === "'") return { value: token.text };
+    const parameter = token.kind === "parameter" && (this.#numbers.get(token) ?? token.text.slice(1));
+    return parameter ? { parameter: String(parameter) } : undefined;
+  }
+}
+
+function split(tokens: readonly Token[], isSeparator: (token: Token) => boolean): readonly Token[][] {
+  const parts: Token[][] = [[]];
+  for (const token of tokens) {
+    if (isSeparator(token)) parts.push([]);
+    else parts.at(-1)!.push(token);
+  }
+  return parts;
+}

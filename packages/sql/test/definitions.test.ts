@@ -1,0 +1,122 @@
+/** CREATE, ALTER and DROP, constraints, and statements beside `tx.table`. */
+import { rowsOf } from "@khonsu/files/values";
+import type { RecordBatch } from "apache-arrow";
+import { expect, test } from "vitest";
+import type { Parameters, SqlCall } from "../src/index.ts";
+import { fixture, rows } from "./fixture.ts";
+
+const { db, session } = await fixture();
+
+/** The rows as "1,a; 2,b", or the number of changed rows. */
+async function ask(text: string, values?: Parameters, call?: SqlCall): Promise<string> {
+  const { rows: result, changed } = await session.execute(text, values, call);
+  if (result === undefined) return String(changed);
+  const batches: RecordBatch[] = [];
+  for await (const batch of result) batches.push(batch);
+  return batches
+    .flatMap((batch) => [...rowsOf(batch)].map((row) => Object.values(row).map(String).join()))
+    .join("; ");
+}
+
+const codeOf = (text: string, call?: SqlCall) => ask(text, [], call).catch((error) => error.code);
+const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
+
+test("a refused statement leaves its transaction usable and unchanged (TB-7)", async () => {
+  await ask("create table seats (row int, no int, guest text unique, primary key (row, no))");
+  const call = { transaction: await session.begin() };
+  await ask("insert into seats values (1, 1, 'a'), (1, 2, 'b')", [], call);
+  expect(await codeOf("insert into seats values (2, 1, 'c'), (1, 2, 'd')", call)).toBe(VIOLATED);
+  expect(await codeOf("update seats set guest = 'a' where no = 2", call)).toBe(VIOLATED);
+  expect(await codeOf("create unique index one on seats (row)", call)).toBe(VIOLATED);
+  await ask("update seats set no = no + 1, guest = if(guest = 'a', 'b', 'a')", [], call);
+  await call.transaction.commit();
+  expect(await ask("from seats order by all")).toBe("1,2,b; 1,3,a");
+});
+
+test("definitions, statements and tx.table share one transaction and roll back together", async () => {
+  const body = (fails: boolean) =>
+    db.transact(async (tx) => {
+      await ask("create table stock (sku text primary key, n int default 5)", [], { tx });
+      tx.table("stock").insert({ sku: "lamp", n: 1 });
+      await ask("insert into stock (sku) values ('desk')", [], { tx });
+      expect(tx.table("stock").get("desk")).toEqual({ sku: "desk", n: 5 });
+      if (fails) throw new Error("undo");
+    });
+  await expect(body(true)).rejects.toThrow("undo");
+  expect(await codeOf("from stock")).toBe("KHONSU_TABLE_ABSENT");
+  await body(false);
+  expect(await ask("select sum(n) from stock")).toBe("6");
+  await db.transact(async (tx) => {
+    tx.table("stock").update("lamp", { n: 2 });
+    expect(await ask("select sum(n) from stock", [], { tx })).toBe("7");
+  });
+});
+
+test.for([
+  ["create table x (a int references y (b))", "FOREIGN KEY"],
+  ["create table x (a int check (a > 0))", "CHECK"],
+  ["create table x (a text collate nocase)", "COLLATE"],
+  ["create table x (a int, b int as (a + 1))", "generated"],
+  ["create table x (a timestamp default now())", "DEFAULT"],
+  ["create table x (a date default current_date)", "DEFAULT"],
+  ["create table x (a int unique)", "PRIMARY KEY"],
+  ["create index i on x (lower(a))", "expression"],
+  ["create temp table x (a int)", "CREATE TEMP"],
+  ["alter table x alter a type text", "ALTER COLUMN"],
+  ["explain analyze set variable a = 5", "SET"],
+  ["explain (analyze) create table x (a int)", "EXPLAIN CREATE"],
+] as const)("%s is refused by name", async ([text, name]) => {
+  await expect(ask(text)).rejects.toMatchObject({
+    code: "KHONSU_SQL_UNSUPPORTED",
+    message: expect.stringContaining(name),
+  });
+});
+
+test("information_schema and the session list tables, columns and keys", async () => {
+  await ask("create table eu.lines (a int, b int, c text default 'x', primary key (b, a))");
+  const where = "where table_schema = 'eu' order by ordinal_position";
+  expect(await ask(`select column_name, is_nullable, column_default from information_schema.columns ${where}`)).toBe(
+    "a,NO,null; b,NO,null; c,YES,'x'",
+  );
+  expect(await ask(`select column_name from INFORMATION_SCHEMA.key_column_usage ${where}`)).toBe("b; a");
+  expect(await session.tables()).toContainEqual({ schema: "eu", name: "lines", primaryKey: ["b", "a"] });
+});
+
+test.for([
+  ["update pairs set n = n + 1 where id = ?", true],
+  ["delete from pairs where id in (?)", true],
+  ["update pairs set n = 1 where g = ?", true],
+  ["insert into pairs values (?, 0, 0) on conflict do update set n = 7", true],
+  ["update pairs set n = n + 1 where id + 0 = ?", false],
+] as const)("two transactions on different rows with: %s", async ([text, bothCommit]) => {
+  await ask("create or replace table pairs (id int primary key, g int, n int)");
+  await ask("create index by_g on pairs (g)");
+  await ask("insert into pairs values (1, 1, 0), (2, 2, 0)");
+  const both = [await session.begin(), await session.begin()];
+  for (const [i, transaction] of both.entries()) expect(await ask(text, [i + 1], { transaction })).toBe("1");
+  await both[0]!.commit();
+  expect(await both[1]!.commit().then(() => true, () => false)).toBe(bothCommit);
+});
+
+test("id is an ordinary column of a table that CREATE TABLE made without a key", async () => {
+  await ask("create table log (id int not null, n int)");
+  await ask("insert into log values (1, 1), (2, 2)");
+  await ask("update log set n = 5 where id = 1");
+  await ask("insert into log values (1, 6)");
+  expect(await ask("from log")).toBe("1,5; 2,2; 1,6");
+});
+
+test("UPDATE and DELETE on a prefix change all its keys", async () => {
+  await db.transact((tx) => {
+    for (const name of "abc") tx.write(`acct/${name}`, rows("n: int32", { n: 1 }, { n: 2 }));
+  });
+  expect(await ask(`update "acct/*" set n = n * 10 where _key <> 'acct/b' and n = 2`)).toBe("2");
+  expect(await ask('delete from "acct/*" where n = 1')).toBe("3");
+  expect(await ask('from "acct/*" order by 1')).toBe("acct/a,20; acct/b,2; acct/c,20");
+});
+
+test("a change sees only the columns of its table in * and in a whole row", async () => {
+  await ask("create table rates as from (values (1, 'a'), (2, 'b')) v(id, note)");
+  expect(await ask("update rates set note = to_json(rates) where id = 1 returning *")).toBe('1,{"id":1,"note":"a"}');
+  expect(await ask("delete from rates where (id, note) in (select * from rates where id = 2)")).toBe("1");
+});
