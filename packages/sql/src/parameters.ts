@@ -1,23 +1,28 @@
 /** The values that a program passes for the parameters of a statement, as the row that statements take. */
 import { FileError } from "@khonsu/files";
 import { batchOf, inferRows, type Plain, RowError } from "@khonsu/files/values";
-import { type Field, type RecordBatch, Schema, Type } from "apache-arrow";
+import { type Field, Float64, type RecordBatch, Schema, Type } from "apache-arrow";
 import { SqlError } from "./sql-error.ts";
 
-export type Parameter = Plain | Date | Uint8Array;
+export type Parameter = Plain | Date | Uint8Array | Float32Array | Float64Array;
 
 /** In the order of `?`, or by name for `$name`. */
 export type Parameters = readonly Parameter[] | { readonly [name: string]: Parameter };
 
 /**
  * @param schema the parameters of the statement
+ * @param storesValues whether a fraction for a whole number is refused, since a column would round it
  * @returns one row; undefined if the statement has no parameters
  * @throws SqlError `KHONSU_SQL_INVALID` if a value is missing or does not fit
  */
-export function parameterRow(schema: Schema, given: Parameters = []): RecordBatch | undefined {
+export function parameterRow(
+  schema: Schema,
+  given: Parameters = [],
+  storesValues = false,
+): RecordBatch | undefined {
   const values = valuesOf(schema.fields, given);
   if (values.length === 0) return undefined;
-  const fields = schema.fields.map((field, i) => fieldFor(field, values[i]!));
+  const fields = schema.fields.map((field, i) => fieldFor(field, values[i]!, storesValues));
   try {
     return batchOf(
       new Schema(fields),
@@ -47,11 +52,14 @@ function isList(given: Parameters): given is readonly Parameter[] {
 function plain(value: Parameter): Plain {
   if (value instanceof Date) return value.toISOString().slice(0, -1);
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  if (value instanceof Float32Array || value instanceof Float64Array) return [...value];
   return value;
 }
 
 /** Where the engine takes any type, the value tells it. */
-function fieldFor(field: Field, value: Plain): Field {
+function fieldFor(field: Field, value: Plain, storesValues: boolean): Field {
+  const isFraction = field.type.typeId === Type.Int && typeof value === "number" && !Number.isInteger(value);
+  if (isFraction && !storesValues) return field.clone({ type: new Float64() });
   const isOpen = field.type.typeId === Type.Utf8 && typeof value !== "string" && value !== null;
   return isOpen ? inferRows([{ [field.name]: value }]).fields[0]! : field;
 }

@@ -61,7 +61,7 @@ export class SqlSession {
     );
     if (result !== undefined) return { rows: result };
     const statement = new SqlStatement(this.#host, this.#work, plan);
-    const row = parameterRow(plan.parameters, parameters);
+    const row = parameterRow(plan.parameters, parameters, plan.target?.kind !== "delete");
     return statement.hasRows
       ? { rows: await statement.run(row, call) }
       : { changed: await statement.change(row, call) };

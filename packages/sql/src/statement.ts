@@ -49,7 +49,8 @@ export class SqlStatement {
    */
   async query(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<AsyncIterable<RecordBatch>> {
     const result = await this.run(parameters, call);
-    if (sameSchema(result.schema, this.schema)) return result;
+    // The columns of PIVOT are not known before it runs.
+    if (this.schema.fields.length === 0 || sameSchema(result.schema, this.schema)) return result;
     await result.close();
     const message =
       "The types of the result depend on the values of parameters: write their types, as in ?::DOUBLE";

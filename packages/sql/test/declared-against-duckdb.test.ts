@@ -97,7 +97,8 @@ test.for(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
       const expected = await plain.run(text, []).then(linesOf, () => undefined);
       const actual = await ours(text, call).catch((error: Error) => error);
       const label = history.join(";\n");
-      if (expected === undefined) expect(actual, label).toMatchObject({ code: expect.stringMatching(/^KHONSU_/) });
+      if (expected === undefined)
+        expect(actual, label).toMatchObject({ code: expect.stringMatching(/^KHONSU_/) });
       else expect(actual, label).toEqual(isDefinition ? ["[0]"] : expected);
     };
     const columns = "a INT, b BIGINT, s TEXT UNIQUE, v DECIMAL(5, 1) NOT NULL DEFAULT 1.5";

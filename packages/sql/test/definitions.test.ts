@@ -75,9 +75,9 @@ test.for([
 test("information_schema and the session list tables, columns and keys", async () => {
   await ask("create table eu.lines (a int, b int, c text default 'x', primary key (b, a))");
   const where = "where table_schema = 'eu' order by ordinal_position";
-  expect(await ask(`select column_name, is_nullable, column_default from information_schema.columns ${where}`)).toBe(
-    "a,NO,null; b,NO,null; c,YES,'x'",
-  );
+  expect(
+    await ask(`select column_name, is_nullable, column_default from information_schema.columns ${where}`),
+  ).toBe("a,NO,null; b,NO,null; c,YES,'x'");
   expect(await ask(`select column_name from INFORMATION_SCHEMA.key_column_usage ${where}`)).toBe("b; a");
   expect(await session.tables()).toContainEqual({ schema: "eu", name: "lines", primaryKey: ["b", "a"] });
 });
@@ -95,7 +95,12 @@ test.for([
   const both = [await session.begin(), await session.begin()];
   for (const [i, transaction] of both.entries()) expect(await ask(text, [i + 1], { transaction })).toBe("1");
   await both[0]!.commit();
-  expect(await both[1]!.commit().then(() => true, () => false)).toBe(bothCommit);
+  expect(
+    await both[1]!.commit().then(
+      () => true,
+      () => false,
+    ),
+  ).toBe(bothCommit);
 });
 
 test("id is an ordinary column of a table that CREATE TABLE made without a key", async () => {
@@ -117,6 +122,8 @@ test("UPDATE and DELETE on a prefix change all its keys", async () => {
 
 test("a change sees only the columns of its table in * and in a whole row", async () => {
   await ask("create table rates as from (values (1, 'a'), (2, 'b')) v(id, note)");
-  expect(await ask("update rates set note = to_json(rates) where id = 1 returning *")).toBe('1,{"id":1,"note":"a"}');
+  expect(await ask("update rates set note = to_json(rates) where id = 1 returning *")).toBe(
+    '1,{"id":1,"note":"a"}',
+  );
   expect(await ask("delete from rates where (id, note) in (select * from rates where id = 2)")).toBe("1");
 });

@@ -3,8 +3,10 @@
  * shards are in memory, so the system would otherwise end the process, and again after each start. Reads and
  * deletions continue, and data is taken again as soon as there is room.
  */
+
 import { totalmem } from "node:os";
 import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
+import { decodeBatches } from "@khonsu/core/values";
 import type { FreeSpace } from "@khonsu/storage-level";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
 
@@ -129,8 +131,20 @@ function addsData({ writes }: ShardTransaction): boolean {
   return writes.some(({ operation }) =>
     operation.kind === "rows"
       ? operation.steps.some(({ put }) => put !== undefined)
-      : operation.kind === "put" || operation.kind === "merge",
+      : operation.kind === "merge" || (operation.kind === "put" && !isEmptyTable(operation.value)),
   );
+}
+
+/** A table without rows is never larger than this, unless it has thousands of columns. */
+const EMPTY_BYTES_MAX = 2 ** 17;
+
+/** TRUNCATE writes a table without rows, which frees memory. */
+function isEmptyTable(value: Uint8Array): boolean {
+  try {
+    return value.length <= EMPTY_BYTES_MAX && decodeBatches(value).every(({ numRows }) => numRows === 0);
+  } catch {
+    return false;
+  }
 }
 
 /** The memory of the machine or the container, in bytes. */

@@ -3,6 +3,7 @@
  * `tx.table` do, and the same code runs in every kind of store.
  */
 import type { RecordBatch } from "apache-arrow";
+import { toRecordBatch } from "../arrow/batch-input.ts";
 import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
@@ -19,6 +20,7 @@ import { type SortValue, sortReader } from "../table-index/sort-value.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 import type { Selection } from "./range-reads.ts";
+import { tableBy } from "./row-access.ts";
 import { type FoundRow, upsertsOf } from "./row-changes.ts";
 import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
 import { rowTypeOf, type TableHead } from "./table-head.ts";
@@ -49,11 +51,15 @@ export function batchTableOf(tx: TransactionContext, key: string): BatchTable | 
 }
 
 export class BatchTable {
-  readonly #tx: Pick<TransactionContext, "append" | "upsert">;
+  readonly #tx: Pick<TransactionContext, "append" | "upsert" | "write">;
   readonly #name: string;
   readonly #access: BatchAccess;
 
-  constructor(tx: Pick<TransactionContext, "append" | "upsert">, name: string, access: BatchAccess) {
+  constructor(
+    tx: Pick<TransactionContext, "append" | "upsert" | "write">,
+    name: string,
+    access: BatchAccess,
+  ) {
     this.#tx = tx;
     this.#name = name;
     this.#access = access;
@@ -75,7 +81,8 @@ export class BatchTable {
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
-  matching(head: TableHead, index: IndexDefinition, values: RecordBatch): Promise<RecordBatch> {
+  matching(head: TableHead, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
+    const values = toRecordBatch(given);
     const keys = keysIn(values, keyNameOf(index.on), this.#name);
     const wanted = new Map<KeyValue, number>();
     for (const [row, key] of keys.entries()) if (key !== null) wanted.set(key, row);
@@ -96,8 +103,8 @@ export class BatchTable {
   ): Promise<RecordBatch> {
     const found = await this.#access.select(head.keyColumn!, {
       index: index.name,
-      low: low === undefined ? FIRST : { values: valuesAt(low, index, 0), isAfter: false },
-      high: high === undefined ? LAST : { values: valuesAt(high, index, 0), isAfter: true },
+      low: low === undefined ? FIRST : { values: valuesOf(toRecordBatch(low), index), isAfter: false },
+      high: high === undefined ? LAST : { values: valuesOf(toRecordBatch(high), index), isAfter: true },
       isReverse: false,
       limit,
     });
@@ -108,18 +115,27 @@ export class BatchTable {
    * Replaces rows that the transaction has read by others, as one operation (TB-7).
    *
    * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
-   * @param old complete rows, none with a null key
+   * @param before complete rows, none with a null key
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. Nothing has changed then.
    */
-  async replace(head: TableHead, keyColumn: string, old: RecordBatch, rows: RecordBatch): Promise<void> {
+  async replace(head: TableHead, keyColumn: string, before: RecordBatch, after: RecordBatch): Promise<void> {
     const name = this.#name;
+    // The caller may have another copy of apache-arrow.
+    const [old, rows] = [toRecordBatch(before), toRecordBatch(after)];
     const keys = keysIn(rows, keyColumn, name);
     if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
     const unique = head.definition?.indexes.filter((index) => index.unique) ?? [];
     for (const index of [keyIndexOf(keyColumn), ...unique])
       await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
     const kept = new Set(old.numRows === 0 ? [] : keys);
-    const deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
+    let deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
+    const type = rowTypeOf(name, { ...head, keyColumn }, undefined);
+    if (deletions.some(({ key, plainKey }) => type.keyOfStored(plainKey) !== key)) {
+      // A deletion travels as a plain key, which cannot hold every timestamp exactly (TB-4).
+      const table = tableBy((await this.#access.readAll())!, keyColumn, name);
+      this.#tx.write(name, table.apply(deletions, name).toBatch());
+      deletions = [];
+    }
     const isLarge = rows.numRows > ROWS_BY_NAME_MAX;
     const replaced = new Set(keysIn(old, keyColumn, name));
     const puts = (isLarge ? [] : upsertsOf(rows, keyColumn, name)).map((write) =>
@@ -181,9 +197,9 @@ function batchOfFound(found: FoundRow | undefined): RecordBatch | undefined {
 }
 
 /** The values of those columns of the index that the batch has. */
-function valuesAt({ schema, data }: RecordBatch, { on }: IndexDefinition, row: number): SortValue[] {
+function valuesOf({ schema, data }: RecordBatch, { on }: IndexDefinition): SortValue[] {
   return on
     .map((name) => schema.fields.findIndex((field) => field.name === name))
     .filter((at) => at >= 0)
-    .map((at) => sortReader(schema.fields[at]!.type)(data.children[at]!, row));
+    .map((at) => sortReader(schema.fields[at]!.type)(data.children[at]!, 0));
 }

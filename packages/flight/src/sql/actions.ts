@@ -11,6 +11,7 @@ import {
   FlightInfoSchema,
 } from "../gen/arrow/flight/protocol/flight_pb.ts";
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
+import { parametersForClients } from "./client-types.ts";
 import { bodyOf, commandOf, isSqlCommand, packed } from "./commands.ts";
 import type { Holdings } from "./holdings.ts";
 import { OpenResult } from "./open-result.ts";
@@ -41,7 +42,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
           preparedStatementHandle: holdings.add(new PreparedStatement(statement, query, transaction), call),
           // JDBC tells changes from queries by the schema being absent.
           datasetSchema: isQuery ? schemaBytes(statement.schema) : new Uint8Array(),
-          parameterSchema: schemaBytes(statement.parameters),
+          parameterSchema: schemaBytes(parametersForClients(statement.parameters)),
         });
       },
     ),

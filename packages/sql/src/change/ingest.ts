@@ -25,7 +25,7 @@ export async function ingest(
   call: SqlCall,
 ): Promise<number> {
   const key = keyOf({ schema: target.schema, name: target.table });
-  const isShared = call.transaction !== undefined;
+  const isShared = call.transaction !== undefined || call.tx !== undefined;
   const check = async (tx: TransactionContext): Promise<Schema | undefined> => {
     // A list fetches no rows, but does not show the transaction's own writes.
     const table = isShared ? await tx.readTable(key) : (await transferOf(tx).listTables({ key }))[0];

@@ -1,7 +1,7 @@
 /** Runs ALTER TABLE. A declared table changes its definition, and any other one is written again. */
 
 import { concatBatches } from "@khonsu/core";
-import { emptyBatchOf, transferOf } from "@khonsu/core/tables";
+import { emptyBatchOf, loadRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type Field, type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns, fittedFrom } from "../change/fitted.ts";
@@ -38,7 +38,7 @@ export async function alterTable(
     const rows = await rowsOf(context, key);
     tx.delete(key);
     snapshot.written.add(to);
-    return transferOf(tx).replaceTable(to, rows, definition);
+    return loadRows(tx, to, rows, { mode: "replace", definition });
   }
   if (change.kind === "drop" && change.ifExists && !hasColumn(table, change.column)) return;
   const name = columnNamed(table, change.column);
@@ -86,7 +86,7 @@ async function addColumn(
   );
   const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
   if (definition === undefined) tx.write(table.key, rows);
-  else transferOf(tx).replaceTable(table.key, rows, { ...definition, retiredColumns });
+  else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
 }
 
 /** A column that holds the default in each row. */

@@ -8,7 +8,8 @@ import { Engine } from "./engine.ts";
 
 export interface EngineOptions {
   /**
-   * The memory of the engine in bytes, for kept columns and for queries. Default: a quarter of the machine's.
+   * The memory of the engine in bytes, for kept columns and for queries. Default: a quarter of the machine's
+   * or the container's.
    */
   readonly memoryBytes?: number | undefined;
   /** Default: as many as the machine has processors. */
@@ -22,6 +23,11 @@ export interface Running {
 
 /** The share of the engine's memory that kept columns may take. */
 const KEPT_SHARE = 0.5;
+
+/** Without a limit, the system reports 0 or more than the machine's memory. */
+function memoryLimit(): number {
+  return Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
+}
 
 export class EngineHost {
   readonly #options: EngineOptions;
@@ -46,7 +52,7 @@ export class EngineHost {
   }
 
   async #start(): Promise<Running> {
-    const { memoryBytes = totalmem() / 4, threads } = this.#options;
+    const { memoryBytes = memoryLimit() / 4, threads } = this.#options;
     const engine = await Engine.start({ memoryBytes, threads });
     return { engine, cache: new TableCache(engine, memoryBytes * KEPT_SHARE) };
   }

@@ -64,8 +64,8 @@ export type PlanAnswer =
       readonly kind: StatementKind;
       readonly schema: Uint8Array;
       readonly parameters: Uint8Array;
-      /** The tables that the statement reads, with the columns that it needs. */
-      readonly scans: readonly Scan[];
+      /** The tables that the statement reads, with the columns that it needs; undefined if unknown. */
+      readonly scans: readonly Scan[] | undefined;
     };
 
 /** A table that the statement names and `setup` has not created. */

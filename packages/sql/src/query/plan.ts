@@ -98,12 +98,14 @@ export async function planStatement(
       const tables = found.map((table) =>
         target !== undefined && isSame(table, nameIn(target.parts))
           ? asTarget(table, target, tokens)
-          : withScans(table, scans, names),
+          : scans === undefined
+            ? whole(table)
+            : withScans(table, scans, names),
       );
       const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
       return {
         text,
-        kind,
+        kind: kind === "query" && target !== undefined ? "other" : kind,
         schema: schemaFrom(answer.schema),
         parameters,
         tables,

@@ -100,12 +100,10 @@ const VIEWS: ReadonlyMap<string, View> = new Map(
     table_constraints: {
       columns: `${CONSTRAINT}, constraint_type: utf8`,
       rows: (tables) =>
-        tables
-          .flatMap(constraintsOf)
-          .map(({ index, row }) => ({
-            ...row,
-            constraint_type: index.name === "" ? "PRIMARY KEY" : "UNIQUE",
-          })),
+        tables.flatMap(constraintsOf).map(({ index, row }) => ({
+          ...row,
+          constraint_type: index.name === "" ? "PRIMARY KEY" : "UNIQUE",
+        })),
     },
     key_column_usage: {
       columns: `${CONSTRAINT}, column_name: utf8, ordinal_position: int32`,

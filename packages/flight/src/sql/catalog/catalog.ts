@@ -6,6 +6,7 @@ import { invalid } from "../../flight-error.ts";
 import type { FlightCall, Rows } from "../../flight-source.ts";
 import type * as pb from "../../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import type { SqlTable } from "../../sql-database.ts";
+import { columnsForClients } from "../client-types.ts";
 import type { SqlSessions } from "../sql-sessions.ts";
 import { optional, required, rowsFrom, schemaOf } from "./build-rows.ts";
 import { matcher } from "./name-pattern.ts";
@@ -125,7 +126,7 @@ export class Catalog {
       schema,
       name,
       TABLE,
-      columns && schemaBytes(columns),
+      columns && schemaBytes(columnsForClients(columns)),
     ]);
     return rowsFrom(this.schemaOf(command), rows);
   }

@@ -63,9 +63,31 @@ function boundValue(data: Data, value: unknown, row: number): Value {
       const micros = rawMicros(data, unit, row);
       return timezone ? duckdb.create_timestamp_tz({ micros }) : duckdb.create_timestamp({ micros });
     }
+    case Type.List:
+    case Type.LargeList:
+    case Type.FixedSizeList:
+      return listValue(value as Vector);
     default:
       throw invalid(`A parameter cannot have the type ${type}`);
   }
+}
+
+function listValue(list: Vector): Value {
+  const items = list.data.flatMap((data) => {
+    const part = new Vector([data]);
+    return Array.from({ length: data.length }, (_, row) => {
+      const item = part.get(row);
+      return item === null ? undefined : boundValue(data, item, row);
+    });
+  });
+  const known = items.find((item) => item !== undefined);
+  const fallback = duckdb.create_logical_type(
+    list.type.typeId === Type.Utf8 ? duckdb.Type.VARCHAR : duckdb.Type.INTEGER,
+  );
+  return duckdb.create_list_value(
+    known === undefined ? fallback : duckdb.get_value_type(known),
+    items.map((item) => item ?? duckdb.create_null_value()),
+  );
 }
 
 function rawMicros(data: Data, unit: TimeUnit, row: number): bigint {

@@ -1,6 +1,7 @@
 /** Opens a database of the engine in memory that reaches nothing outside of its process. */
 import duckdb, { type Connection, type Database } from "@duckdb/node-bindings";
 import type { EngineSettings } from "../protocol.ts";
+import { EngineFault } from "./fault.ts";
 
 export interface Instance {
   readonly database: Database;
@@ -20,11 +21,22 @@ const CLOSED = {
   allow_persistent_secrets: "false",
 };
 
+/** Earlier versions end a streamed result that fails as if it were complete. */
+const MAJOR_MIN = 2;
+
+/** @throws EngineFault */
+export function checkVersion(version: string): void {
+  if (Number.parseInt(version.replace(/^v/, ""), 10) >= MAJOR_MIN) return;
+  const message = `SQL needs version ${MAJOR_MIN} of DuckDB, and ${version} is installed: npm install @duckdb/node-bindings@latest`;
+  throw new EngineFault({ type: "Absent", message });
+}
+
 /** @param prepare changes settings before they are locked */
 export async function openInstance(
   { memoryBytes, threads }: EngineSettings,
   prepare?: (connection: Connection) => Promise<void>,
 ): Promise<Instance> {
+  checkVersion(duckdb.library_version());
   const config = duckdb.create_config();
   const settings = {
     ...CLOSED,

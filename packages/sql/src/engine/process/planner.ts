@@ -62,11 +62,19 @@ export class Planner {
 async function planned(place: Workplace, text: string, returns: boolean): Promise<PlanAnswer> {
   const { connection } = place;
   const prepared = await duckdb.prepare(connection, text);
+  if (duckdb.prepared_statement_type(prepared) === StatementType.MULTI) return plannedPivot(place, text);
   const kind = KINDS.get(duckdb.prepared_statement_type(prepared)) ?? "other";
   const parameters = parametersOf(prepared);
   const schema = kind === "query" || returns ? columnsOf(prepared) : new Schema([]);
   const scans = kind === "other" ? [] : await scansOf(place, text, parameters.fields.length);
   return { kind, schema: schemaBytes(schema), parameters: schemaBytes(parameters), scans };
+}
+
+/** PIVOT without a list of values is bound only when it runs, and its columns depend on the rows. */
+async function plannedPivot({ connection }: Workplace, text: string): Promise<PlanAnswer> {
+  await duckdb.execute_prepared(await duckdb.prepare(connection, `EXPLAIN ${text}`));
+  const none = schemaBytes(new Schema([]));
+  return { kind: "query", schema: none, parameters: none, scans: undefined };
 }
 
 function columnsOf(prepared: PreparedStatement): Schema {
@@ -107,6 +115,9 @@ function field(name: string, type: LogicalType): Field {
 function missingTable({ type, message, position }: Fault): MissingTable | undefined {
   const [, , table] = /^(?:Table|View) with name ("?)(.*?)\1 does not exist/s.exec(message) ?? [];
   if (type === "Catalog" && table !== undefined) return { position, name: table };
+  // Within its own definition, the name of a common table expression is that of a table.
+  const [, own] = /^Circular reference to CTE "(.*?)", use WITH RECURSIVE/s.exec(message) ?? [];
+  if (own !== undefined) return { position, name: own };
   if (position !== undefined) return undefined;
   // The engine takes a name such as "prices.csv" for a file, and the first of three parts for a database.
   const [, name] =
