@@ -127,7 +127,7 @@ test("what cannot be done is refused with a code, and the node continues", async
     await refused(get("b/none")),
     await query("selec 1"),
     await query("select * from b.none"),
-    await query("create table x (id int)"),
+    await query("create view x as select 1"),
     await query(`select ${"(".repeat(10_000)}1${")".repeat(10_000)}`),
     await refused(client.flight.getFlightInfo({ cmd: new Uint8Array(5 * 2 ** 20) }, client.options)),
     await refused(client.flight.getFlightInfo(pathOf("b", "one"))),
