@@ -14,8 +14,8 @@ const SCRATCH = quotedName("khonsu:target");
 export interface Scratch {
   readonly setup: string;
   /**
-   * It returns all columns for INSERT, and otherwise the position and the assigned columns. The columns of the
-   * statement's own RETURNING follow.
+   * It returns all columns for INSERT, and otherwise the position and the assigned columns. The columns of
+   * the statement's own RETURNING follow.
    */
   readonly text: string;
 }

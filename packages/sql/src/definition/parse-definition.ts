@@ -1,6 +1,6 @@
 /**
- * Reads the outline of CREATE, ALTER and DROP. The engine interprets the definitions of columns. Anything that
- * a table cannot keep is refused by name, never ignored.
+ * Reads the outline of CREATE, ALTER and DROP. The engine interprets the definitions of columns. Anything
+ * that a table cannot keep is refused by name, never ignored.
  */
 import { SqlError } from "../sql-error.ts";
 import { unsupported } from "../text/check-statement.ts";
