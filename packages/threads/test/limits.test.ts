@@ -1,4 +1,5 @@
 /** Eviction, the limits of a store, and its end. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { KhonsuError, MemoryStorage, type Storage } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { type SharedHandle, SharedKhonsu } from "../src/index.ts";
@@ -72,6 +73,23 @@ test("the owner of a storage is never evicted: the log is full until it has caug
   await writer.transact((tx) => deposit(tx, 1, 1));
   expect(await balances(db)).toEqual([100 + accepted, 101]);
   expect(writer.stats().openTransactions).toBe(0);
+});
+
+test("the owner of a storage misses nothing when one commit both spills entries and has attachments", async () => {
+  await using db = await SharedKhonsu.open({ ...SMALL, storage: new MemoryStorage() });
+  await createAccounts(db, 2);
+  await using writer = await SharedKhonsu.join(db.handle);
+  await using watch = db.watch({ key: "last" });
+  const large = filled(1, 5000);
+  for (let count = 40; count < 70; count++) {
+    const commits = Array.from({ length: count }, () => commitNow(writer, (tx) => deposit(tx, 0, 1)));
+    commits.push(commitNow(writer, (tx) => tx.write("large", large.slice(count))));
+    await Promise.allSettled(commits);
+    await sleep(1);
+  }
+  await writer.transact((tx) => tx.write("last", filled(1)));
+  // A reload would have ended the watch.
+  expect((await watch.next()).value?.timestamp).toBe(writer.stats().lastCommit);
 });
 
 test("a commit that is too large is refused, and changes nothing", async () => {

@@ -158,7 +158,8 @@ test("begin returns although another member appends as fast as this one replays"
 
 test("a parked transaction finds a commit whose notification never comes", async () => {
   const woken = one.transact((tx) => check(tx, tx.has("key")), { timeout: 10_000 });
-  await sleep(20);
+  // Lets the notifications of the set-up pass.
+  for (let turn = 0; turn < 5; turn++) await sleep(5);
   const { notify } = Atomics;
   Atomics.notify = () => 0;
   void commitNow(other, (tx) => tx.write("key", filled(1)));
