@@ -157,12 +157,14 @@ test("begin returns although another member appends as fast as this one replays"
 });
 
 test("a parked transaction finds a commit whose notification never comes", async () => {
-  const woken = one.transact((tx) => check(tx, tx.has("key")), { timeout: 10_000 });
+  const isChanged = (tx: Transaction) => check(tx, tx.table("accounts", Account).get(0)!.balance > 100);
+  const woken = one.transact(isChanged, { timeout: 10_000 });
   // Lets the notifications of the set-up pass.
   for (let turn = 0; turn < 5; turn++) await sleep(5);
   const { notify } = Atomics;
   Atomics.notify = () => 0;
-  void commitNow(other, (tx) => tx.write("key", filled(1)));
+  // This entry has no attachment, whose message would wake the member too.
+  void commitNow(other, (tx) => deposit(tx, 0, 1));
   Atomics.notify = notify;
   await woken;
 });
