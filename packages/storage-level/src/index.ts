@@ -7,8 +7,8 @@
  * browsers get `browser/index.ts` instead of this file.
  */
 export type { LevelDatabase } from "./database.ts";
-export { type DiskSize, FreeSpace, type FreeSpaceOptions } from "./free-space.ts";
 export { makeDirectory, syncDirectory } from "./journal/durable-file.ts";
-export { LevelStorage } from "./level-storage.ts";
+export { type DiskSize, FreeSpace, type FreeSpaceOptions } from "./node/free-space.ts";
+export { LevelStorage } from "./node/level-storage.ts";
 export type { LevelStorageOptions, OpenedStorageOptions } from "./options.ts";
 export type { Operation } from "./write-batch.ts";

@@ -8,7 +8,7 @@ import { Prng } from "@khonsu/testkit/simulator";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelAcceptorLog, type LevelDatabase, type Operation } from "../src/acceptor/index.ts";
 import { withJournal } from "../src/acceptor/log-journal.ts";
-import { openSynced } from "../src/open-database.ts";
+import { openSynced } from "../src/node/open-database.ts";
 import { unpacked } from "./earlier-stores.ts";
 import { copyDatabase, memoryDatabase } from "./media.ts";
 

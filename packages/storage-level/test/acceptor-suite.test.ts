@@ -10,7 +10,7 @@ import { ClassicLevel as Level } from "classic-level";
 import { describe, test } from "vitest";
 import { LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
 import { integersIn, LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";
-import { openDatabase } from "../src/open-database.ts";
+import { openDatabase } from "../src/node/open-database.ts";
 
 const GROUP = "group under test";
 

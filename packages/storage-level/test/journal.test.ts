@@ -23,7 +23,7 @@ import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file
 import { endOfRecord } from "../src/journal/journal-record.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
 import { readJournal } from "../src/journal/read-journal.ts";
-import { flush } from "../src/leveldb.ts";
+import { flush } from "../src/node/leveldb.ts";
 import { copyDatabase, memoryDatabase } from "./media.ts";
 
 const COMMITS: CommitRecord[] = [

@@ -16,7 +16,7 @@ import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { LevelStorage } from "../src/index.ts";
 import type { JournalLimits } from "../src/journal/journal.ts";
 import { bytesOf } from "../src/journal/journal-record.ts";
-import { openDatabase } from "../src/open-database.ts";
+import { openDatabase } from "../src/node/open-database.ts";
 import { copyDatabase } from "./media.ts";
 
 const SMALL: JournalLimits = { fileBytesMax: 3000, batchBytesMax: 1500 };

@@ -9,7 +9,7 @@ import { type LevelDatabase, withBinaryEncodings } from "../database.ts";
 import { corrupt, readFailure } from "../failures.ts";
 import { checkFormat, type Format, writeFormat } from "../format.ts";
 import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
-import { openSynced } from "../open-database.ts";
+import { openSynced } from "../node/open-database.ts";
 import { decodeHead, encodeHead, type Head, unseal } from "../record.ts";
 import { Totals } from "../totals.ts";
 import { type Operation, WriteBatch } from "../write-batch.ts";

@@ -2,9 +2,9 @@
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClassicLevel } from "classic-level";
-import type { LevelDatabase } from "./database.ts";
-import { bytesOf } from "./journal/journal-record.ts";
-import type { Operation } from "./write-batch.ts";
+import type { LevelDatabase } from "../database.ts";
+import { bytesOf } from "../journal/journal-record.ts";
+import type { Operation } from "../write-batch.ts";
 
 export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 

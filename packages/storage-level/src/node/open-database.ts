@@ -4,15 +4,15 @@
  */
 import { KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
-import type { LevelDatabase } from "./database.ts";
-import { codeOf, corrupt, failed, readFailure } from "./failures.ts";
+import type { LevelDatabase } from "../database.ts";
+import { codeOf, corrupt, failed, readFailure } from "../failures.ts";
+import { formatIn, isSame, needsJournal, readableFormats } from "../format.ts";
+import { makeDirectory } from "../journal/durable-file.ts";
+import type { JournalLimits } from "../journal/journal.ts";
+import { JournaledDatabase } from "../journal/journaled-database.ts";
+import { readJournal } from "../journal/read-journal.ts";
+import { FORMAT_KEY } from "../key-codec.ts";
 import { checkFiles } from "./files.ts";
-import { formatIn, isSame, needsJournal, readableFormats } from "./format.ts";
-import { makeDirectory } from "./journal/durable-file.ts";
-import type { JournalLimits } from "./journal/journal.ts";
-import { JournaledDatabase } from "./journal/journaled-database.ts";
-import { readJournal } from "./journal/read-journal.ts";
-import { FORMAT_KEY } from "./key-codec.ts";
 import { flush, type OpenLevel, plain } from "./leveldb.ts";
 
 export interface DatabaseOptions {

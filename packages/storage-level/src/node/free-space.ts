@@ -5,8 +5,8 @@
  */
 import { statfsSync } from "node:fs";
 import { KhonsuError } from "@khonsu/core";
-import { mebibytes } from "./failures.ts";
-import { RESERVE_BYTES, RESERVE_SHARE } from "./options.ts";
+import { mebibytes } from "../failures.ts";
+import { RESERVE_BYTES, RESERVE_SHARE } from "../options.ts";
 
 /** Other programs may fill the disk, so it is looked at again after this time, in milliseconds. */
 const AGE_MAX_MS = 1000;

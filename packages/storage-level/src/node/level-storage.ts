@@ -1,12 +1,12 @@
 /** `LevelStorage` in Node: a LevelDB in a directory, with a journal. */
 import { setTimeout } from "node:timers/promises";
 import { isKhonsuError } from "@khonsu/core";
-import type { LevelDatabase } from "./database.ts";
-import { DatabaseStorage } from "./database-storage.ts";
-import { waitAborted } from "./failures.ts";
+import type { LevelDatabase } from "../database.ts";
+import { DatabaseStorage } from "../database-storage.ts";
+import { waitAborted } from "../failures.ts";
+import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "../options.ts";
 import { FreeSpace } from "./free-space.ts";
 import { openDatabase } from "./open-database.ts";
-import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "./options.ts";
 
 /** LevelDB cannot wait for its lock, so `open` tries again after this time, in milliseconds. */
 const LOCK_POLL_MS = 100;

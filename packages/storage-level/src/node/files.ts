@@ -5,7 +5,7 @@
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { corrupt } from "./failures.ts";
+import { corrupt } from "../failures.ts";
 import { damageInLog } from "./log-check.ts";
 
 /** The result of the check. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { ClassicLevel as Level } from "classic-level";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
+import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { damageInLog } from "./log-check.ts";
 
 /** The log that LevelDB writes for values of these lengths, and where it was after each of them. */
