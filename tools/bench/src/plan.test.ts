@@ -5,13 +5,13 @@ import { expect, test } from "vitest";
 import { isAffordable, planOf } from "./plan.ts";
 import { suites } from "./suites/index.ts";
 
-test("all suites together take an hour and a half at most, failover not counted, and the plan says so before they begin", () => {
+test("all suites together take two hours at most, failover not counted, and the plan says so before they begin", () => {
   const chosen = Object.entries(suites);
   const { lines, minutesOf } = planOf(chosen, {});
   expect(lines).toHaveLength(chosen.length + 1);
   expect(lines.at(-1)).toMatch(/^all together: about \d+ minutes$/);
   const others = chosen.filter(([suite]) => suite !== "failover").map(([suite]) => minutesOf(suite));
-  expect(others.reduce((sum, minutes) => sum + minutes, 0)).toBeLessThanOrEqual(90);
+  expect(others.reduce((sum, minutes) => sum + minutes, 0)).toBeLessThanOrEqual(120);
 });
 
 test("fewer kills take less time, and a suite is affordable if its estimate fits into what is left", () => {

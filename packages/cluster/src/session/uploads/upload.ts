@@ -4,7 +4,6 @@ import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/ta
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
-import type { ClusterTransaction } from "../cluster-transaction.ts";
 import { versionOfOwner } from "../row-rules.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
@@ -18,6 +17,11 @@ export interface UploadOptions {
 export interface SentRows {
   readonly uploader: Uploader;
   readonly parts: number;
+}
+
+/** A transaction of a cluster. */
+interface LoadingTransaction extends TransactionContext {
+  load(upload: Upload, options: LoadOptions): void;
 }
 
 /** Dispose of it after the transaction, so that the shard frees rows that were not committed at once. */
@@ -43,7 +47,7 @@ export class Upload implements AsyncDisposable, StagedRows {
 
   /** The same as `tx.load`, for code that serves every kind of store. */
   writeIn(tx: TransactionContext, options: LoadOptions): void {
-    (tx as ClusterTransaction).load(this, options);
+    (tx as LoadingTransaction).load(this, options);
   }
 
   /** Frees the rows in the shard unless they were committed. Never rejects. */
