@@ -32,10 +32,10 @@ export class ParkingLot<V> {
   readonly #ranges = new IntervalTree<() => void>();
 
   /**
-   * The chains of row names that have waiters, by table and row. Building and hashing a name would cost half
-   * as much as a small commit.
+   * The function that wakes the readers of a row, by table and row. Building a name and following its chain
+   * would cost as much as a small commit.
    */
-  readonly #rows = new Map<string, Map<string, VersionChain<V>>>();
+  readonly #rows = new Map<string, Map<string, () => void>>();
 
   get size(): number {
     return this.#parked.size;
@@ -53,9 +53,9 @@ export class ParkingLot<V> {
       parked.ranges.push(this.#ranges.add(range, parked.wake));
     for (const chain of parked.chains) {
       chain.pins++;
-      if (chain.waiters === undefined) this.#indexRow(chain, true);
       chain.waiters ??= new Set();
       chain.waiters.add(parked.wake);
+      this.#indexRow(chain);
     }
     return parked;
   }
@@ -67,25 +67,26 @@ export class ParkingLot<V> {
     for (const chain of parked.chains) {
       chain.pins--;
       chain.waiters?.delete(parked.wake);
-      if (chain.waiters?.size !== 0) continue;
-      chain.waiters = undefined;
-      this.#indexRow(chain, false);
+      if (chain.waiters?.size === 0) chain.waiters = undefined;
+      this.#indexRow(chain);
     }
     return parked.chains;
   }
 
   /** Wakes the transactions that have read this row by its key. */
   wakeRow(table: string, row: RowKey): void {
-    this.#rows.get(table)?.get(String(row))?.waiters?.forEach(call);
+    this.#rows.get(table)?.get(String(row))?.();
   }
 
-  #indexRow(chain: VersionChain<V>, hasWaiters: boolean): void {
-    if (!chain.isName) return;
+  /** Called after a waiter was added or removed. The entry of a row with many waiters stays as it is. */
+  #indexRow(chain: VersionChain<V>): void {
+    const { waiters } = chain;
+    if (!chain.isName || (waiters?.size ?? 0) > 2) return;
     const { key } = describeName(chain.key);
     const row = chain.key.slice(key.length + 1);
-    const rows = this.#rows.get(key) ?? new Map<string, VersionChain<V>>();
-    if (hasWaiters) rows.set(row, chain);
-    else rows.delete(row);
+    const rows = this.#rows.get(key) ?? new Map<string, () => void>();
+    if (waiters === undefined) rows.delete(row);
+    else rows.set(row, waiters.size === 1 ? [...waiters][0]! : () => waiters.forEach(call));
     if (rows.size > 0) this.#rows.set(key, rows);
     else this.#rows.delete(key);
   }

@@ -86,6 +86,22 @@ describe("LQ-1: a live query runs again only after a change of", () => {
   });
 });
 
+test("LQ-1: a commit wakes every query of a row while their number rises and falls", async () => {
+  const { db, idle, follow } = await open();
+  let n = 0;
+  const put = () => db.transact((tx) => items(tx).upsert({ id: 1, group: 1, n: ++n }));
+  await put();
+  const followers: ReturnType<typeof follow<number | undefined>>[] = [];
+  for (const count of [1, 2, 3, 4, 3, 2, 1]) {
+    if (count > followers.length) followers.push(follow((tx) => items(tx).get(1)?.n));
+    else await followers.shift()!.query.return();
+    await idle()
+      .then(put)
+      .then(() => idle());
+    expect(followers.map(({ results }) => results.at(-1))).toEqual(Array(count).fill(n));
+  }
+});
+
 test("LQ-1: each run replaces the reads of the last one", async () => {
   const { idle, follow, write } = await open();
   await write("pointer", 1);
