@@ -65,6 +65,17 @@ export function change(rows: RecordBatch | undefined, deleted?: readonly number[
   return { kind: "rows", keyColumn: "id", steps: [step] };
 }
 
+export function writeOf(operation: Operation, key = KEY): ShardTransaction["writes"][number] {
+  return {
+    key,
+    operation,
+    onConflict: "fail",
+    baseline: undefined,
+    mergeBy: undefined,
+    isConditional: false,
+  };
+}
+
 export function restored(machine: ShardStateMachine): ShardStateMachine {
   return new ShardStateMachine(machine.shard, decodeCheckpoint(encodeCheckpoint(machine.capture(), 2 ** 16)));
 }
@@ -80,8 +91,11 @@ export class TableLog {
   machine = new ShardStateMachine(0);
   readonly entries: Uint8Array[] = [];
   #births = 0;
+  readonly #common: Partial<ShardTransaction>;
 
-  constructor(version: number) {
+  /** @param common parts of every request */
+  constructor(version: number, common: Partial<ShardTransaction> = {}) {
+    this.#common = common;
     this.apply({ kind: "rules", version });
   }
 
@@ -99,22 +113,31 @@ export class TableLog {
     return verdictOf(this.machine.apply(decodeCommand(entry)).status);
   }
 
-  commit(operation: Operation): string | undefined {
+  /** @param more replaces parts of the request */
+  commit(operation: Operation, more: Partial<ShardTransaction> = {}): string | undefined {
     const id = { birth: ++this.#births, random: 0, home: 0 };
     return this.apply({
       kind: "commit",
       id,
       participants: [0],
-      request: this.#request(operation),
+      request: this.#request(operation, { ...this.#common, ...more }),
       votes: undefined,
     });
   }
 
-  prepare(operation: Operation): { readonly id: TransactionId; readonly verdict: string | undefined } {
+  prepare(
+    operation: Operation,
+    more: Partial<ShardTransaction> = {},
+  ): { readonly id: TransactionId; readonly verdict: string | undefined } {
     const id = { birth: ++this.#births, random: 0, home: 1 };
     return {
       id,
-      verdict: this.apply({ kind: "prepare", id, participants: [0, 1], request: this.#request(operation) }),
+      verdict: this.apply({
+        kind: "prepare",
+        id,
+        participants: [0, 1],
+        request: this.#request(operation, { ...this.#common, ...more }),
+      }),
     };
   }
 
@@ -124,17 +147,10 @@ export class TableLog {
     return this.apply({ kind: "decide", id, outcome: { kind: "committed", value } });
   }
 
-  #request(operation: Operation): ShardTransaction {
-    const write = {
-      key: KEY,
-      operation,
-      onConflict: "fail",
-      baseline: undefined,
-      mergeBy: undefined,
-      isConditional: false,
-    } as const;
+  #request(operation: Operation, more: Partial<ShardTransaction>): ShardTransaction {
     const never = 0 as CommitTimestamp;
     const times = { snapshot: this.machine.clock, proposed: never, observed: never };
-    return { isolation: "serializable", ...times, reads: [], ranges: [], writes: [write], readBack: [] };
+    const writes = [writeOf(operation)];
+    return { isolation: "serializable", ...times, reads: [], ranges: [], writes, readBack: [], ...more };
   }
 }

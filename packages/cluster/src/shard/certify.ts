@@ -18,7 +18,7 @@ import type { RowsChange } from "./rows-change.ts";
 import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
-import { type ShardTransaction, WIDENING_VERSION, type Write } from "./transaction.ts";
+import { type ShardTransaction, TABLES_VERSION, WIDENING_VERSION, type Write } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
 const SHOWN_LENGTH_MAX = 200;
@@ -93,8 +93,9 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   }
   const rules = { version: context.rules, isVote: true };
   const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
-  // TB-6: a prepared transaction may be about to remove the duplicate, and may be acknowledged already.
-  if (verdict.kind !== "certified" && verdict.code !== "KHONSU_CONSTRAINT_VIOLATED") return verdict;
+  // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
+  // is missing, and may be acknowledged already. Earlier feature versions refuse at once.
+  if (verdict.kind !== "certified" && context.rules < TABLES_VERSION) return verdict;
   const obstacle = context.locks.isEmpty
     ? undefined
     : context.locks.obstacleTo(footprintOf(transaction, context.versions));

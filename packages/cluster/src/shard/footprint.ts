@@ -3,7 +3,9 @@
  * names by the column by which they were changed last (RW-9). By another column, a row stands for its table.
  */
 
+import { isKhonsuError } from "@khonsu/core";
 import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
+import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
 import { uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
@@ -32,21 +34,30 @@ export function footprintOf(
   const writes: string[] = [];
   const rowWrites: RowFootprint[] = [];
   for (const { key, operation } of written) {
-    if (operation.kind !== "rows" || !hasNames(versions, key, operation.keyColumn)) {
+    const names = operation.kind === "rows" ? namesWritten(versions, key, operation) : undefined;
+    if (names === undefined) {
       writes.push(key);
       continue;
     }
-    const { keyColumn } = operation;
     rowWrites.push({ key, name: undefined });
-    for (const step of operation.steps) {
-      for (const row of keysOfChange({ ...step, keyColumn })) {
-        rowWrites.push({ key, name: nameOfRow(key, row) });
-      }
-    }
-    for (const name of uniqueLocks(versions.newest(key)!.value!, key, operation))
-      rowWrites.push({ key, name });
+    for (const name of names) rowWrites.push({ key, name });
   }
   return { ...readFootprint(read, versions), writes, rowWrites };
+}
+
+/** The names of the rows and of their unique values. Undefined: the whole table is locked. */
+function namesWritten(versions: Versions, key: string, operation: RowsOperation): string[] | undefined {
+  const { keyColumn, steps } = operation;
+  if (!hasNames(versions, key, keyColumn)) return undefined;
+  try {
+    const rows = steps.flatMap((step) => keysOfChange({ ...step, keyColumn }));
+    const unique = uniqueLocks(versions.newest(key)!.value!, key, operation);
+    return rows.map((row) => nameOfRow(key, row)).concat(unique);
+  } catch (error) {
+    // The transaction may still be prepared, because a conflict can drop the rows that do not fit.
+    if (isKhonsuError(error)) return undefined;
+    throw error;
+  }
 }
 
 export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Versions): Footprint {

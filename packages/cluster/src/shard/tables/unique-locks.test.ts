@@ -1,0 +1,100 @@
+/** Tests the votes on a declared table while other transactions are prepared (TB-6, TX-40). */
+import { encodeTableChange } from "@khonsu/core/tables";
+import { encodeBatches } from "@khonsu/core/values";
+import { Field, Int32, makeData, RecordBatch, Schema, Struct, vectorFromArray } from "apache-arrow";
+import { describe, expect, test } from "vitest";
+import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { LATEST_VERSION, type Operation } from "../transaction.ts";
+
+/** Rows of integers, in columns that are not nullable. */
+function rows(columns: Record<string, number[]>): RecordBatch {
+  const fields = Object.keys(columns).map((name) => new Field(name, new Int32(), false));
+  const children = Object.values(columns).map((values) => vectorFromArray(values, new Int32()).data[0]!);
+  const data = makeData({ type: new Struct(fields), length: children[0]!.length, children });
+  return new RecordBatch(new Schema(fields), data);
+}
+
+function define(schema: Schema): Operation {
+  const indexes = [{ name: "bySeat", on: ["seat"], unique: true }];
+  const step = encodeTableChange({ kind: "define", schema, key: ["id"], indexes });
+  return { kind: "merge", steps: [{ ...step, keyColumn: undefined }] };
+}
+
+const TICKETS = rows({ id: [1, 2], seat: [10, 20], price: [5, 5] });
+
+function tickets(): TableLog {
+  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  expect([log.commit(define(TICKETS.schema)), log.commit(change(TICKETS))]).toEqual([
+    "committed",
+    "committed",
+  ]);
+  return log;
+}
+
+describe("beside a prepared transaction", () => {
+  test.each([false, true])(
+    "its unique values are locked if an ignored row does not fit (restart: %s)",
+    (isRestarted) => {
+      const log = tickets();
+      const snapshot = log.machine.clock;
+      log.commit(change(undefined, [2]));
+      // Row 2 would be a new row without a price, but the conflict drops it.
+      const put = encodeBatches([rows({ id: [1, 2], seat: [11, 21] })]);
+      const step = {
+        put,
+        deleted: undefined,
+        onConflict: "ignore",
+        baseline: "snapshot",
+        isReadBack: false,
+      } as const;
+      const { id, verdict } = log.prepare({ kind: "rows", keyColumn: "id", steps: [step] }, { snapshot });
+      expect(verdict).toBe("prepared");
+      if (isRestarted) log.machine = restored(log.machine);
+      const sameSeat = change(rows({ id: [3], seat: [11], price: [5] }));
+      expect([log.commit(sameSeat), log.decide(id)]).toEqual(["busy", "committed"]);
+      expect(log.commit(sameSeat)).toBe("KHONSU_CONSTRAINT_VIOLATED");
+    },
+  );
+
+  test.each([
+    ["lack the key", encodeBatches([rows({ seat: [1] })])],
+    ["are damaged", Uint8Array.of(1, 2, 3)],
+  ])("a duplicate is refused if the rows of a later write %s", (_, put) => {
+    const log = tickets();
+    const elsewhere = (operation: Operation) => writeOf(operation, "tickets");
+    log.commit(change(TICKETS), { writes: [elsewhere(change(TICKETS))] });
+    expect(log.prepare(change(rows({ id: [3], seat: [30], price: [5] }))).verdict).toBe("prepared");
+    const duplicate = change(rows({ id: [4], seat: [10], price: [5] }));
+    const step = {
+      put,
+      deleted: undefined,
+      onConflict: "fail",
+      baseline: undefined,
+      isReadBack: false,
+    } as const;
+    const writes = [writeOf(duplicate), elsewhere({ kind: "rows", keyColumn: "id", steps: [step] })];
+    expect(log.commit(duplicate, { writes })).toBe("KHONSU_CONSTRAINT_VIOLATED");
+  });
+
+  test("a partial upsert of a row that it adds is busy", () => {
+    const log = tickets();
+    const { id } = log.prepare(change(rows({ id: [3], seat: [30], price: [5] })));
+    const partial = change(rows({ id: [3], seat: [31] }));
+    expect([log.commit(partial), log.decide(id), log.commit(partial)]).toEqual([
+      "busy",
+      "committed",
+      "committed",
+    ]);
+  });
+
+  test("a write of a column that it adds is busy", () => {
+    const log = tickets();
+    const { id } = log.prepare(define(new Schema([new Field("gate", new Int32(), true)])));
+    const wider = change(rows({ id: [3], seat: [30], price: [5], gate: [1] }));
+    expect([log.commit(wider), log.decide(id), log.commit(wider)]).toEqual([
+      "busy",
+      "committed",
+      "committed",
+    ]);
+  });
+});
