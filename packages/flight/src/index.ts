@@ -4,6 +4,7 @@
  */
 /** The status codes of gRPC, for `statusOf`. */
 export { Code } from "@connectrpc/connect";
+export { type ActionCall, callAction } from "./call-action.ts";
 export { FlightError, type FlightErrorCode } from "./flight-error.ts";
 export { createFlightServer, type FlightServer, type FlightServerOptions } from "./flight-server.ts";
 export type {

@@ -5,7 +5,6 @@ import { type IngestTarget, ingest } from "./change/ingest.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
-import { planStatement } from "./query/plan.ts";
 import { SqlStatement } from "./statement.ts";
 import { listTables } from "./tables/catalog.ts";
 import { nameOf } from "./tables/names.ts";
@@ -26,6 +25,11 @@ export type Outcome =
   | { readonly rows: SnapshotResult; readonly changed?: undefined }
   | { readonly changed: number; readonly rows?: undefined };
 
+export interface ExecuteCall extends SqlCall {
+  /** Awaited before a change or a definition runs. If it rejects, the statement does not run. */
+  readonly beforeChange?: (() => Promise<void>) | undefined;
+}
+
 export class SqlSession {
   readonly #host: EngineHost;
   readonly #work: Work;
@@ -38,10 +42,8 @@ export class SqlSession {
 
   /** @throws SqlError if the statement is wrong, or names a table that there is not */
   async prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
-    const { engine } = await this.#host.get();
-    const plan = await this.#work.read(call, (snapshot) =>
-      planStatement(engine, snapshot, text, call.signal),
-    );
+    const { plans } = await this.#host.get();
+    const plan = await this.#work.read(call, (snapshot) => plans.get(snapshot, text, call.signal));
     return new SqlStatement(this.#host, this.#work, plan);
   }
 
@@ -50,16 +52,17 @@ export class SqlSession {
    *
    * @param parameters the values for `?`, or by name for `$name`
    */
-  async execute(text: string, parameters?: Parameters, call: SqlCall = {}): Promise<Outcome> {
+  async execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<Outcome> {
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,
       this.#work,
       call,
-      (snapshot) => planStatement(running.engine, snapshot, text, call.signal),
+      (snapshot) => running.plans.get(snapshot, text, call.signal),
       (plan) => parameterRow(plan.parameters, parameters),
     );
     if (result !== undefined) return { rows: result };
+    await call.beforeChange?.();
     const statement = new SqlStatement(this.#host, this.#work, plan);
     const row = parameterRow(plan.parameters, parameters, plan.target?.kind !== "delete");
     return statement.hasRows

@@ -120,6 +120,18 @@ test("UPDATE and DELETE on a prefix change all its keys", async () => {
   expect(await ask('from "acct/*" order by 1')).toBe("acct/a,20; acct/b,2; acct/c,20");
 });
 
+test.for([
+  ["select * from (values (1)) a(id), (values ('x')) b(id)", [], "1,x"],
+  ["with nums as (from nums where id > 2) select id from nums", [], "3"],
+  ["pivot nums on id % 2 using sum(id)", [], "2,4"],
+  ["select id from nums where id = any(?) order by id", [[1, 3]], "1; 3"],
+  ["select id from nums where id > ?", [2.5], "3"],
+  ["select list_distance([0, 0], ?::double[])", [Float32Array.of(3, 4)], "5"],
+] as const)("the query %s gives DuckDB's result", async ([text, values, expected]) => {
+  await ask("create or replace table nums as select range::int as id from range(1, 4)");
+  expect(await ask(text, values)).toBe(expected);
+});
+
 test("a change sees only the columns of its table in * and in a whole row", async () => {
   await ask("create table rates as from (values (1, 'a'), (2, 'b')) v(id, note)");
   expect(await ask("update rates set note = to_json(rates) where id = 1 returning *")).toBe(

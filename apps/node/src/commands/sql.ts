@@ -25,12 +25,17 @@ export function sqlCommand(): Command {
 }
 
 async function sql(statement: string | undefined, values: readonly string[], flags: SqlFlags): Promise<void> {
-  const [{ openStore }, { openShell }] = await Promise.all([
+  const [{ openStore }, { openShell }, { connectionOf }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/sql/shell.ts"),
+    import("../client/connection.ts"),
   ]);
   await using store = await openStore(flags);
-  await using shell = await openShell(store, flags);
+  await using shell = await openShell(
+    store,
+    flags,
+    flags.dir === undefined ? await connectionOf(flags) : undefined,
+  );
   if (statement !== undefined) await shell.runScript(statement, values);
   else if (process.stdin.isTTY) await (await import("../client/sql/prompt.ts")).runPrompt(shell);
   else {

@@ -2,10 +2,12 @@
 
 import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
+import type { SqlDatabase } from "@khonsu/sql";
 import { connectionOf, keepOpenWhile, type StreamRoutes, toConnectError } from "@khonsu/transport-connect";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import { memoryLimit } from "../node/resource-guard.ts";
 import { VERSION } from "../node/version.ts";
+import { sqlAction } from "./sql-action.ts";
 import { StoredFlights } from "./stored-flights.ts";
 
 export interface FlightAccessOptions {
@@ -22,18 +24,23 @@ export interface FlightAccessOptions {
 
 export function flightAccess(options: FlightAccessOptions): (streams: StreamRoutes) => void {
   const { access, defer, messageBytes, onFailure, session } = options;
-  const flight = createFlightServer({
-    source: new StoredFlights({ session, transactionBytesMax: Math.floor(memoryLimit() / 4) }),
-    sql: async () => {
-      const { SqlDatabase } = await import("@khonsu/sql");
-      const database = new SqlDatabase({
+  let opened: Promise<SqlDatabase> | undefined;
+  const database = () => {
+    opened ??= import("@khonsu/sql").then(({ SqlDatabase }) => {
+      const created = new SqlDatabase({
         begin: (how) => session().begin(how),
         transact: (body, how) => session().transact(body, how),
         upload: (key, batches, how) => session().upload(key, batches, how),
       });
-      defer(() => database.close());
-      return database;
-    },
+      defer(() => created.close());
+      return created;
+    });
+    return opened;
+  };
+  const transactionBytesMax = Math.floor(memoryLimit() / 4);
+  const flight = createFlightServer({
+    source: new StoredFlights({ session, transactionBytesMax, actions: [sqlAction(database)] }),
+    sql: database,
     product: { name: "Khonsu", version: VERSION },
     // The rows of an ingest within a transaction are held and copied until its commit.
     ingestBytesMax: Math.floor(memoryLimit() / 8),

@@ -23,6 +23,8 @@ export interface StoredFlightsOptions {
   readonly session: () => ClusterSession;
   /** The most bytes of a write. A reader keeps dictionaries, which the memory check of uploads misses. */
   readonly transactionBytesMax: number;
+  /** Further actions of the node. */
+  readonly actions?: readonly FlightAction[];
 }
 
 export class StoredFlights implements FlightSource {
@@ -37,6 +39,7 @@ export class StoredFlights implements FlightSource {
         description: "Deletes the key that the body names, as text",
         run: (body, call) => this.#delete(textOf(body), call),
       },
+      ...(options.actions ?? []),
     ];
   }
 

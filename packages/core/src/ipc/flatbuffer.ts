@@ -118,12 +118,14 @@ export class FlatBuffer {
     return { at, size, vtable, vtableSize };
   }
 
-  #fieldAt({ at, size, vtable, vtableSize }: Table, index: number, bytes: number): number | undefined {
+  #fieldAt({ at, vtable, vtableSize }: Table, index: number, bytes: number): number | undefined {
     const entry = 4 + 2 * index;
     if (entry + 2 > vtableSize) return undefined;
     const offset = this.#view.getUint16(vtable + entry, true);
     if (offset === 0) return undefined;
-    if (offset < 4 || offset + bytes > size) throw new FlatBufferError("a field is outside of its table");
+    // Go's builder shares a vtable between tables of different sizes, so the stated size is no bound.
+    if (offset < 4 || at + offset + bytes > this.#length)
+      throw new FlatBufferError("a field is outside of its table");
     return at + offset;
   }
 

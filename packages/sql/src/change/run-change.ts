@@ -102,7 +102,7 @@ async function attempt(
     if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }
   if (target.returning === undefined) return { count: rows.numRows };
-  const own = rows.schema.fields.flatMap(({ name }, i) => (i < ownStart || name === ROW ? [] : [i]));
+  const own = rows.schema.fields.flatMap(({ name }, i) => (i < ownStart || name.startsWith(ROW) ? [] : [i]));
   const names = plan.schema.fields.map(({ name }) => name);
   return { count: rows.numRows, rows: columnsAt(rows, own, names.length === own.length ? names : undefined) };
 }

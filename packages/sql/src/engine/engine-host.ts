@@ -3,6 +3,7 @@
  * ended.
  */
 import { totalmem } from "node:os";
+import { PlanCache } from "../query/plan-cache.ts";
 import { TableCache } from "../tables/table-cache.ts";
 import { Engine } from "./engine.ts";
 
@@ -19,6 +20,7 @@ export interface EngineOptions {
 export interface Running {
   readonly engine: Engine;
   readonly cache: TableCache;
+  readonly plans: PlanCache;
 }
 
 /** The share of the engine's memory that kept columns may take. */
@@ -54,6 +56,6 @@ export class EngineHost {
   async #start(): Promise<Running> {
     const { memoryBytes = memoryLimit() / 4, threads } = this.#options;
     const engine = await Engine.start({ memoryBytes, threads });
-    return { engine, cache: new TableCache(engine, memoryBytes * KEPT_SHARE) };
+    return { engine, plans: new PlanCache(engine), cache: new TableCache(engine, memoryBytes * KEPT_SHARE) };
   }
 }

@@ -25,7 +25,7 @@ export interface OpenQuery {
  * @param rowFor the parameters of a plan
  */
 export async function openQuery(
-  running: Running,
+  running: Pick<Running, "engine" | "cache">,
   work: Work,
   call: SqlCall,
   planned: (snapshot: Snapshot) => Promise<Plan>,
@@ -40,7 +40,7 @@ export async function openQuery(
 }
 
 async function attempt(
-  { engine, cache }: Running,
+  { engine, cache }: Pick<Running, "engine" | "cache">,
   work: Work,
   call: SqlCall,
   planned: (snapshot: Snapshot) => Promise<Plan>,

@@ -11,9 +11,11 @@ import type { Shell } from "./shell.ts";
 
 const HISTORY_MAX = 1000;
 const HELP = `A statement ends with a semicolon. Also:
-  .tables   the names of all tables
-  .help     this page
-  .exit     ends, as Ctrl-D does
+  .tables          the names of all tables
+  .describe NAME   the columns and constraints of a table
+  .help            this page
+  .exit            ends, as Ctrl-D does
+BEGIN, COMMIT and ROLLBACK make one transaction of several statements.
 Ctrl-C stops a statement.
 `;
 
@@ -70,6 +72,8 @@ export async function runPrompt(
     const word = typed === "" ? line.trim() : "";
     if (word === ".exit" || word === "exit" || word === "quit") break;
     if (word === ".tables") await perform(() => shell.printTables());
+    else if (/^\.describe\s/.test(word))
+      await perform((signal) => shell.describe(word.replace(/^\S+|;$/g, ""), signal));
     else if (word.startsWith(".")) output.write(HELP);
     else {
       const { complete, rest } = shell.split(`${typed}${line}\n`);

@@ -9,7 +9,7 @@ import type { Fault, MissingTable, PlanAnswer, PlanRequest, StatementKind } from
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
 import { readText } from "./read-text.ts";
-import { arrowTypeOf } from "./result-type.ts";
+import { arrowTypeOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
 import { type Workplace, Workplaces } from "./workplaces.ts";
 
@@ -79,12 +79,10 @@ async function plannedPivot({ connection }: Workplace, text: string): Promise<Pl
 
 function columnsOf(prepared: PreparedStatement): Schema {
   const count = duckdb.prepared_statement_column_count(prepared);
+  const names = Array.from({ length: count }, (_, i) => duckdb.prepared_statement_column_name(prepared, i));
   return new Schema(
-    Array.from({ length: count }, (_, i) =>
-      field(
-        duckdb.prepared_statement_column_name(prepared, i),
-        duckdb.prepared_statement_column_logical_type(prepared, i),
-      ),
+    distinctNames(names).map((name, i) =>
+      field(name, duckdb.prepared_statement_column_logical_type(prepared, i)),
     ),
   );
 }

@@ -100,3 +100,15 @@ export function arrowTypeOf(type: LogicalType): DataType {
       throw new TypeUnsupported(`A result cannot have the type ${Type[id]}: cast it to VARCHAR`);
   }
 }
+
+/** Arrow's JavaScript library merges columns of one name, so the second one gets a number. */
+export function distinctNames(names: readonly string[]): readonly string[] {
+  const given = new Set(names);
+  const taken = new Set<string>();
+  return names.map((own) => {
+    let name = own;
+    for (let i = 1; taken.has(name) || (name !== own && given.has(name)); i++) name = `${own}_${i}`;
+    taken.add(name);
+    return name;
+  });
+}

@@ -9,7 +9,7 @@ import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
 import { KeptQueries } from "./kept-queries.ts";
 import { readVector } from "./read-vector.ts";
-import { arrowTypeOf } from "./result-type.ts";
+import { arrowTypeOf, distinctNames } from "./result-type.ts";
 import { type Workplace, Workplaces } from "./workplaces.ts";
 
 /** A piece of a result has at least so many rows, or bytes, unless it is the last one. */
@@ -106,7 +106,8 @@ async function start(
     throw new EngineFault({ type: "Invalid Input", message: "There is no row of parameters" });
   const count = duckdb.column_count(result);
   const types = Array.from({ length: count }, (_, i) => duckdb.column_logical_type(result, i));
-  const fields = types.map((type, i) => new Field(duckdb.column_name(result, i), arrowTypeOf(type), true));
+  const names = distinctNames(types.map((_, i) => duckdb.column_name(result, i)));
+  const fields = types.map((type, i) => new Field(names[i]!, arrowTypeOf(type), true));
   return { result, again, schema: new Schema(fields), types };
 }
 

@@ -1,0 +1,118 @@
+/** Sends the statements of `khonsu sql` to a node, which runs them where the data is. */
+import { once } from "node:events";
+import { type ClientHttp2Session, connect } from "node:http2";
+import { callAction } from "@khonsu/flight";
+import type { RecordBatch } from "apache-arrow";
+import { CommandError } from "../../failure.ts";
+import { decodeFrame, SQL_ACTION, type SqlFrame, type SqlRequest } from "../../flight/sql-frames.ts";
+import type { Connection } from "../connection.ts";
+import { reach } from "../reach.ts";
+
+export type NodeOutcome =
+  | { readonly batches: AsyncIterable<RecordBatch>; readonly changed?: undefined }
+  | { readonly changed: number; readonly batches?: undefined };
+
+/** The time limit for a node to answer a ping, in milliseconds. */
+const ANSWER_MS = 10_000;
+/** The gRPC statuses with which a node refuses a call before it runs: denied, unknown and unauthenticated. */
+const REFUSALS: readonly unknown[] = [7, 12, 16];
+
+/**
+ * Runs a statement as a transaction of its own.
+ *
+ * @returns undefined if no node has run it, so that the caller can. An older node does not know the action.
+ * @throws CommandError
+ */
+export async function runOnNode(
+  connection: Connection,
+  request: SqlRequest,
+  signal: AbortSignal | undefined,
+): Promise<NodeOutcome | undefined> {
+  const session = await open(connection).catch(() => undefined);
+  if (session === undefined) return undefined;
+  const frames = framesOf(session, connection, request, signal);
+  try {
+    const first = (await frames.next()).value!;
+    if ("rows" in first) return { batches: batchesOf(first.rows, frames) };
+    await frames.return();
+    return first;
+  } catch (error) {
+    const { code } = error as { readonly code?: unknown };
+    if (code === "KHONSU_SQL_ENGINE_ABSENT" || REFUSALS.includes(code)) return undefined;
+    throw error;
+  }
+}
+
+async function open({ addresses, tls, timeoutMs = ANSWER_MS }: Connection): Promise<ClientHttp2Session> {
+  const [address] = await reach(addresses);
+  const session =
+    tls === undefined
+      ? connect(`http://${address}`)
+      : connect(`https://${address}`, { ca: tls.ca, cert: tls.certificate, key: tls.key });
+  // The stream of a call reports the errors of its session.
+  session.on("error", () => {});
+  try {
+    await once(session, "remoteSettings", { signal: AbortSignal.timeout(Math.min(timeoutMs, 2000)) });
+  } catch (error) {
+    session.destroy();
+    throw error;
+  }
+  // A statement may take any time, but its node has to stay alive.
+  let isAnswered = true;
+  const pings = setInterval(() => {
+    if (session.destroyed) return;
+    if (!isAnswered) return session.destroy(new Error("The node does not answer"));
+    isAnswered = false;
+    session.ping(() => {
+      isAnswered = true;
+    });
+  }, timeoutMs);
+  session.once("close", () => clearInterval(pings));
+  return session;
+}
+
+type Result = Exclude<SqlFrame, { readonly failure: unknown }>;
+
+async function* framesOf(
+  session: ClientHttp2Session,
+  { token }: Connection,
+  request: SqlRequest,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Result, void, undefined> {
+  try {
+    const body = Buffer.from(JSON.stringify(request));
+    for await (const bytes of callAction(session, { type: SQL_ACTION, body, token, signal })) {
+      const frame = decodeFrame(bytes);
+      if (!("failure" in frame)) yield frame;
+      else throw Object.assign(new Error(frame.failure.message), frame.failure);
+    }
+  } catch (error) {
+    throw explained(error as Error & { readonly code?: unknown }, signal);
+  } finally {
+    session.destroy();
+  }
+}
+
+function explained(error: Error & { readonly code?: unknown }, signal: AbortSignal | undefined): Error {
+  if (signal?.aborted)
+    return new CommandError("The statement was cancelled. A change may have been committed before.", {
+      code: "KHONSU_ABORTED",
+    });
+  if (String(error.code).startsWith("KHONSU_") || REFUSALS.includes(error.code)) return error;
+  const [, code, message] = /(KHONSU_[A-Z_]+): (.*)/s.exec(error.message) ?? [];
+  if (code !== undefined) return new CommandError(message!, { code });
+  const lost = "The connection was lost while the statement ran. A change may have been committed.";
+  return new CommandError(lost, { code: "KHONSU_IN_DOUBT", cause: error });
+}
+
+async function* batchesOf(
+  first: RecordBatch,
+  rest: AsyncGenerator<Result, void>,
+): AsyncGenerator<RecordBatch> {
+  try {
+    yield first;
+    for await (const frame of rest) if ("rows" in frame) yield frame.rows;
+  } finally {
+    await rest.return();
+  }
+}
