@@ -1,9 +1,12 @@
 /** `khonsu sql` on a cluster: statements as arguments, from standard input, and at the prompt. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Khonsu } from "@khonsu/core";
 import { batchOfRows, rowsOf } from "@khonsu/files/values";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { runOnNode } from "../src/client/sql/node-statements.ts";
 import { runPrompt } from "../src/client/sql/prompt.ts";
 import { openShell } from "../src/client/sql/shell.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
@@ -44,6 +47,34 @@ test("an error shows its place in the statement", async () => {
   expect(status).toBe(1);
   expect(stderr).toMatch(/^khonsu: KHONSU_SQL_INVALID: .*"nme".*\n {4}nme from people.all\n {4}\^\n$/s);
   expect(await sql("  ")).toMatchObject({ status: 1, stderr: "khonsu: There is no statement to run\n" });
+});
+
+test("statements run on the node, and a transaction afterwards sees their changes", async () => {
+  const script = `create table parts (no int primary key, name text); insert into parts values (1, 'a');
+    begin; update parts set name = 'b' where no = 1; commit; delete from parts returning name`;
+  expect(await sql(script)).toMatchObject({ status: 0, stdout: "name\nb\n" });
+  const connection = {
+    addresses: [cluster.nodes[0]!.address],
+    token: undefined,
+    tls: undefined,
+    timeoutMs: undefined,
+  };
+  const insert = () =>
+    runOnNode(connection, { text: "insert into parts values (?, 'c')", values: ["2"] }, undefined);
+  expect(await insert()).toEqual({ changed: 1 });
+  await expect(insert()).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
+});
+
+test("the prompt describes a table", async () => {
+  await using db = await Khonsu.open();
+  using folder = new TemporaryDirectory("khonsu-describe-");
+  const output = join(folder.path, "columns.csv");
+  await using shell = await openShell(db, { address: [], output, isolation: "serializable" });
+  await shell.run("create table eu.t (a int primary key, b text default 'x')");
+  await shell.describe("eu.t");
+  expect(readFileSync(output, "utf8")).toBe(
+    "column,type,nullable,default,constraints\na,INTEGER,NO,,t_pkey\nb,VARCHAR,YES,'x',\n",
+  );
 });
 
 test("the prompt continues after an error, and a statement may take several lines", async () => {

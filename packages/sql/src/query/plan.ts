@@ -197,6 +197,11 @@ function missingName(
     if (isMeant(parts)) return parts;
     index = Math.max(next, index + 1);
   }
+  // Within PIVOT the position can be too high.
+  const before = tokens.findIndex(
+    (_, index) => !isSymbol(tokens[index - 1], ".") && isMeant(nameAt(tokens, index).parts),
+  );
+  if (before >= 0) return nameAt(tokens, before).parts;
   return atPosition.length > 0 ? atPosition : undefined;
 }
 

@@ -7,14 +7,23 @@ import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "a
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Column } from "./columns.ts";
+import { type BatchLayout, layoutOf, runsOf } from "./shared-rows.ts";
 import type { TableValue } from "./table-value.ts";
 
 /** Rows are handed over in pieces of about this size. */
 const PIECE_BYTES = 2 ** 24;
+/** With more parts, or a larger share of changed rows, a table is handed over again. */
+const RUNS_MAX = 32;
+const CHANGED_SHARE = 0.25;
 
 interface Entry {
   readonly identity: string | undefined;
   readonly rows: number;
+  readonly key: string | undefined;
+  /** Empty unless the rows are those of one key. */
+  readonly layout: readonly BatchLayout[];
+  /** The last version that was read as these rows with changes. */
+  followedBy?: string | undefined;
   /** The table of the engine; undefined as long as it has no column. */
   table: string | undefined;
   readonly columns: Set<number>;
@@ -49,7 +58,57 @@ export class TableCache {
 
   /** @param wanted the positions of the columns that the statement needs */
   async lease(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
-    const entry = this.#entryOf(value);
+    return (
+      (await this.#follow(value, columns, wanted)) ??
+      this.#lease(this.#entryOf(value), value, columns, wanted)
+    );
+  }
+
+  /** The value as parts of an earlier version that the engine has, and the chunks that have changed (SQ-7). */
+  async #follow(
+    value: TableValue,
+    columns: readonly Column[],
+    wanted: readonly number[],
+  ): Promise<Lease | undefined> {
+    const { identity, key } = value;
+    if (key === undefined || wanted.length === 0 || (identity !== undefined && this.#entries.has(identity)))
+      return undefined;
+    const base = [...this.#entries.values()].findLast((entry) => entry.key === key);
+    if (base === undefined || !wanted.every((i) => base.columns.has(i))) return undefined;
+    // A version that is read again gets a copy of its own, which is faster to scan.
+    if (identity !== undefined && base.followedBy === identity) return undefined;
+    const { runs, changed } = runsOf(base.layout, value.batches, wanted);
+    const changedRows = changed.reduce((sum, batch) => sum + batch.numRows, 0);
+    if (changed.length === 0 || runs.length > RUNS_MAX || changedRows > base.rows * CHANGED_SHARE)
+      return undefined;
+    base.followedBy = identity;
+    const old = await this.#lease(base, value, columns, []);
+    const changes = { schema: value.schema, batches: changed, identity: undefined };
+    const patch = await this.#lease(this.#entryOf(changes), changes, columns, wanted).catch(
+      (error: unknown) => {
+        old.release();
+        throw error;
+      },
+    );
+    let position = 0;
+    const parts = runs.map(({ isShared, start, rows }) => {
+      const list = [`p.rowid + ${position - start} AS rowid`, ...wanted.map((i) => `c${i}`)].join(", ");
+      position += rows;
+      return `SELECT ${list} FROM ${(isShared ? old : patch).source} AS p WHERE p.rowid BETWEEN ${start} AND ${start + rows - 1}`;
+    });
+    const release = () => {
+      patch.release();
+      old.release();
+    };
+    return { source: `(${parts.join(" UNION ALL ")})`, columns: new Set(wanted), release };
+  }
+
+  async #lease(
+    entry: Entry,
+    value: TableValue,
+    columns: readonly Column[],
+    wanted: readonly number[],
+  ): Promise<Lease> {
     entry.uses++;
     const missing = () => wanted.filter((column) => !entry.columns.has(column));
     entry.ready = entry.ready.catch(() => {}).then(() => this.#load(entry, value, columns, missing()));
@@ -68,12 +127,14 @@ export class TableCache {
     return { source, columns: new Set(entry.columns), release };
   }
 
-  #entryOf({ identity, batches }: TableValue): Entry {
+  #entryOf({ identity, key, batches }: TableValue): Entry {
     const known = identity === undefined ? undefined : this.#entries.get(identity);
     if (identity !== undefined) this.#entries.delete(identity);
     const rows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
     const entry = known ?? {
       identity,
+      key,
+      layout: key === undefined || identity === undefined ? [] : batches.map(layoutOf),
       rows,
       table: undefined,
       columns: new Set(),

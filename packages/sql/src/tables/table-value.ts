@@ -26,6 +26,8 @@ export interface TableValue {
   readonly batches: readonly RecordBatch[];
   /** The same for the same rows; undefined if they are not committed. */
   readonly identity: string | undefined;
+  /** Set if these are all rows of one key. */
+  readonly key?: string | undefined;
 }
 
 /** A transaction, with the keys that it has written so far. */
@@ -65,6 +67,7 @@ async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | un
   return {
     schema: batches[0]!.schema,
     batches,
+    key,
     identity: version === undefined ? undefined : JSON.stringify([key, version]),
   };
 }

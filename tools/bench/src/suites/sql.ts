@@ -14,6 +14,7 @@ import { type RecordBatch, Table } from "apache-arrow";
 import { type BenchCase, compare, type Subject } from "../compare.ts";
 import type { SuiteResult } from "../report/row.ts";
 import { trips } from "./files.ts";
+import { rowCases } from "./sql-rows.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 export const QUERIES = [
@@ -27,6 +28,7 @@ export const QUERIES = [
 
 export async function sql({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const cases = sqlCases(trips(1_000_000), quick ? 10 : 50);
+  for (const rows of [10_000, 1_000_000]) cases.push(...rowCases(rows, quick ? 20 : 100));
   return { rows: await compare(cases, { suite: "sql", rounds: quick ? 3 : 5, progress }), details: [] };
 }
 

@@ -71,8 +71,9 @@ async function planned(place: Workplace, text: string, returns: boolean): Promis
 }
 
 /** PIVOT without a list of values is bound only when it runs, and its columns depend on the rows. */
-async function plannedPivot({ connection }: Workplace, text: string): Promise<PlanAnswer> {
-  await duckdb.execute_prepared(await duckdb.prepare(connection, `EXPLAIN ${text}`));
+async function plannedPivot(place: Workplace, text: string): Promise<PlanAnswer> {
+  // This finds the missing tables. The scans lack the columns that only the values name.
+  await scansOf(place, text, 0);
   const none = schemaBytes(new Schema([]));
   return { kind: "query", schema: none, parameters: none, scans: undefined };
 }
