@@ -72,8 +72,10 @@ async function planned(place: Workplace, text: string, returns: boolean): Promis
 
 /** PIVOT without a list of values is bound only when it runs, and its columns depend on the rows. */
 async function plannedPivot(place: Workplace, text: string): Promise<PlanAnswer> {
-  // This finds the missing tables. The scans lack the columns that only the values name.
-  await scansOf(place, text, 0);
+  // This only finds the missing tables. Any other fault may come from the tables being empty.
+  await scansOf(place, text, 0).catch((error: unknown) => {
+    if (missingTable(faultOf(error, text)) !== undefined) throw error;
+  });
   const none = schemaBytes(new Schema([]));
   return { kind: "query", schema: none, parameters: none, scans: undefined };
 }
