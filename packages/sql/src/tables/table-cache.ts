@@ -64,7 +64,7 @@ export class TableCache {
     );
   }
 
-  /** The value as parts of an earlier version that the engine has, and the chunks that have changed (SQ-7). */
+  /** The value as parts of an earlier version that the engine has, and the changed chunks (SQ-7). */
   async #follow(
     value: TableValue,
     columns: readonly Column[],
