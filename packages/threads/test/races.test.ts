@@ -1,6 +1,7 @@
 /** Races at the commit point, made certain by running another member between two steps of a commit. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { check, type Transaction } from "@khonsu/core";
+import { check, rowType, type Transaction } from "@khonsu/core";
+import { Float64, Int32 } from "apache-arrow";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
 import { Control, Field, SharedMemory, Status } from "../src/log/shared-memory.ts";
@@ -86,6 +87,20 @@ describe.each<[string, (tx: Transaction) => void]>([
     await commitNow(one, depositTo(0));
     for (const db of [one, other]) expect(await balances(db)).toEqual([101, 100 + 2 * SLOTS, 100]);
   });
+});
+
+test("a commit behind many others conflicts with a change of rows by another key column", async () => {
+  const ByBalance = rowType({ id: new Int32(), balance: new Float64() }, { key: "balance" });
+  await other.transact((tx) => tx.table("pairs", Account).upsert({ id: 0, balance: 100 }));
+  const byId = other.begin({ isolation: "repeatable-read", onConflict: "replace" });
+  byId.table("pairs", Account).upsert({ id: 0, balance: 101 });
+  await other.transact((tx) => tx.table("pairs", ByBalance).upsert({ id: 1, balance: 200 }));
+  const tx = one.begin();
+  expect(tx.table("pairs", ByBalance).get(100)).toEqual({ id: 0, balance: 100 });
+  tx.table("pairs", ByBalance).upsert({ id: 7, balance: 100 });
+  for (let i = 0; i < 200; i++) void commitNow(other, (winner) => deposit(winner, 1, 1));
+  await byId.commit();
+  await expect(tx.commit()).rejects.toMatchObject({ retryable: true });
 });
 
 test("a protection conflicts with a concurrent write in another member, and gets no timestamp", async () => {

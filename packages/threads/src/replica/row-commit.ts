@@ -60,13 +60,16 @@ export function failsOnConflict({ active, writes }: TransactionState): boolean {
   return active.level !== "read-committed" && writes.entries.every(isStrict);
 }
 
-/** Any effect on a table other than a change of single rows counts as a change of all its rows. */
+/**
+ * Any effect on a table other than a change of single rows by its key column counts as a change of all its
+ * rows. The effects must not be replayed yet.
+ */
 export function conflictWith(effects: readonly Entry[], state: TransactionState): CommitConflict | undefined {
   const reads = state.active.level === "serializable" ? state.rowReads : [];
   for (let i = 0; i < effects.length; i++) {
     const { key: table, operation } = effects[i]!;
     const own = state.entry(table)?.operation as RowsOperation | undefined;
-    if (!(operation instanceof RowsOperation)) {
+    if (!(operation instanceof RowsOperation) || operation.keyColumn !== keyColumnIn(state, table)) {
       if (own !== undefined) return writeConflict(table);
       if (operation.kind !== "ensure" && reads.some((read) => read.table === table)) return staleRead(table);
       continue;
@@ -80,6 +83,10 @@ export function conflictWith(effects: readonly Entry[], state: TransactionState)
     }
   }
   return undefined;
+}
+
+function keyColumnIn({ host }: TransactionState, table: string): string | undefined {
+  return (host.manager.store.find(table)?.value as Rows | undefined)?.keyColumn;
 }
 
 /** @throws CommitConflict if a table has come close to its limits, which only the ordinary commit checks */
