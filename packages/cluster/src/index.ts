@@ -4,6 +4,8 @@
  * Start at `node/` for how a node is put together, or at `session/` for how a client commits. Each folder's
  * `index.ts` says what the folder is for and lists what it makes public.
  */
+
+export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";
 export * from "./backup/index.ts";
 export * from "./comparison/index.ts";
 export type { CoordinatorDriver } from "./coordination/coordinator-driver.ts";
@@ -37,6 +39,7 @@ export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
+export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export type {
   WriteThrottle,
   /** @deprecated Use `WriteThrottle`. */
@@ -52,8 +55,10 @@ export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint
 export * from "./shard/index.ts";
 export type { LockTable, Obstacle } from "./shard/lock-table.ts";
 export type { EditionRefusal } from "./shard/read.ts";
+export type { RecentCommits } from "./shard/recent-changes.ts";
 export type { DroppedRows } from "./shard/row-conflicts.ts";
-export type { RowsChange } from "./shard/rows-change.ts";
+export type { Origin, RowsChange } from "./shard/rows-change.ts";
+export type { RowRules } from "./shard/shard-value.ts";
 export type {
   Closing,
   Coming,
@@ -64,7 +69,9 @@ export type {
   Standings,
 } from "./shard/shifting.ts";
 export type { FoundRows } from "./shard/tables/table-queries.ts";
-export type { Baseline, RowsRead, RowsStep } from "./shard/transaction.ts";
+export type { ValueSummary } from "./shard/tables/table-summary.ts";
+export type { Baseline, RowsRead, RowsStep, UploadReference } from "./shard/transaction.ts";
+export type { UploadPiece } from "./shard/uploads/uploads.ts";
 export type { RestoredVersion, Versions } from "./shard/versions.ts";
 export type { StalledMigration } from "./shifts/migration-progress.ts";
 export * from "./time/index.ts";

@@ -9,11 +9,15 @@
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
 export { checkRows } from "./arrow/check-rows.ts";
+export type { Model } from "./arrow/concat.ts";
 export { concatWidening, doAllValuesFit, gatherRows, narrowed, withUsedValues } from "./arrow/concat.ts";
+export type { DictionaryPolicy } from "./arrow/dictionary-plan.ts";
 export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/index-types.ts";
-export type { KeyValue } from "./arrow/key-value.ts";
+export type { KeyReader, KeyValue } from "./arrow/key-value.ts";
+export type { Layout } from "./arrow/layout.ts";
 export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";
 export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
+export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
@@ -35,6 +39,7 @@ export {
 } from "./ipc/stream-message.ts";
 export { addLoads, fits, type Load, loadOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
+export type { KeyColumns } from "./table/key-column.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./table/rows.ts";
 export { deleteRows, findRows, keyColumnOf, keysIn } from "./table/rows-by-key.ts";

@@ -5,6 +5,7 @@
 
 export { FileError, type FileErrorCode } from "./file-error.ts";
 export { jsonRows } from "./json/json-read.ts";
+export type { BatchesOptions } from "./read-whole.ts";
 export {
   type BatchesInput,
   batchesInput,
@@ -14,6 +15,7 @@ export {
   wholeInput,
 } from "./read-whole.ts";
 export { type ListedFile, listFiles } from "./source/list-files.ts";
+export type { Partition } from "./source/partitions.ts";
 export { type FilesOptions, readFiles, readListed } from "./source/read-files.ts";
 export {
   delimiterOf,

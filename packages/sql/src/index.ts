@@ -5,6 +5,7 @@ export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
 export type { PlannedTable } from "./query/plan.ts";
+export type { ExecuteCall } from "./session.ts";
 export { type IngestTarget, type Outcome, SqlSession, type SqlTable } from "./session.ts";
 export { live, type SqlOptions, type StatementOptions, sql } from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";

@@ -5,7 +5,7 @@ import type { RecordBatch } from "apache-arrow";
 import type { BackupManifest } from "./backup-frames.ts";
 import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
 
-interface ValueHead {
+export interface ValueHead {
   readonly key: string;
   readonly definition: TableDefinition | undefined;
 }

@@ -70,7 +70,7 @@ export class ShardLog implements LogApplication {
     return this.#lastPiece;
   }
 
-  /** Undefined unless this replica has applied the entry that last changed the keys of the shard. */
+  /** @internal Undefined unless this replica has applied the entry that last changed the keys of the shard. */
   get previousEpoch(): PreviousEpoch | undefined {
     return this.#previousEpoch;
   }

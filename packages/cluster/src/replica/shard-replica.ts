@@ -95,6 +95,7 @@ export class ShardReplica {
   readonly leases = new SnapshotLeases();
   readonly turns: Turns;
   readonly brake: WriteThrottle;
+  /** @internal */
   readonly uploads: UploadService;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;

@@ -127,6 +127,7 @@ export class ShardStateMachine {
   readonly versions: Versions;
   readonly locks = new LockTable();
   readonly shifting: Shifting;
+  /** @internal */
   readonly uploads: Uploads;
   readonly #table: OutcomeTable<ShardTransaction, Commitment, Refusal>;
   readonly #prepared = new TransactionMap<Prepared>();

@@ -54,7 +54,9 @@ export interface TableOptions {
 }
 
 /** The parts of a row type that define a table. */
-type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & { readonly keyColumns: readonly string[] };
+export type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & {
+  readonly keyColumns: readonly string[];
+};
 
 export function defineOf(type: DefiningType | TableOptions): Define {
   const indexes = Object.entries(type.indexes ?? {}).map(([name, index]) => {

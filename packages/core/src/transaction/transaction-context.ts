@@ -75,12 +75,6 @@ export interface TransactionContext {
     fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
     options?: WriteOptions,
   ): MaybePromise<void>;
-  /** The rows of any table that has a key, with the columns that it has. */
-  table(
-    key: string,
-    type?: undefined,
-    options?: Pick<MergeOptions, "onConflict">,
-  ): RowTableContext<Row, never, unknown>;
   /**
    * The rows of `key` by the key column of `type`, which `rowType` makes. `onConflict` is not a resolver
    * function.
@@ -90,6 +84,12 @@ export interface TransactionContext {
     type: RowType<R, K, Key, I>,
     options?: Pick<MergeOptions, "onConflict">,
   ): RowTableContext<R, K, Key, I>;
+  /** The rows of any table that has a key, with the columns that it has. */
+  table(
+    key: string,
+    type?: RowType<Row, string, unknown>,
+    options?: Pick<MergeOptions, "onConflict">,
+  ): RowTableContext<Row, never, unknown>;
   /** Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing. */
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,

@@ -2,6 +2,8 @@
  * The parts of the simulator that other packages can use: virtual time, random numbers, network, disk and
  * faults.
  */
+
+export type { StepValues } from "./core/execute.ts";
 export { type Executed, type ExecuteStep, execute as executeOnStore, executeStep } from "./core/execute.ts";
 export {
   Disk,
