@@ -8,7 +8,10 @@ from adbc_driver_flightsql import dbapi
 ROWS = 2_500_000
 columns = {name: np.arange(ROWS) + i for i, name in enumerate(["id", "a", "b", "c", "d"])}
 
-with dbapi.connect("grpc://127.0.0.1:50052", autocommit=True) as node:
+# The driver sends a frame as one message, and by default refuses to send more than 16 MiB.
+OPTIONS = {"adbc.flight.sql.client_option.with_max_msg_size": str(2**28)}
+
+with dbapi.connect("grpc://127.0.0.1:50052", db_kwargs=OPTIONS, autocommit=True) as node:
     frame = pd.DataFrame(columns)
     frame[:10].to_sql("of_pandas", node, index=False)
     frame[: ROWS // 2].to_sql("of_pandas", node, index=False, if_exists="replace")
