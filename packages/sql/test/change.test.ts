@@ -160,6 +160,16 @@ test("a delete from a large table writes only the keys of its rows", async () =>
   ]);
 });
 
+test.each([2, 1500])("rows with a repeated or null id are changed one by one among %i", async (count) => {
+  for (const odd of [0, null]) {
+    const all = Array.from({ length: count }, (_, v) => ({ id: v === 1 ? odd : v, v }));
+    await db.transact((tx) => tx.write("repeated", rows("id: int32, v: int32", ...all)));
+    expect(await run("update repeated set v = -1 where v = 1")).toBe(1);
+    expect(await run("delete from repeated where v = 0")).toBe(1);
+    expect(await run("from repeated where v < 2")).toEqual([{ id: odd, v: -1 }]);
+  }
+});
+
 test.each(["truncate", "truncate table"])("%s removes all rows", async (words) => {
   await db.transact((tx) => tx.write("filled/up", rows("x: int32", { x: 5 }, { x: 6 })));
   expect(await run(`${words} filled.up;`)).toBe(2);

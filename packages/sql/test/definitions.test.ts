@@ -107,6 +107,7 @@ test("id is an ordinary column of a table that CREATE TABLE made without a key",
   await ask("create table log (id int not null, n int)");
   await ask("insert into log values (1, 1), (2, 2)");
   await ask("update log set n = 5 where id = 1");
+  await ask("update log set n = 2 where id = 2");
   await ask("insert into log values (1, 6)");
   expect(await ask("from log")).toBe("1,5; 2,2; 1,6");
 });

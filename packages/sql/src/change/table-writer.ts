@@ -3,8 +3,15 @@
  * of the table does not change the outcome (SQ-5).
  */
 import { concatBatches, isKhonsuError } from "@khonsu/core";
-import { type BatchTable, batchTableOf, type IndexDefinition, keyNameOf } from "@khonsu/core/tables";
-import { concatWidening, type KeyValue, keysIn, narrowed, toRecordBatch } from "@khonsu/core/values";
+import { type BatchTable, batchTableOf, type IndexDefinition, keyNameOf, tableBy } from "@khonsu/core/tables";
+import {
+  concatWidening,
+  fromChunks,
+  type KeyValue,
+  keysIn,
+  narrowed,
+  toRecordBatch,
+} from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { NO_KEY } from "../tables/catalog.ts";
 import type { TableShape } from "../tables/table-shape.ts";
@@ -112,11 +119,10 @@ export class TableWriter {
     const keyColumn = head.keyColumn ?? (schema.metadata.has(NO_KEY) ? undefined : this.#table!.defaultKey);
     if (keyColumn === undefined) return undefined;
     try {
-      const keys = batches.flatMap((batch) => keysIn(batch, keyColumn, this.#key));
-      const distinct = new Set(keys);
-      return distinct.size === keys.length && !distinct.has(null) ? keyColumn : undefined;
+      tableBy(fromChunks([...batches]), keyColumn, this.#key).assertUniqueKeys(this.#key);
+      return batches.some((batch) => batch.getChild(keyColumn)!.nullCount > 0) ? undefined : keyColumn;
     } catch (error) {
-      // There is no such column, or its values cannot be compared.
+      // There is no such column, or its values repeat or cannot be compared.
       if (isKhonsuError(error)) return undefined;
       throw error;
     }
