@@ -93,6 +93,7 @@ const recovery = encodeCoordinatorRequest({
 });
 const login = toBinary(BasicAuthSchema, create(BasicAuthSchema));
 const [schemaMessage] = toFlightData(table, pathOf("written"));
+const sqlAction = (text: string) => ({ type: "khonsu.sql", body: Buffer.from(JSON.stringify({ text })) });
 
 const ROUTES: readonly Route[] = [
   call(khonsu.get, "read", { key: "a" }),
@@ -130,6 +131,8 @@ const ROUTES: readonly Route[] = [
   call(flight.doPut, "write", schemaMessage, GRPC),
   call(flight.doExchange, "read", schemaMessage, { ...GRPC, served: "Unimplemented" }),
   call(flight.doAction, "write", { type: "delete", body: Buffer.from("e") }, { ...GRPC, served: "NotFound" }),
+  call(flight.doAction, "write", sqlAction("create or replace table made (n int)"), GRPC),
+  call(flight.doAction, "read", sqlAction("select 1"), GRPC),
   call(flight.listActions, "read", {}, GRPC),
   ...["/", "/page/main.js", "/status.json", "/cluster.json", "/metrics"].map(page),
   {
