@@ -153,7 +153,9 @@ test("an import that ends in the middle says what is in, and how to continue", a
     OPTIONS,
     quiet,
   );
-  await expect(interrupted).rejects.toThrow(/The first 20 rows are in: the same command continues after them/);
+  await expect(interrupted).rejects.toThrow(
+    /The first 20 rows are in: the same command continues after them/,
+  );
   expect(Object.keys(await stored("p/"))).toHaveLength(2);
 });
 

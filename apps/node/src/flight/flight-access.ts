@@ -10,6 +10,9 @@ import { VERSION } from "../node/version.ts";
 import { sqlAction } from "./sql-action.ts";
 import { StoredFlights } from "./stored-flights.ts";
 
+/** The memory that a node needs for its code and its buffers, without any data. */
+const PROCESS_BYTES = 320 * 2 ** 20;
+
 export interface FlightAccessOptions {
   readonly session: () => ClusterSession;
   readonly access: HttpAccess;
@@ -37,7 +40,7 @@ export function flightAccess(options: FlightAccessOptions): (streams: StreamRout
     });
     return opened;
   };
-  const transactionBytesMax = Math.floor(memoryLimit() / 4);
+  const transactionBytesMax = Math.floor(Math.max(memoryLimit() - PROCESS_BYTES, memoryLimit() / 4) / 4);
   const flight = createFlightServer({
     source: new StoredFlights({ session, transactionBytesMax, actions: [sqlAction(database)] }),
     sql: database,

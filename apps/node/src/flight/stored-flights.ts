@@ -117,7 +117,7 @@ export class StoredFlights implements FlightSource {
 
   #tooLarge(key: string): ClusterError {
     const { transactionBytesMax } = this.#options;
-    const message = `Cannot write ${JSON.stringify(key)}: its rows take more than ${transactionBytesMax} bytes, a quarter of the node's memory; append them in parts`;
+    const message = `Cannot write ${JSON.stringify(key)}: its rows take more than ${transactionBytesMax} bytes, a quarter of the node's memory for data; append them in parts`;
     return new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message);
   }
 }

@@ -56,6 +56,21 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
   };
   const described = (key: string) => transact((tx) => tx.describeTable(key));
 
+  test("put --append may repeat the column of an earlier --upsert, but not a key that cannot be null", async () => {
+    const words = file("words.csv", "id,word\n1,one\n2,two\n");
+    for (const [key, schema] of [
+      ["loose", "word: utf8"],
+      ["strict", "word: utf8 not null"],
+    ] as const) {
+      await must("put", key, words, "--schema", `id: int32, ${schema}`);
+      await must("put", key, words, "--upsert", "--key-column", "word");
+      const { stderr } = await run("put", key, words, "--append");
+      expect(stderr).toMatch(key === "loose" ? /2 rows, committed/ : /KHONSU_KEY_COLUMN_DUPLICATE/);
+      expect((await described(key))?.rowCount).toBe(key === "loose" ? 4 : 2);
+      await must("delete", key);
+    }
+  });
+
   test("put declares a table with a composite key and indexes, which tables and describe show", async () => {
     await must(
       "put",

@@ -1,5 +1,5 @@
 /** Writes the rows of files to one key, in one transaction of any size. */
-import type { CommitTimestamp, TableOptions } from "@khonsu/core";
+import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/core";
 import {
   applyTableChange,
   defineOf,
@@ -138,17 +138,37 @@ async function commit(
     ...(how.ifVersion !== undefined && { ifVersion: how.ifVersion as CommitTimestamp }),
   };
   let committed = 0 as CommitTimestamp;
+  const write = async (tx: TransactionContext) => {
+    const declaration = adds && tableOptions(how, rows.schema);
+    if (declaration !== undefined) await tx.defineTable(key, declaration);
+    rows.writeIn(tx, options);
+    tx.onCommit((timestamp) => {
+      committed = timestamp;
+    });
+  };
   try {
-    await store.transact(async (tx) => {
-      const declaration = adds && tableOptions(how, rows.schema);
-      if (declaration !== undefined) await tx.defineTable(key, declaration);
-      rows.writeIn(tx, options);
-      tx.onCommit((timestamp) => {
-        committed = timestamp;
+    await store.transact(write).catch((error: unknown) => {
+      if (adds !== "append" || codeOf(error) !== "KHONSU_KEY_COLUMN_DUPLICATE") throw error;
+      return store.transact(async (tx) => {
+        if (!(await dropWorkingKey(tx, key))) throw error;
+        await write(tx);
       });
     });
   } finally {
     await rows.drop();
   }
   return { rows: rows.numRows, committed };
+}
+
+/**
+ * The column of an earlier `--upsert` does not restrict `--append`, so the table is written again without it.
+ * A key that cannot be null comes from a row type or a definition, and stays.
+ *
+ * @returns whether the key was dropped
+ */
+async function dropWorkingKey(tx: TransactionContext, key: string): Promise<boolean> {
+  const table = await tx.describeTable(key);
+  if (table?.columns.find(({ name }) => name === table.key[0])?.nullable !== true) return false;
+  tx.write(key, (await tx.read(key))!);
+  return true;
 }
