@@ -19,7 +19,8 @@ export interface CallOptions {
 
 export interface RawCall {
   /** Sends one message and ends the request. */
-  send(message: Uint8Array): void;
+  /** @param announcedBytes the length that the envelope gives, if it is not that of the message */
+  send(message: Uint8Array, announcedBytes?: number): void;
   /** The name of the status, such as "PermissionDenied". "OK" as soon as a message arrives, if `isEager`. */
   outcome(isEager?: boolean): Promise<string>;
   close(): void;
@@ -70,9 +71,10 @@ export function openCall(options: CallOptions): RawCall {
     [request, close] = [stream, () => session.destroy()];
   }
   return {
-    send: (message) => {
-      if (request.writable)
-        request.end(method === "GET" ? undefined : hasEnvelopes ? enveloped(message) : message);
+    send: (message, announcedBytes) => {
+      const body = Buffer.from(hasEnvelopes ? enveloped(message) : message);
+      if (announcedBytes !== undefined) body.writeUInt32BE(announcedBytes, 1);
+      if (request.writable) request.end(method === "GET" ? undefined : body);
     },
     outcome: (isEager = false) => {
       const atEnd = ended.promise.then(() => statusIn(received));

@@ -196,7 +196,7 @@ interface Trial {
   /** Runs after all headers are sent, and before any body is. */
   readonly meanwhile?: () => Promise<unknown>;
   /** Default: sends the route's message. */
-  readonly send?: (call: RawCall, message: Uint8Array) => void;
+  readonly send?: (call: RawCall, message: Uint8Array, path: string) => void;
 }
 
 /** Calls all routes at once, and compares their outcomes. */
@@ -206,11 +206,18 @@ async function tryAll({ expected, headers, meanwhile, node, send }: Trial): Prom
     if (status === undefined) return [];
     return route.protocols.map((protocol) => {
       const call = openCall({ ...route, address: node.address, protocol, headers: headers(protocol) });
-      return { name: `${index} ${route.path} ${protocol}`, status, call, message: route.body(protocol) };
+      return {
+        name: `${index} ${route.path} ${protocol}`,
+        status,
+        call,
+        path: route.path,
+        message: route.body(protocol),
+      };
     });
   });
   await meanwhile?.();
-  for (const { call, message } of calls) send === undefined ? call.send(message) : send(call, message);
+  for (const { call, message, path } of calls)
+    send === undefined ? call.send(message) : send(call, message, path);
   // A session begins with a message, whatever comes afterwards.
   const outcomes = calls.map(
     async ({ call, name, status }) => `${name}: ${await call.outcome(status === "OK")}`,
@@ -308,7 +315,8 @@ test("an oversized request is refused", () => {
           ? "InvalidArgument"
           : "ResourceExhausted"
         : undefined,
-    send: (call) => call.send(large),
+    // A Flight message is a whole batch, and may take up to 1 GiB.
+    send: (call, _, path) => call.send(large, path.includes("FlightService") ? 2 ** 30 + 1 : undefined),
   });
 });
 

@@ -70,7 +70,9 @@ export class ShardLog implements LogApplication {
     return this.#lastPiece;
   }
 
-  /** @internal Undefined unless this replica has applied the entry that last changed the keys of the shard. */
+  /**
+   * @internal Undefined unless this replica has applied the entry that last changed the keys of the shard.
+   */
   get previousEpoch(): PreviousEpoch | undefined {
     return this.#previousEpoch;
   }

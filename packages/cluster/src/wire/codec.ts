@@ -23,6 +23,8 @@ export interface Field<T> {
   readonly isRequired?: boolean;
   /** Whether the field may occur several times. Default: false. */
   readonly isList?: boolean;
+  /** Whether a decoded message lacks the property if the field is absent. Default: false. */
+  readonly isOmitted?: boolean;
   write(writer: WireWriter, value: T): void;
   /**
    * @param before what the field has so far, for lists
@@ -163,6 +165,11 @@ export function writeWithRows<T>(writer: WireWriter, number: number, codec: Code
   const start = writer.begin(number, WITH_ROWS_BYTES);
   codec.write(writer, value);
   writer.end(start, WITH_ROWS_BYTES);
+}
+
+/** For a field that was added later: messages of earlier releases decode to the same objects as before. */
+export function omitted<T>(field: Field<T | undefined>): Field<T | undefined> {
+  return { ...field, isOmitted: true };
 }
 
 /** `field`, or nothing for undefined. */
@@ -348,7 +355,9 @@ export function record<T extends object>(name: string, fields: Fields<T>): Codec
     for (const number of numbers) positions[number] = position;
     if (isRequired === true) mandatory |= 1 << position;
   }
-  const blank = Object.fromEntries(keys.map((key) => [key, fields[key].absent])) as T;
+  const blank = Object.fromEntries(
+    keys.filter((key) => fields[key].isOmitted !== true).map((key) => [key, fields[key].absent]),
+  ) as T;
   return {
     write: (writer, value) => {
       for (let i = 0; i < all.length; i++) all[i]!.write(writer, value[keys[i]!]);

@@ -20,6 +20,7 @@ import {
   type Fields,
   list,
   nested,
+  omitted,
   oneOf,
   optional,
   presentUint,
@@ -119,7 +120,7 @@ const rangeRequest: Codec<RangeRequest> = checked(
     isReverse: bool(2),
     limit: uint32(3),
     bytesMax: uint(4),
-    summariesFrom: optional(presentUint(5)),
+    summariesFrom: omitted(optional(presentUint(5))),
   }),
   (value) => {
     if (value.limit < 1) throw malformed("a range is limited to no keys");
@@ -191,7 +192,7 @@ const changes: Codec<Kind<"changes">> = record("a question for changes", {
   range: nested(2, range),
   edition: optional(uint32(3)),
   toldFrom: optional(presentTimestamp(4)),
-  knowsTables: flag(5),
+  knowsTables: omitted(flag(5)),
 } as Fields<Kind<"changes">>);
 
 const validation: Codec<Validation> = checked(
