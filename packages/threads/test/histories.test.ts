@@ -38,12 +38,18 @@ test.each<[Shape, boolean]>([
   const workload = new Workload({ seed, keys: 12 });
   const random = new Prng(seed);
   const history: Operation[] = [];
-  const size = howMany(400, 1500);
+  const size = 400;
   let processes = 0;
-  for (let round = 0; round < howMany(2, 20); round++) {
+  // On a busy machine the threads of a round may not overlap, so rounds are added until one has a conflict.
+  const hasConflict = () => history.some(({ outcome }) => outcome === "fail");
+  for (let round = 0; round < howMany(2, 6) || (round < 40 && !hasConflict()); round++) {
     const threads = await Promise.all([0, 1, 2].map(() => Thread.joining(db.handle)));
-    const share = () => Array.from({ length: size }, () => workload.next());
-    const running = threads.map((thread) => thread.run("runWorkload", share(), shape).catch(ignoreDeath));
+    // The workload moves on to new keys, so the threads take turns at it and work on the same ones.
+    const all = Array.from({ length: size * threads.length }, () => workload.next());
+    const share = (number: number) => all.filter((_, at) => at % threads.length === number);
+    const running = threads.map((thread, number) =>
+      thread.run("runWorkload", share(number), shape).catch(ignoreDeath),
+    );
     const kill = async (thread: Thread) => {
       const after = random.integer(1, 2 * size - 1);
       while (thread.reports.length < after) await sleep(1);

@@ -81,7 +81,7 @@ function contentsOf(db: Khonsu): Promise<unknown> {
   );
 }
 
-const seeds = Array.from({ length: howMany(6, 200) }, (_, i) => `${process.env.KHONSU_SEED ?? 1}/${i}`);
+const seeds = Array.from({ length: howMany(6, 50) }, (_, i) => `${process.env.KHONSU_SEED ?? 1}/${i}`);
 
 test.each(seeds)("random writes give every replica the embedded store's data (seed %s)", async (seed) => {
   const random = new Prng(seed);

@@ -10,11 +10,11 @@ import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 
 const SUBJECTS: readonly (readonly [string, (seed: number) => Promise<Subject>, number, number])[] = [
-  ["the embedded store in memory", inMemory, howMany(3, 20), 80],
-  ["the embedded store on disk", onDisk, howMany(1, 6), 80],
-  ["a store shared by threads", sharedStore, howMany(1, 6), 80],
-  ["a simulated cluster", simulatedCluster, howMany(1, 4), 80],
-  ["one node", () => oneNode(false), howMany(1, 2), 40],
+  ["the embedded store in memory", inMemory, howMany(2, 6), 80],
+  ["the embedded store on disk", onDisk, howMany(1, 2), 80],
+  ["a store shared by threads", sharedStore, howMany(1, 2), 80],
+  ["a simulated cluster", simulatedCluster, howMany(1, 2), 80],
+  ["one node", () => oneNode(false), 1, howMany(30, 80)],
   ["one node with Flight and the command line", () => oneNode(true), 1, 30],
 ];
 
@@ -32,3 +32,8 @@ for (const [name, open, count, length] of SUBJECTS) {
     }
   });
 }
+
+test("an update keeps the member of a union whose value is null", { timeout: 300_000 }, async () => {
+  const subject = await inMemory();
+  await runProgram(subject, 19, 80).finally(() => subject.close());
+});

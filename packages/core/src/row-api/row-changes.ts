@@ -1,5 +1,5 @@
 /** Turns the arguments of `upsert`, `update` and `delete` into writes of rows, for every kind of store. */
-import type { RecordBatch } from "apache-arrow";
+import { DataType, type RecordBatch } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { gatherColumns } from "../arrow/gather.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
@@ -118,7 +118,8 @@ export function updateOf<R extends object>(
   const { schema, format } = type;
   const sources = schema.fields.map((field, i) => {
     const at = binding.format.names.indexOf(field.name);
-    const isWritten = at < 0 || Object.hasOwn(assigned, field.name) || row[field.name] === null;
+    const isPlainNull = row[field.name] === null && !DataType.isUnion(field.type);
+    const isWritten = at < 0 || Object.hasOwn(assigned, field.name) || isPlainNull;
     if (isWritten) return [format.columns[i]!.write([row[field.name]])];
     return [conformColumn(field, binding.schema.fields[at]!, exact.data.children[at]!, table)];
   });

@@ -48,7 +48,8 @@ export function nestedCodec(field: Field, codecOf: CodecOf): ColumnCodec {
     keep: (value) => read(write([value]), 0),
     write,
     read,
-    isExact: (value) => value === null || layout.isExact(value),
+    // A null in a union belongs to one of its members.
+    isExact: (value) => (value === null ? !DataType.isUnion(field.type) : layout.isExact(value)),
   };
 }
 
