@@ -141,11 +141,14 @@ export class ModelTransaction {
     const expected = former?.expected;
     if (former?.kind === "put" || former?.kind === "delete") {
       const merged = merge(former.apply(undefined));
-      const { baseline } = former;
+      const baseline = isUpsert && former.baseline === Infinity ? this.#baseline(key) : former.baseline;
       this.#set(key, { kind: "put", apply: () => merged, expected, baseline, isReadBack: false });
     } else {
       const apply = (base: Rows) => merge(former === undefined ? base : former.apply(base));
-      this.#set(key, { kind: "merge", apply, expected, baseline: undefined, isReadBack: false });
+      // RW-11: an upsert is based on the reads before it, as a put is. An append replaces nothing.
+      const isNewlyRead = isUpsert && (former?.baseline ?? Infinity) === Infinity;
+      const baseline = isNewlyRead ? this.#baseline(key) : former?.baseline;
+      this.#set(key, { kind: "merge", apply, expected, baseline, isReadBack: false });
     }
   }
 
