@@ -23,11 +23,13 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   // The shard switches its feature version while etcd has room.
   await node.transact((tx) => tx.describeTable("a"));
   const key = btoa("filler");
-  const value = Buffer.alloc(MIB / 2).toString("base64");
-  const fill = () => etcd.ask("/v3/kv/put", { key, value });
+  const fill = (bytes = MIB / 2) =>
+    etcd.ask("/v3/kv/put", { key, value: Buffer.alloc(bytes).toString("base64") });
+  const usedBytes = async () => Number((await etcd.ask("/v3/maintenance/status", {})).dbSize);
 
   expect(node.status().warnings).toEqual([]);
-  for (let i = 0; i < 23; i++) await fill();
+  // etcd copies its pages when it writes, so large values would grow the file in unpredictable steps.
+  while ((await usedBytes()) < 13 * MIB) await fill(MIB / 32);
   await expect
     .poll(() => node.status().warnings, PATIENCE)
     .toEqual([expect.stringContaining("quota of 16 MiB")]);
