@@ -31,12 +31,12 @@ export class Cells {
   bytes: Buffer = Buffer.alloc(0);
   rows = 0;
   /** The index of each row's first cell, and one more entry for the end of the last row. */
-  first = new Int32Array(1024);
+  first: Int32Array = new Int32Array(1024);
   /** The position at which each row begins. */
-  rowStart = new Int32Array(1024);
-  start = new Int32Array(4096);
-  end = new Int32Array(4096);
-  kind = new Uint8Array(4096);
+  rowStart: Int32Array = new Int32Array(1024);
+  start: Int32Array = new Int32Array(4096);
+  end: Int32Array = new Int32Array(4096);
+  kind: Uint8Array = new Uint8Array(4096);
   /** The line number at which the block begins, counted from 1. */
   line = 1;
   /** The last row whose line was requested. */
