@@ -58,13 +58,13 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const rowApiMutants: MutantSuite = {
-  packages: ["core", "cluster"],
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: {
     kind: "command",
     command: [
       "sh",
       "-c",
-      "node_modules/.bin/vitest run --root packages/testkit --bail=1 src/transaction-suite",
+      "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default src/transaction-suite",
     ],
     minutesMax: 5,
   },

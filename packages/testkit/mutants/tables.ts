@@ -107,14 +107,14 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const tablesMutants: MutantSuite = {
-  packages: ["core", "cluster"],
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: {
     kind: "command",
     command: [
       "sh",
       "-c",
-      "node_modules/.bin/vitest run --root packages/core --bail=1 declared-tables && " +
-        "node_modules/.bin/vitest run --root packages/testkit --bail=1 src/transaction-suite declared-tables",
+      "node_modules/.bin/vitest run --root packages/core --bail=1 --reporter=default declared-tables && " +
+        "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default src/transaction-suite declared-tables",
     ],
     minutesMax: 5,
   },
