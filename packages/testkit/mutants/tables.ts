@@ -114,6 +114,7 @@ export const tablesMutants: MutantSuite = {
       "sh",
       "-c",
       "node_modules/.bin/vitest run --root packages/core --bail=1 --reporter=default declared-tables && " +
+        "node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default unique-locks && " +
         "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default src/transaction-suite declared-tables",
     ],
     minutesMax: 5,
