@@ -76,6 +76,19 @@ describe("beside a prepared transaction", () => {
     expect(log.commit(duplicate, { writes })).toBe("KHONSU_CONSTRAINT_VIOLATED");
   });
 
+  test("the unique values that it adds and removes are locked, and no others", () => {
+    const log = tickets();
+    const { id } = log.prepare(change(rows({ id: [1], seat: [11], price: [5] })));
+    const take = (seat: number) => log.commit(change(rows({ id: [seat], seat: [seat], price: [5] })));
+    expect([take(11), take(10), take(12), log.decide(id)]).toEqual([
+      "busy",
+      "busy",
+      "committed",
+      "committed",
+    ]);
+    expect([take(11), take(10)]).toEqual(["KHONSU_CONSTRAINT_VIOLATED", "committed"]);
+  });
+
   test("a partial upsert of a row that it adds is busy", () => {
     const log = tickets();
     const { id } = log.prepare(change(rows({ id: [3], seat: [30], price: [5] })));
