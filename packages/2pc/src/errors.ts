@@ -1,13 +1,14 @@
 /**
- * The error for a broken invariant of `docs/spec/2pc.md`. The cause is a fault in this package, or a caller
- * that breaks its duties, such as a log that has lost records or a decision that was not read from home. The
- * caller must stop the participant, because a stopped participant is better than half a transaction.
+ * The error for a broken invariant of `docs/internals/spec/2pc.md`. The cause is a fault in this package, or
+ * a caller that breaks its duties, such as a log that has lost records or a decision that was not read from
+ * home. The caller must stop the participant, because a stopped participant is better than half a
+ * transaction.
  */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
   readonly code = "KHONSU_INVARIANT_VIOLATED";
   readonly retryable = false;
-  /** The invariant's id in `docs/spec/2pc.md`, such as "TP-1". */
+  /** The invariant's id in `docs/internals/spec/2pc.md`, such as "TP-1". */
   readonly invariant: string;
 
   constructor(invariant: string, message: string) {

@@ -46,8 +46,8 @@ export type ClusterErrorCode =
   /** Timestamps have reached their largest value. */
   | "KHONSU_TIMESTAMP_LIMIT"
   /**
-   * An invariant of docs/spec/transactions.md does not hold. The replica has to stop, so that replicas do not
-   * diverge.
+   * An invariant of docs/internals/spec/transactions.md does not hold. The replica has to stop, so that
+   * replicas do not diverge.
    */
   | "KHONSU_INVARIANT_VIOLATED"
   /** The bytes are no entry of a shard's log. Nothing was applied. */

@@ -1,8 +1,8 @@
 /**
  * Runs many small random histories on a model of the cluster, and checks the rules of
- * docs/spec/transactions.md by brute force. The model uses the real state machine of a shard, with an ideal
- * log. Its replicas lag, its messages are late, lost or repeated, its coordinators crash or run twice, and
- * its clocks are wrong.
+ * docs/internals/spec/transactions.md by brute force. The model uses the real state machine of a shard, with
+ * an ideal log. Its replicas lag, its messages are late, lost or repeated, its coordinators crash or run
+ * twice, and its clocks are wrong.
  */
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";

@@ -1,6 +1,6 @@
 /**
- * Compares the rules of docs/spec/transactions.md with the code. Each rule must have a row in the table of
- * its enforcement. The files, scenarios and mutants in the row must exist and name the rule.
+ * Compares the rules of docs/internals/spec/transactions.md with the code. Each rule must have a row in the
+ * table of its enforcement. The files, scenarios and mutants in the row must exist and name the rule.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -8,9 +8,10 @@ import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/cluster/`;
-const [rules = "", enforcement = ""] = readFileSync(`${ROOT}docs/spec/transactions.md`, "utf8").split(
-  "## Where each is enforced",
-);
+const [rules = "", enforcement = ""] = readFileSync(
+  `${ROOT}docs/internals/spec/transactions.md`,
+  "utf8",
+).split("## Where each is enforced");
 const MUTANTS = readFileSync(`${ROOT}packages/testkit/mutants/shard.ts`, "utf8");
 
 const idsIn = (text: string): Set<string> => new Set(text.match(/\bTX-\d+\b/g) ?? []);

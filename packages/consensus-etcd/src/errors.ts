@@ -35,7 +35,8 @@ export type EtcdErrorCode =
   /** etcd has another history than this replica has applied: it was restored from a backup, or replaced. */
   | "KHONSU_LOG_DIVERGED"
   /**
-   * An invariant of docs/spec/etcd-log.md does not hold. The replica stops, so that replicas do not diverge.
+   * An invariant of docs/internals/spec/etcd-log.md does not hold. The replica stops, so that replicas do not
+   * diverge.
    */
   | "KHONSU_INVARIANT_VIOLATED";
 

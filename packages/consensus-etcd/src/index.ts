@@ -1,8 +1,8 @@
 /**
  * `@khonsu/consensus-etcd`: the replicated logs of a cluster in etcd.
  *
- * `EtcdLogs` opens the log of each group, over an `EtcdClient`. `docs/spec/etcd-log.md` numbers the rules
- * that the logs keep.
+ * `EtcdLogs` opens the log of each group, over an `EtcdClient`. `docs/internals/spec/etcd-log.md` numbers the
+ * rules that the logs keep.
  */
 export type { EtcdTls } from "./client/endpoint.ts";
 export type { Change, Compare, Etcd, EtcdSpace, Operation, Range, Txn, WatchedRange } from "./client/etcd.ts";

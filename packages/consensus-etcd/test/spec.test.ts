@@ -1,11 +1,14 @@
-/** Checks the table at the end of `docs/spec/etcd-log.md`: the code and tests in each row name its rule. */
+/**
+ * Checks the table at the end of `docs/internals/spec/etcd-log.md`: the code and tests in each row name its
+ * rule.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/consensus-etcd/`;
-const SPEC = readFileSync(`${ROOT}docs/spec/etcd-log.md`, "utf8");
+const SPEC = readFileSync(`${ROOT}docs/internals/spec/etcd-log.md`, "utf8");
 const [before = "", enforcement = ""] = SPEC.split("## Where each is enforced");
 const ids = [...before.matchAll(/^\| (ET-\d+) /gm)].map((match) => match[1]!);
 const rows = [...enforcement.matchAll(/^\| (ET-\d+) +\| (.*?) +\| (.*?) +\|$/gm)].map(

@@ -1,7 +1,7 @@
 /**
  * Checks random schedules of transactions on the rows of a table. A brute-force search finds a serial order
  * for those that committed. Under repeatable read a transaction must be refused exactly if somebody has
- * changed one of its rows since it began. The rules are RW-1 to RW-11 in docs/spec/isolation.md.
+ * changed one of its rows since it began. The rules are RW-1 to RW-11 in docs/internals/spec/isolation.md.
  */
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";

@@ -3,8 +3,8 @@
  * the next one after it.
  *
  * A ring is immutable, and a change of members makes another ring. Equal nodes and options give equal rings,
- * in any order of the nodes (HR-1 in docs/spec/hash-ring.md). `test/linear-ring.ts` is a slow, obvious
- * version of the same.
+ * in any order of the nodes (HR-1 in docs/internals/spec/hash-ring.md). `test/linear-ring.ts` is a slow,
+ * obvious version of the same.
  */
 import { TOKEN_COUNT, type Token } from "./hash.ts";
 import { type Member, membersOf, type NodeId, type RingNode } from "./ring-node.ts";

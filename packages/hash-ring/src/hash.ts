@@ -3,8 +3,8 @@
  * hashes are independent, even if their bytes are equal.
  *
  * Invariant HR-1: the result depends only on the bytes and the seed. Tests with golden vectors check that it
- * stays the same in all versions and on all platforms. `docs/adr/0008-hash-function-for-tokens.md` gives the
- * reasons for this function.
+ * stays the same in all versions and on all platforms. `docs/internals/adr/0008-hash-function-for-tokens.md`
+ * gives the reasons for this function.
  */
 import { xxHash32 } from "js-xxhash";
 

@@ -63,8 +63,8 @@ export type PaxosErrorCode =
   /** Two replicas decided different histories. */
   | "KHONSU_LOG_DIVERGED"
   /**
-   * An invariant of `docs/spec/paxos.md` does not hold. The cause is a fault in Khonsu or a driver that
-   * breaks its duties.
+   * An invariant of `docs/internals/spec/paxos.md` does not hold. The cause is a fault in Khonsu or a driver
+   * that breaks its duties.
    */
   | "KHONSU_INVARIANT_VIOLATED"
   /** The replica was removed from its group. Only the driver reports this code. */

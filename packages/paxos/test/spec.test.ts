@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/paxos/`;
-const SPEC = readFileSync(`${ROOT}docs/spec/paxos.md`, "utf8");
+const SPEC = readFileSync(`${ROOT}docs/internals/spec/paxos.md`, "utf8");
 const [invariants = "", enforcement = ""] = SPEC.split("## Where each is enforced");
 
 const idsIn = (text: string): Set<string> => new Set(text.match(/PX-\d+/g));

@@ -1,7 +1,7 @@
 /**
  * The `Storage` of a store on LevelDB or IndexedDB. Each group of commits is one synced write batch. So after
- * a crash the database contains a prefix of all groups (SF-6). `docs/spec/storage-format.md` describes the
- * records, and the invariants whose numbers begin with SF.
+ * a crash the database contains a prefix of all groups (SF-6). `docs/internals/spec/storage-format.md`
+ * describes the records, and the invariants whose numbers begin with SF.
  */
 import type { CommitTimestamp, LoadOptions, RowsCommitRecord, Storage, StoredEntry } from "@khonsu/core";
 import { isKhonsuError, KhonsuError } from "@khonsu/core";

@@ -1,6 +1,7 @@
 /**
  * The values of records. Each begins with its checksum. Numbers are little-endian, as in Arrow.
- * `docs/spec/storage-format.md` shows the layouts. The checksum is checked before any field is read (SF-2).
+ * `docs/internals/spec/storage-format.md` shows the layouts. The checksum is checked before any field is read
+ * (SF-2).
  */
 import { Buffer } from "./buffer.ts";
 import { checksumOf } from "./checksum.ts";

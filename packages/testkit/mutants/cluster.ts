@@ -1,4 +1,4 @@
-// Mutants that drop the rules of docs/spec/transactions.md one at a time from the product's code.
+// Mutants that drop the rules of docs/internals/spec/transactions.md one at a time from the product's code.
 // `pnpm mutants cluster` shows which of them the simulation of a whole cluster notices.
 //
 // The model of `pnpm mutants shard` runs many more and much smaller histories, and notices every mutant.

@@ -1,4 +1,4 @@
-// Mutants that drop the rules of docs/spec/replica-comparison.md one at a time.
+// Mutants that drop the rules of docs/internals/spec/replica-comparison.md one at a time.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

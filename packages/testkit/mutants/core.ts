@@ -382,7 +382,7 @@ const waitingMutants: readonly Mutant[] = [
   },
 ];
 
-/** The rules of docs/spec/isolation.md for single rows of a table, each left out. */
+/** The rules of docs/internals/spec/isolation.md for single rows of a table, each left out. */
 const rowsMutants: readonly Mutant[] = [
   {
     name: "rw-16-undo-not-read",

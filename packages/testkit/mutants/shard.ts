@@ -1,5 +1,5 @@
-// Mutants that drop the rules of docs/spec/transactions.md one at a time from the shard, from the outcome
-// table, or from the clients of the model. `pnpm mutants shard` shows that the randomised model of
+// Mutants that drop the rules of docs/internals/spec/transactions.md one at a time from the shard, from the
+// outcome table, or from the clients of the model. `pnpm mutants shard` shows that the randomised model of
 // packages/cluster notices each one.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";

@@ -1,4 +1,4 @@
-// Bugs in the rules of declared tables (docs/spec/tables.md).
+// Bugs in the rules of declared tables (docs/internals/spec/tables.md).
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

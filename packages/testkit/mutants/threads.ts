@@ -1,4 +1,5 @@
-// Bugs in the store that threads share. Each is named after the invariant of docs/spec/threads.md it breaks.
+// Bugs in the store that threads share. Each is named after the invariant of docs/internals/spec/threads.md
+// it breaks.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

@@ -1,5 +1,6 @@
 // Mutants that bring back faults which only real values show (TX-38, TX-40 to TX-42 of
-// docs/spec/transactions.md). `pnpm mutants values` shows that the simulation of a cluster notices each one.
+// docs/internals/spec/transactions.md). `pnpm mutants values` shows that the simulation of a cluster notices
+// each one.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

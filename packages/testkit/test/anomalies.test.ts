@@ -1,5 +1,5 @@
 // Tests every anomaly with a history that has it, and with a similar one that does not. The ids are those of
-// docs/spec/anomalies.md.
+// docs/internals/spec/anomalies.md.
 import { describe, expect, it } from "vitest";
 import { type AnomalyKind, checkTransactions, type Model } from "../src/checkers/index.ts";
 import type { MicroOp, Operation, Outcome } from "../src/history/operation.ts";

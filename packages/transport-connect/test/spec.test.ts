@@ -1,11 +1,14 @@
-/** Checks the table at the end of `docs/spec/wire.md`: the code and tests in each row must name its rule. */
+/**
+ * Checks the table at the end of `docs/internals/spec/wire.md`: the code and tests in each row must name its
+ * rule.
+ */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/transport-connect/`;
-const SPEC = readFileSync(`${ROOT}docs/spec/wire.md`, "utf8");
+const SPEC = readFileSync(`${ROOT}docs/internals/spec/wire.md`, "utf8");
 const [before = "", enforcement = ""] = SPEC.split("## Where each is enforced");
 const ids = [...before.matchAll(/^\| (WIRE-\d+) /gm)].map((match) => match[1]!);
 const rows = [...enforcement.matchAll(/^\| (WIRE-\d+) +\| (.*?) +\| (.*?) +\|$/gm)].map(

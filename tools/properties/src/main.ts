@@ -1,7 +1,7 @@
 /**
  * `pnpm properties [package…] [--seed N] [--minutes M] [--times N]` runs the property tests with new seeds.
  * The seeds are derived from the commit, or from the given seed. Each round has its own seed, and a test that
- * fails says how to run it again. See docs/testing.md.
+ * fails says how to run it again. See docs/internals/testing.md.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { join, relative } from "node:path";

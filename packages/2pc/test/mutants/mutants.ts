@@ -1,7 +1,7 @@
 /**
- * Mutants: deliberate faults, as edits of the source. Each one removes one rule of `docs/spec/2pc.md`, and
- * the exploration has to detect it. The text `find` must occur exactly once in `file`. `mutants.test.ts` runs
- * them.
+ * Mutants: deliberate faults, as edits of the source. Each one removes one rule of
+ * `docs/internals/spec/2pc.md`, and the exploration has to detect it. The text `find` must occur exactly once
+ * in `file`. `mutants.test.ts` runs them.
  */
 export interface Mutant {
   readonly rule: string;

@@ -1,6 +1,6 @@
 /**
  * The framing of a backup. Bytes that are missing, changed, repeated or out of order are detected before
- * their content is used (BK-2, docs/spec/backup-format.md).
+ * their content is used (BK-2, docs/internals/spec/backup-format.md).
  *
  *     "KHONSUBK" | format, 4 bytes | frames
  *

@@ -1,4 +1,6 @@
-/** Compares the contents of a shard's replicas in the background (docs/spec/replica-comparison.md). */
+/**
+ * Compares the contents of a shard's replicas in the background (docs/internals/spec/replica-comparison.md).
+ */
 export {
   type ComparisonReport,
   ReplicaComparison,

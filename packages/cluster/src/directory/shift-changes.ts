@@ -1,7 +1,8 @@
 /**
  * Changes the directory when keys shift from one shard to another: the beginning, the cancellation and the
  * end of a shift, and the removal of a shard that is left without keys. One shift is in progress at a time.
- * Its steps are in the logs of the two shards, and the map of keys here follows them (docs/spec/shifts.md).
+ * Its steps are in the logs of the two shards, and the map of keys here follows them
+ * (docs/internals/spec/key-migration.md).
  */
 import { KeyMap } from "../placement/key-map.ts";
 import type { Shift, Span } from "../ports/key-layout.ts";

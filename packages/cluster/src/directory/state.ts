@@ -1,6 +1,7 @@
 /**
  * The state of the directory: the members of a cluster, and the replicas of each group. States are immutable,
- * and a change makes a new one with the next version. docs/spec/placement.md lists the rules (PL-3 to PL-7).
+ * and a change makes a new one with the next version. docs/internals/spec/placement.md lists the rules (PL-3
+ * to PL-7).
  *
  * One counter gives each member and each replica its incarnation. A replica with a lower incarnation than its
  * member was on a disk that was emptied since. It is lost and does not count.

@@ -1,6 +1,6 @@
 /**
  * Which shard owns which keys. At the foundation each shard gets an equal span of the hashes of keys. Shifts
- * then move spans from one shard to another (docs/spec/shifts.md).
+ * then move spans from one shard to another (docs/internals/spec/key-migration.md).
  */
 
 /** Hashes from `from` up to, but not including, `to`. The last span ends at 2^32. */

@@ -93,7 +93,7 @@ export type ShardRequest =
       /** Whether the shard only reports its version, and does not try to raise it. */
       readonly isPassive?: boolean | undefined;
     }
-  /** A step of an upload, which only the leader takes (docs/spec/uploads.md). */
+  /** A step of an upload, which only the leader takes (docs/internals/spec/uploads.md). */
   | {
       readonly kind: "upload";
       readonly upload: number;

@@ -1,7 +1,7 @@
 /**
  * A replica of a shard. It proposes commits to the log, and answers reads as soon as its applied state allows
- * it. If a prepared transaction blocks a read, the replica finds out its outcome (docs/spec/transactions.md,
- * "Reading at T", "Deciding and recovering").
+ * it. If a prepared transaction blocks a read, the replica finds out its outcome
+ * (docs/internals/spec/transactions.md, "Reading at T", "Deciding and recovering").
  */
 
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";

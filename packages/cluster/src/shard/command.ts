@@ -51,7 +51,7 @@ export interface ReceivedVersion {
 
 /**
  * The steps of a shift of keys from one shard, the source shard, to another, the target shard
- * (docs/spec/shifts.md).
+ * (docs/internals/spec/key-migration.md).
  */
 export type ShiftCommand =
   /** To the source shard: no new transaction may touch the keys. They are given once no prepared one does. */

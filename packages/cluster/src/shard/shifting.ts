@@ -1,6 +1,6 @@
 /**
  * The part of a shard's state that says which keys it owns, and how far a shift of keys from or to it has
- * come (docs/spec/shifts.md). Like all of the state, it follows from the log alone.
+ * come (docs/internals/spec/key-migration.md). Like all of the state, it follows from the log alone.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";

@@ -1,8 +1,8 @@
 /**
  * The state machine of a shard: its versions, clock, prepared transactions and outcomes, all computed from
  * the log. Replicas that have applied the same entries have the same state and have given the same answers. A
- * new leader therefore has nothing to rebuild, and an old one can do no harm. docs/spec/transactions.md
- * numbers the rules.
+ * new leader therefore has nothing to rebuild, and an old one can do no harm.
+ * docs/internals/spec/transactions.md numbers the rules.
  */
 import {
   type Change,

@@ -1,7 +1,7 @@
 /**
  * The part of a transaction that a shard certifies. It is complete, so that certification and recovery need
- * only the log (docs/spec/transactions.md, TX-2). Values are Arrow IPC bytes, which are decoded only to merge
- * rows.
+ * only the log (docs/internals/spec/transactions.md, TX-2). Values are Arrow IPC bytes, which are decoded
+ * only to merge rows.
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -144,7 +144,7 @@ export function versionOf({ knowsTables, rows, writes }: ShardTransaction): numb
     : MERGE_VERSION;
 }
 
-/** Names the pieces that carry payloads of a transaction (docs/spec/uploads.md). */
+/** Names the pieces that carry payloads of a transaction (docs/internals/spec/uploads.md). */
 export interface UploadReference {
   readonly id: number;
   readonly pieces: number;

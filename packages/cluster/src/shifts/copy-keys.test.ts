@@ -1,7 +1,7 @@
 /**
  * Tests that keys move between shards while transactions, scans and watches continue: nothing is lost,
- * doubled or torn (docs/spec/shifts.md). One node has all shards, time is virtual, and each seed gives
- * another run.
+ * doubled or torn (docs/internals/spec/key-migration.md). One node has all shards, time is virtual, and each
+ * seed gives another run.
  */
 
 import type { KeyRange } from "@khonsu/core/isolation";

@@ -1,6 +1,6 @@
 /**
  * Shifts: keys that move from one shard, the source shard, to another, the target shard, while both serve
- * (docs/spec/shifts.md).
+ * (docs/internals/spec/key-migration.md).
  *
  * `copy-keys.ts` takes the steps of a shift at the leader of the source shard. `pieces.ts` makes the versions
  * that it sends. `digest.ts` and `taken-digest.ts` compare what both shards have afterwards. The state

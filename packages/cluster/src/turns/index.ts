@@ -4,7 +4,7 @@
  * The leader of shard 0 gives the turns (`turns.ts`), a transaction asks for one before it runs again
  * (`turn-taking.ts`), and the sessions of a client see each other's turns (`turn-board.ts`). Turns only save
  * retries. Certification alone decides whether a transaction commits
- * (docs/adr/0019-turns-at-contended-keys.md).
+ * (docs/internals/adr/0019-turns-at-contended-keys.md).
  */
 export { TurnBoard } from "./turn-board.ts";
 export { TURN_KEYS_MAX, type TurnCounters, type TurnRequest, Turns } from "./turns.ts";

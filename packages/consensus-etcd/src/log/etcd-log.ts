@@ -1,6 +1,6 @@
 /**
- * The replicated log of one group in etcd, as a replica of the group sees it. docs/spec/etcd-log.md numbers
- * the rules.
+ * The replicated log of one group in etcd, as a replica of the group sees it. docs/internals/spec/etcd-log.md
+ * numbers the rules.
  *
  * `Appender` sends what is proposed. `Replay` applies what is in the log, in order, through `Applier`.
  * `Checkpointing` keeps the log short. `Leadership` and `Membership` are records beside the log.

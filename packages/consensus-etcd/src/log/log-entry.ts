@@ -1,7 +1,7 @@
 /**
  * An entry of a group's log in etcd: the commands of one writer, in order. An entry that is too large for a
  * request of etcd cannot be written, so a large command is cut, and its pieces lie in consecutive entries of
- * its writer. `docs/spec/etcd-log.md` describes the bytes.
+ * its writer. `docs/internals/spec/etcd-log.md` describes the bytes.
  */
 import {
   bool,

@@ -1,7 +1,7 @@
 /**
  * The names of a table's rows. A name is certified like a key: it is a key that is always absent, and only
  * the times of its writes count. So transactions that change different rows of a table do not conflict
- * (RW-1 to RW-11 in docs/spec/isolation.md).
+ * (RW-1 to RW-11 in docs/internals/spec/isolation.md).
  *
  * Names have a lone surrogate in them, which no key has. In the order of keys the names of a table follow it
  * directly.

@@ -3,7 +3,7 @@
  * and then installs its writes as new versions. Both happen in one synchronous step, so commits never
  * interleave.
  *
- * Invariants, numbered as in docs/spec/isolation.md:
+ * Invariants, numbered as in docs/internals/spec/isolation.md:
  * - IS-1: the timestamps of a key's versions rise.
  * - IS-2: a snapshot never changes.
  * - IS-3: a transaction that is refused changes nothing.

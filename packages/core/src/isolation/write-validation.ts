@@ -2,7 +2,7 @@
  * Validates the writes of a transaction at its commit, and computes the new values. If another transaction
  * has committed a key first, the write conflicts, and is resolved or refused (IS-4). A serializable
  * transaction with a resolved conflict must find all its reads current (IS-5). Validation changes only the
- * entries of the write set (IS-3). The invariants are in docs/spec/isolation.md.
+ * entries of the write set (IS-3). The invariants are in docs/internals/spec/isolation.md.
  */
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "./active-transaction.ts";

@@ -1,7 +1,7 @@
 /**
- * Live queries (LQ-1 to LQ-5 in docs/spec/live-queries.md). A run is a read-only call of `transact` that
- * watches its reads before it commits, as `retry` does before it rolls back. The next run starts once these
- * reads have changed and the consumer has asked for a result. Each kind of store implements `LiveHost`.
+ * Live queries (LQ-1 to LQ-5 in docs/internals/spec/live-queries.md). A run is a read-only call of `transact`
+ * that watches its reads before it commits, as `retry` does before it rolls back. The next run starts once
+ * these reads have changed and the consumer has asked for a result. Each kind of store implements `LiveHost`.
  */
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import type { TransactOptions } from "../store/options.ts";

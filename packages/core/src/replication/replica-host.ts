@@ -1,7 +1,7 @@
 /**
  * An embedded store as one of several replicas. A subclass owns the log: it certifies a transaction here,
- * appends its effects, and replays the effects of all replicas in log order. docs/spec/threads.md has the
- * invariants.
+ * appends its effects, and replays the effects of all replicas in log order. docs/internals/spec/threads.md
+ * has the invariants.
  */
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";

@@ -1,7 +1,7 @@
 /**
  * Looks up the names of the rows that a transaction has read and written, when it commits or begins to wait.
- * Most transactions never need it, since nobody else is open (RW-10 in docs/spec/isolation.md). The rules
- * that are named here stand there too.
+ * Most transactions never need it, since nobody else is open (RW-10 in docs/internals/spec/isolation.md). The
+ * rules that are named here stand there too.
  */
 
 import { appended, NONE } from "../isolation/growing-list.ts";

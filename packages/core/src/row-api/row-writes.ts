@@ -1,6 +1,7 @@
 /**
  * Puts changes of single rows into the write set of a transaction. The table itself is written only if rows
- * have no names: if the value is not yet a table by this key column (RW-9 in docs/spec/isolation.md).
+ * have no names: if the value is not yet a table by this key column (RW-9 in
+ * docs/internals/spec/isolation.md).
  */
 
 import type { Schema } from "apache-arrow";

@@ -1,6 +1,6 @@
 /**
  * The rows of one table that a transaction changes. They are merged into the table at the commit. Each row
- * keeps its conflict policy, and conflicts by itself (RW-3 in docs/spec/isolation.md).
+ * keeps its conflict policy, and conflicts by itself (RW-3 in docs/internals/spec/isolation.md).
  */
 
 import type { Schema } from "apache-arrow";

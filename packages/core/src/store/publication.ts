@@ -1,6 +1,6 @@
 /**
  * Publishes the commits of a store: writes them to the storage, if there is one, and shows them to watches
- * once they are durable. Both happen in commit order (IS-12 in docs/spec/isolation.md).
+ * once they are durable. Both happen in commit order (IS-12 in docs/internals/spec/isolation.md).
  */
 
 import type { KhonsuError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /**
- * Isolates parquet-wasm, which encodes and decodes the pages (docs/adr/0023-file-libraries.md). A panic of
- * its Rust code is a WebAssembly trap. Its asynchronous functions throw that outside of any promise, which
- * ends the process, so only the synchronous ones are used. An instance that has trapped is replaced.
+ * Isolates parquet-wasm, which encodes and decodes the pages (docs/internals/adr/0023-file-libraries.md). A
+ * panic of its Rust code is a WebAssembly trap. Its asynchronous functions throw that outside of any promise,
+ * which ends the process, so only the synchronous ones are used. An instance that has trapped is replaced.
  */
 import { createRequire } from "node:module";
 

@@ -1,7 +1,7 @@
 /**
  * The consensus logs of a node. The logs of all its groups are in one LevelDB, so that one synced write
- * serves several groups. `docs/spec/acceptor-log-format.md` describes the layout, and the invariants whose
- * numbers begin with AL.
+ * serves several groups. `docs/internals/spec/acceptor-log-format.md` describes the layout, and the
+ * invariants whose numbers begin with AL.
  */
 
 import type { AcceptorStorage } from "@khonsu/paxos";

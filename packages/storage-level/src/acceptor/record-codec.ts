@@ -1,8 +1,8 @@
 /**
  * Encodes the records of one write as a header and the bytes of all commands. The header has everything but
  * the commands: kinds, ballots, slots, and the checksum and length of each entry. Votes and decided slots are
- * frequent, and are numbers of fixed sizes. Other records are JSON. `docs/spec/acceptor-log-format.md` shows
- * the layouts.
+ * frequent, and are numbers of fixed sizes. Other records are JSON.
+ * `docs/internals/spec/acceptor-log-format.md` shows the layouts.
  */
 import type { Configuration, DurableRecord, Entry, Slot } from "@khonsu/paxos";
 import type { Scalar } from "./base.ts";

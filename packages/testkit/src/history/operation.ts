@@ -1,7 +1,7 @@
 // The types of a history: operations as the client saw them, from invocation to completion.
 //
 // An operation is one transaction. A single read, write or compare-and-set is a transaction with one
-// micro-operation. docs/spec/history-format.md describes the written form (HF-1 to HF-9).
+// micro-operation. docs/internals/spec/history-format.md describes the written form (HF-1 to HF-9).
 
 /** A key of the store under test. Numbers and strings are different keys, so `1` is not `"1"`. */
 export type Key = string | number;

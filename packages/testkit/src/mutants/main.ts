@@ -1,5 +1,5 @@
 // The command line of the mutant runner: `pnpm mutants <suite> [--only NAME…] [--markdown | --json]`. See
-// docs/mutants.md.
+// docs/internals/mutants.md.
 
 import { join } from "node:path";
 import process from "node:process";

@@ -1,5 +1,5 @@
 // The command line of the simulator: `pnpm sim [target] [--seeds N] [--seed S] [--minutes M] [--json]`. See
-// docs/testing.md.
+// docs/internals/testing.md.
 
 import { execFileSync } from "node:child_process";
 import process from "node:process";

@@ -2,7 +2,8 @@
 // results.
 //
 // - WL-1 Equal options give equal transactions.
-// - WL-2 Each value is written once, so that a read shows which write it saw (docs/spec/history-format.md,
+// - WL-2 Each value is written once, so that a read shows which write it saw
+// (docs/internals/spec/history-format.md,
 //   HF-8).
 import type { Key, MicroOp } from "../history/operation.ts";
 import { Prng } from "../simulator/prng.ts";

@@ -4,7 +4,7 @@
  *
  * Slots and entry spaces are reused once the horizon has passed them. A writer that moves the horizon first
  * sends the entries to the members that have not read them (TH-6). The invariants are in
- * docs/spec/threads.md.
+ * docs/internals/spec/threads.md.
  */
 import { type Mailbox, type Message, type Spill, weigh } from "./mailbox.ts";
 import { Control, Field, OPENER, SEGMENTS, type SharedMemory, Status } from "./shared-memory.ts";

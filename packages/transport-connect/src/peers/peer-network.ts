@@ -1,6 +1,6 @@
 /**
  * The links of a node to all others. They carry messages for groups, which may be lost, and questions with
- * answers. The network does not read their content. `docs/spec/wire.md` numbers the rules.
+ * answers. The network does not read their content. `docs/internals/spec/wire.md` numbers the rules.
  */
 
 import { untilBeat } from "@khonsu/cluster";

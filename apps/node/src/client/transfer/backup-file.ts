@@ -1,6 +1,6 @@
 /**
- * Reads a backup file (docs/spec/backup-format.md) for commands. It checks the whole file before it returns
- * any entry.
+ * Reads a backup file (docs/internals/spec/backup-format.md) for commands. It checks the whole file before it
+ * returns any entry.
  */
 
 import { createReadStream } from "node:fs";

@@ -1,6 +1,7 @@
 /**
  * The leader's side of uploads: it admits pieces to the log, and drops uploads whose client has gone
- * (docs/spec/uploads.md). The times of renewals are not replicated, so a new leader starts them again.
+ * (docs/internals/spec/uploads.md). The times of renewals are not replicated, so a new leader starts them
+ * again.
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../../ports/consensus.ts";

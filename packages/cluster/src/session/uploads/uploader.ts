@@ -1,6 +1,7 @@
 /**
  * The client's side of one upload: it sends parts to a shard in pieces, and renews the upload until it is
- * committed or dropped (docs/spec/uploads.md). It holds only the pieces that are not acknowledged yet.
+ * committed or dropped (docs/internals/spec/uploads.md). It holds only the pieces that are not acknowledged
+ * yet.
  */
 import type { Runtime } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";

@@ -1,6 +1,6 @@
 /**
  * The uploads of a shard: rows that arrive in several log entries before the commit that refers to them
- * (docs/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
+ * (docs/internals/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
  */
 import { KhonsuError } from "@khonsu/core";
 import {

@@ -1,5 +1,5 @@
 // Tests with small histories. Each either has a fault, or is a similar history without it (AN-30 in
-// docs/spec/anomalies.md).
+// docs/internals/spec/anomalies.md).
 import { describe, expect, it } from "vitest";
 import type { MicroOp, Operation, Outcome } from "../../history/operation.ts";
 import { checkLinearizable } from "./linearizability.ts";

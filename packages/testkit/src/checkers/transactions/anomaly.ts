@@ -1,5 +1,5 @@
-// The anomalies that a check of transactions reports. docs/spec/anomalies.md defines each kind and names its
-// source (AN-1 to AN-16).
+// The anomalies that a check of transactions reports. docs/internals/spec/anomalies.md defines each kind and
+// names its source (AN-1 to AN-16).
 import type { Key } from "../../history/operation.ts";
 
 /** The kinds of cycles in the dependency graph, from the most to the least serious. */

@@ -2,7 +2,7 @@
 // Alvaro, VLDB 2020).
 //
 // - CT-1 Soundness: each reported anomaly is a contradiction that the history shows, under the assumptions of
-//   docs/spec/anomalies.md.
+//   docs/internals/spec/anomalies.md.
 // - CT-2 Completeness for lists without deletes: a history without a reported anomaly has a serial order
 //   (LO-2). For registers see RO-4.
 import type { History, Value } from "../../history/operation.ts";

@@ -1,4 +1,5 @@
-// The isolation levels, each defined by the anomalies that it forbids (docs/spec/anomalies.md, AN-20).
+// The isolation levels, each defined by the anomalies that it forbids (docs/internals/spec/anomalies.md,
+// AN-20).
 //
 // Sources: Adya 1999 for PL-1, PL-2, PL-CS, PL-SI and PL-3; Cerone & Gotsman 2018 for snapshot isolation as
 // "no cycle without two adjacent antidependencies"; Kingsbury & Alvaro 2020 for the session and real-time

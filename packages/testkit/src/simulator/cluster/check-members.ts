@@ -1,5 +1,5 @@
 // Checks members and replicas after all faults are healed and the cluster is at rest
-// (docs/spec/placement.md).
+// (docs/internals/spec/placement.md).
 
 import { isDeepStrictEqual } from "node:util";
 import { DIRECTORY_GROUP, type ShardStateMachine, shiftsOf, stateHash } from "@khonsu/cluster";

@@ -1,6 +1,6 @@
 /**
- * Scenarios for the rules of docs/spec/transactions.md that concern sessions, coordinators and logs. The
- * scenarios of a single shard are files under packages/cluster/scenarios.
+ * Scenarios for the rules of docs/internals/spec/transactions.md that concern sessions, coordinators and
+ * logs. The scenarios of a single shard are files under packages/cluster/scenarios.
  */
 import { ClusterSession, type CommitCoordinator } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";

@@ -1,6 +1,6 @@
 /**
  * Tests that shards are divided, merged and removed while members come and go, disks are lost, nodes crash
- * and messages are lost (docs/spec/shifts.md).
+ * and messages are lost (docs/internals/spec/key-migration.md).
  */
 import { shiftsOf, spareShards } from "@khonsu/cluster";
 import { expect, test } from "vitest";

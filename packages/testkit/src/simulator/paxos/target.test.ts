@@ -31,8 +31,8 @@ describe("paxos under simulation", () => {
     60 * SECONDS,
   );
 
-  test("docs/testing.md has every profile", () => {
-    const path = join(import.meta.dirname, "..", "..", "..", "..", "..", "docs", "testing.md");
+  test("docs/internals/testing.md has every profile", () => {
+    const path = join(import.meta.dirname, "..", "..", "..", "..", "..", "docs", "internals", "testing.md");
     const text = readFileSync(path, "utf8");
     for (const [name, description] of Object.entries(paxosTarget.profiles)) {
       expect(text).toContain(`| \`${name}\``);

@@ -1,5 +1,6 @@
 /**
- * Definitions, their changes and the types of values (TB-1, TB-3, TB-12 and TB-13 in docs/spec/tables.md).
+ * Definitions, their changes and the types of values (TB-1, TB-3, TB-12 and TB-13 in
+ * docs/internals/spec/tables.md).
  */
 import assert from "node:assert/strict";
 import { date, decimal, list, optional, rowType, struct, vector } from "@khonsu/core";

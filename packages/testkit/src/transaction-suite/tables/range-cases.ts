@@ -1,4 +1,4 @@
-/** Ordered reads and their conflicts (TB-8 to TB-10 in docs/spec/tables.md). */
+/** Ordered reads and their conflicts (TB-8 to TB-10 in docs/internals/spec/tables.md). */
 import assert from "node:assert/strict";
 import { optional, type PageOptions, rowType, type TransactionContext } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";

@@ -1,4 +1,4 @@
-// Tests transactions that are larger than a message, rule by rule (docs/spec/uploads.md).
+// Tests transactions that are larger than a message, rule by rule (docs/internals/spec/uploads.md).
 
 import { ClusterSession, KeyMap, type ShardAccess, type ShardStateMachine } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";

@@ -2,7 +2,7 @@
 // @generated from file khonsu/backup/v1/backup.proto (package khonsu.backup.v1, syntax proto3)
 /* eslint-disable */
 
-// What the frames of a backup hold. docs/spec/backup-format.md has the framing.
+// What the frames of a backup hold. docs/internals/spec/backup-format.md has the framing.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -141,7 +141,7 @@ export type Entry = Message<"khonsu.backup.v1.Entry"> & {
   key: Uint8Array;
 
   /**
-   * An Arrow IPC stream and its trailer (docs/spec/arrow-values.md, AV-19).
+   * An Arrow IPC stream and its trailer (docs/internals/spec/arrow-values.md, AV-19).
    *
    * @generated from field: bytes value = 2;
    */

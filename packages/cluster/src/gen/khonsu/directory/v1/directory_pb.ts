@@ -2,7 +2,7 @@
 // @generated from file khonsu/directory/v1/directory.proto (package khonsu.directory.v1, syntax proto3)
 /* eslint-disable */
 
-// The directory of a cluster: who is a member, and which replicas each group has. docs/spec/placement.md says what holds.
+// The directory of a cluster: who is a member, and which replicas each group has. docs/internals/spec/placement.md says what holds.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

@@ -2,7 +2,7 @@
 // @generated from file khonsu/shard/v1/transaction.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// What a shard certifies, and what it says of it. The rules are in docs/spec/transactions.md.
+// What a shard certifies, and what it says of it. The rules are in docs/internals/spec/transactions.md.
 //
 // Timestamps, births and random parts are safe integers: 0 to 2^53 - 1. Keys and column names are UTF-8, as bytes, so that
 // nothing between two nodes normalises them. Lists of keys rise strictly in the order of UTF-16 code units.

@@ -2,7 +2,7 @@
 // @generated from file khonsu/peer/v1/peer.proto (package khonsu.peer.v1, syntax proto3)
 /* eslint-disable */
 
-// How two nodes speak to each other. `docs/spec/wire.md` has the rules.
+// How two nodes speak to each other. `docs/internals/spec/wire.md` has the rules.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
