@@ -32,7 +32,7 @@ export class SharedKhonsu extends Khonsu {
    * @example
    * ```ts
    * await using db = await SharedKhonsu.open();
-   * const worker = new Worker(file, { workerData: db.handle });
+   * const worker = new Worker("./worker.js", { workerData: db.handle });
    * ```
    * @throws KhonsuError as `Khonsu.open`.
    */

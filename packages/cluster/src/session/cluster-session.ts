@@ -33,7 +33,15 @@ export class ClusterSession {
     return this.#host.seen.position(this.#host.shards.placement.shardCount);
   }
 
-  /** Makes this session see at least what another one had seen when it gave the token, or its position. */
+  /**
+   * Makes this session see at least what another one had seen when it gave the token, or its position.
+   *
+   * @example
+   * ```ts
+   * const other = client.session();
+   * other.observe(session.observed);
+   * ```
+   */
   observe(seen: CommitTimestamp | SessionPosition): void {
     if (typeof seen === "number") {
       this.#host.observe(seen);
@@ -50,6 +58,10 @@ export class ClusterSession {
    * Makes this session see every commit that any client was told of before the call, in its snapshots too.
    * Asks each shard once, behind a read index.
    *
+   * @example
+   * ```ts
+   * await session.catchUp();
+   * ```
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`.
    */
   catchUp(): Promise<void> {
@@ -61,6 +73,12 @@ export class ClusterSession {
    * back at the end of the scope unless it was committed. A transaction that is never ended holds only memory
    * of this client.
    *
+   * @example
+   * ```ts
+   * await using tx = session.begin();
+   * tx.append("events", batch);
+   * await tx.commit();
+   * ```
    * @throws KhonsuError, ClusterError `KHONSU_INVALID_OPTION`.
    */
   begin(options: ClusterTransactionOptions = {}): ClusterTransaction {
@@ -71,6 +89,14 @@ export class ClusterSession {
    * Runs `body` in a transaction and commits it. After a conflict the body runs again, so it must have no
    * effects other than those on the transaction.
    *
+   * @example
+   * ```ts
+   * await session.transact(async (tx) => {
+   *   const accounts = tx.table("accounts", Account);
+   *   const balance = (await accounts.get("alice"))?.balance ?? 0;
+   *   accounts.upsert({ owner: "alice", balance: balance + 10 });
+   * });
+   * ```
    * @throws what the body throws; under strict serializability only if everything that it read was current
    * @throws KhonsuError `KHONSU_RETRIES_EXHAUSTED`
    * @throws KhonsuError `KHONSU_TIMEOUT`, `KHONSU_ABORTED` if `timeout` or `signal` ended the transaction;
@@ -93,6 +119,10 @@ export class ClusterSession {
    * Runs `body` in a read-only transaction, and again whenever a key, row or index range that it has read
    * changes. The query outlasts outages of any length, and reports them in `connected`.
    *
+   * @example
+   * ```ts
+   * for await (const count of session.live((tx) => tx.table("orders", Order).count())) console.log(count);
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_OPTION`; the iteration ends with the error of the body,
    *   `KHONSU_ABORTED`, or a refusal such as `KHONSU_UNAUTHENTICATED`.
    */
@@ -104,6 +134,11 @@ export class ClusterSession {
    * Sends the rows of one key to its shard while they are produced, so that the client never holds them all.
    * They stay invisible until a transaction commits them with `load`, and outlive its retries.
    *
+   * @example
+   * ```ts
+   * await using upload = await session.upload("trips", batches);
+   * await session.transact((tx) => tx.load(upload));
+   * ```
    * @param batches at least one, all with the same columns
    * @throws ClusterError `KHONSU_STORAGE_FULL`, `KHONSU_TRANSACTION_TOO_LARGE` for a single row above the
    *   limit, `KHONSU_UPLOAD_LOST`, `KHONSU_UNAVAILABLE`; what `batches` throws. Nothing is kept then.
@@ -119,6 +154,13 @@ export class ClusterSession {
   /**
    * Follows what is committed from now on, or after the position of an earlier watch. Each shard's commits
    * come in the order of their timestamps.
+   *
+   * @example
+   * ```ts
+   * for await (const { shard, changes } of session.watch({ prefix: "orders/" })) {
+   *   for (const { key, kind } of changes) console.log(shard, kind, key);
+   * }
+   * ```
    */
   watch(options: ClusterWatchOptions = {}): ClusterWatch {
     return new ClusterWatch(this.#host.shards, options, this.#host.runtime);

@@ -107,6 +107,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   /**
+   * Returns the rows of `key`, including this transaction's own writes, or undefined if the key is absent.
+   *
+   * @example
+   * ```ts
+   * const readings = await client.transact((tx) => tx.read("readings"));
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_TRANSACTION_CLOSED`, `KHONSU_TRANSACTION_BUSY`;
    *   ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_SNAPSHOT_TOO_OLD`, `KHONSU_CLOCK_SKEW`.
    */
@@ -116,17 +122,45 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return value === undefined ? undefined : toBatch(value);
   }
 
+  /**
+   * Like `read`, but returns the chunks as an Arrow table without combining them.
+   *
+   * @example
+   * ```ts
+   * const table = await client.transact((tx) => tx.readTable("readings"));
+   * ```
+   */
   async readTable(key: string): Promise<Table | undefined> {
     this.#state.checkUsable(this.#scope);
     const value = await this.#value(key);
     return value === undefined ? undefined : toTable(value);
   }
 
+  /**
+   * Returns whether `key` exists, including this transaction's own writes.
+   *
+   * @example
+   * ```ts
+   * await client.transact(async (tx) => {
+   *   if (!(await tx.has("settings"))) tx.write("settings", batch);
+   * });
+   * ```
+   */
   async has(key: string): Promise<boolean> {
     this.#state.checkUsable(this.#scope);
     return (await this.#value(key)) !== undefined;
   }
 
+  /**
+   * Returns the commit timestamp of the visible version of `key`, or undefined if the key is absent. The
+   * transaction's own writes are not considered.
+   *
+   * @example
+   * ```ts
+   * const ifVersion = await client.transact((tx) => tx.version("settings"));
+   * await client.transact((tx) => tx.write("settings", batch, { ifVersion }));
+   * ```
+   */
   async version(key: string): Promise<CommitTimestamp | undefined> {
     this.#state.checkUsable(this.#scope);
     const seen = await this.#state.committed(key);
@@ -137,6 +171,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * The selected keys with their rows, in order of UTF-16 code units, from every shard of the range. Under
    * serializable, each of these shards takes part in the commit if the transaction also writes.
    *
+   * @example
+   * ```ts
+   * await using tx = client.begin();
+   * for await (const [key, rows] of tx.scan({ prefix: "readings/" })) console.log(key, rows.numRows);
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   scan(options: ScanOptions = {}): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
@@ -146,9 +185,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   /**
-   * The commit checks `ifVersion` and `ifAbsent`, and rejects with `KHONSU_VERSION_MISMATCH` if they do not
-   * hold.
+   * Replaces the rows of `key`. The commit checks `ifVersion` and `ifAbsent`, and rejects with
+   * `KHONSU_VERSION_MISMATCH` if they do not hold.
    *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.write("settings", batch, { ifAbsent: true }));
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_INVALID_BATCH`, `KHONSU_INVALID_OPTION`,
    *   `KHONSU_READ_ONLY`.
    */
@@ -157,11 +200,27 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     this.#put(key, { kind: "put", value: toRecordBatch(batch) }, options);
   }
 
+  /**
+   * Deletes `key` and all its rows. The key need not exist.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.delete("readings/2024"));
+   * ```
+   */
   delete(key: string, options?: WriteOptions): void {
     this.#checkWritable(key);
     this.#put(key, { kind: "delete" }, options);
   }
 
+  /**
+   * Appends rows to `key` without reading it, and creates the key if it is absent. The schemas must match.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.append("events", batch));
+   * ```
+   */
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = mergePolicy(this.#state.policy, options);
@@ -169,6 +228,14 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     this.#state.operations.write(() => this.#addRows(key, batch, undefined, policy));
   }
 
+  /**
+   * Like `append`, but a new row replaces an existing row that has the same value in the key column.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.upsert("prices", batch, { keyColumn: "sku" }));
+   * ```
+   */
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const state = this.#state;
@@ -186,6 +253,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * Writes the rows of `ClusterSession.upload` to their key. The transaction cannot read or write that key
    * afterwards.
    *
+   * @example
+   * ```ts
+   * await using upload = await client.upload("trips", batches);
+   * await client.transact((tx) => tx.load(upload, { mode: "append" }));
+   * ```
    * @throws as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed, disposed of or lost
    */
   load({ key, batch, sent }: Upload, options: LoadOptions = {}): void {
@@ -250,17 +322,32 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   /**
-   * The rows of `key` by the key column of `type` (see `rowType`). The commit sends only the rows that were
-   * changed, and transactions that change different rows do not conflict.
+   * Returns a handle for row access to any table that has a key, using the table's own columns.
    *
-   * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
-   * can only decide about whole tables.
+   * @example
+   * ```ts
+   * const row = await client.transact((tx) => tx.table("orders").get(7));
+   * ```
    */
   override table(
     key: string,
     type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
   ): ClusterTable<Row, never, unknown>;
+  /**
+   * Returns a handle for access to the rows of `key` by the primary key of `type` (see `rowType`). The commit
+   * sends only the changed rows, and transactions that change different rows do not conflict.
+   *
+   * @example
+   * ```ts
+   * await client.transact(async (tx) => {
+   *   const orders = tx.table("orders", Order);
+   *   await orders.insert({ id: 7, customer: 42, total: 1050 });
+   * });
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
+   * can only decide about whole tables.
+   */
   override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
     type: RowType<R, K, Key, I>,
@@ -279,6 +366,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   /**
    * Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing.
    *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.defineTable("orders", Order));
+   * ```
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has
    *   nodes of earlier releases. The commit rejects with `KHONSU_CONSTRAINT_VIOLATED` for a duplicate.
    */
@@ -289,12 +380,27 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return this.#changeDefinition(key, () => defineOf(type));
   }
 
-  /** Renames and drops columns of a declared table, and drops indexes. @throws as `defineTable` */
+  /**
+   * Renames and drops columns of a declared table, and drops indexes.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.alterTable("orders", { dropIndexes: ["byCustomer"] }));
+   * ```
+   * @throws as `defineTable`
+   */
   override alterTable(key: string, options: AlterOptions): Promise<void> {
     return this.#changeDefinition(key, () => alterOf(options));
   }
 
-  /** The columns, key, indexes and number of rows; undefined if the key is absent. */
+  /**
+   * The columns, key, indexes and number of rows; undefined if the key is absent.
+   *
+   * @example
+   * ```ts
+   * const description = await client.transact((tx) => tx.describeTable("orders"));
+   * ```
+   */
   override async describeTable(key: string): Promise<TableDescription | undefined> {
     const state = this.#state;
     state.checkUsable(this.#scope);
@@ -345,6 +451,14 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     });
   }
 
+  /**
+   * Reads `key` and writes the result of `fn`. Undefined means an absent key, both as argument and as result.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.update("events", (events) => events?.slice(-100)));
+   * ```
+   */
   update(
     key: string,
     fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
@@ -361,6 +475,17 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return state.startWrite(this.#scope, () => state.operations.modify(() => state.value(key), apply));
   }
 
+  /**
+   * Protects `key` without writing it: a concurrent transaction that writes the key conflicts with this one.
+   *
+   * @example
+   * ```ts
+   * await client.transact(async (tx) => {
+   *   await tx.ensure("customers/42");
+   *   tx.append("orders/42", batch);
+   * });
+   * ```
+   */
   ensure(key: string): Promise<void> {
     const state = this.#state;
     const isWritten = () => state.writes.get(key) !== undefined;
@@ -376,6 +501,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * Commits the transaction, and resolves once the commit is decided. If this rejects, the transaction is
    * rolled back, except after an unknown outcome and after `KHONSU_HOOK_FAILED`.
    *
+   * @example
+   * ```ts
+   * await using tx = client.begin();
+   * tx.write("settings", batch);
+   * const timestamp = await tx.commit();
+   * ```
    * @throws ClusterError `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`, `KHONSU_SNAPSHOT_TOO_OLD`,
    *   `KHONSU_UNAVAILABLE`: nothing was applied, a retry can help
    * @throws ClusterError `KHONSU_VERSION_MISMATCH`, `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`,
@@ -399,6 +530,14 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * Finds out early whether the commit is bound to fail, since something that was read has changed. Only
    * serializable transactions can tell.
    *
+   * @example
+   * ```ts
+   * await client.transact(async (tx) => {
+   *   const report = await buildReport(tx);
+   *   await tx.validate();
+   *   tx.write("report", report);
+   * });
+   * ```
    * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE`: roll back, and run the transaction again
    */
   async validate(): Promise<void> {

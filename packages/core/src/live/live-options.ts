@@ -16,8 +16,26 @@ export interface LiveOptions {
 export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, AsyncDisposable {
   /** False while a cluster does not answer, so that the last result may be outdated. */
   readonly connected: boolean;
+  /**
+   * Returns the current result on the first call. Later calls wait until data that the body read changes.
+   *
+   * @example
+   * ```ts
+   * using query = db.live((tx) => tx.table("orders", Order).count());
+   * const { value: count } = await query.next();
+   * ```
+   */
   next(): Promise<IteratorResult<R, undefined>>;
-  /** Ends the query, also while a call of `next` is waiting. Leaving a `for await` loop calls it. */
+  /**
+   * Ends the query, also while a call of `next` is waiting. Leaving a `for await` loop calls it.
+   *
+   * @example
+   * ```ts
+   * const query = db.live((tx) => tx.table("orders", Order).count());
+   * setTimeout(() => query.return(), 60_000);
+   * for await (const count of query) console.log(count);
+   * ```
+   */
   return(): Promise<IteratorResult<R, undefined>>;
   [Symbol.asyncIterator](): LiveQuery<R>;
 }

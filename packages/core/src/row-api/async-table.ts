@@ -50,9 +50,45 @@ export interface TableAccess {
 
 /** An index of a table in a store whose reads are asynchronous. */
 export interface AsyncIndex<R extends object> extends IndexContext<R> {
+  /**
+   * Returns the first row with this value. For an index on several columns, pass an array of values.
+   *
+   * @example
+   * ```ts
+   * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
+   * ```
+   */
   get(value: unknown): Promise<R | undefined>;
+  /**
+   * Returns rows in index order.
+   *
+   * @example
+   * ```ts
+   * const { rows, cursor } = await client.transact((tx) =>
+   *   tx.table("orders", Order).by("byCustomer").page({ prefix: [42], limit: 20 }),
+   * );
+   * ```
+   */
   page(options?: PageOptions): Promise<Page<R>>;
+  /**
+   * Counts the rows in a range of the index. Default: all rows.
+   *
+   * @example
+   * ```ts
+   * const count = await client.transact((tx) =>
+   *   tx.table("orders", Order).by("byCustomer").count({ prefix: [42] }),
+   * );
+   * ```
+   */
   count(range?: RangeOptions): Promise<number>;
+  /**
+   * Deletes the rows in a range of the index, and returns how many were deleted.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] }));
+   * ```
+   */
   delete(range: RangeOptions): Promise<number>;
 }
 
@@ -84,7 +120,14 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     this.#access = access;
   }
 
-  /** The row with this key, with the transaction's own changes. The caller may change the object. */
+  /**
+   * The row with this key, with the transaction's own changes. The caller may change the object.
+   *
+   * @example
+   * ```ts
+   * const order = await client.transact((tx) => tx.table("orders", Order).get(7));
+   * ```
+   */
   async get(key: Key): Promise<R | undefined> {
     this.#state.checkUsable(this.#scope);
     const type = this.#type;
@@ -95,7 +138,14 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     return found?.binding.present(found.stored) as R | undefined;
   }
 
-  /** All rows as of the call, with the transaction's own changes. */
+  /**
+   * All rows as of the call, with the transaction's own changes.
+   *
+   * @example
+   * ```ts
+   * const orders = await client.transact(async (tx) => [...(await tx.table("orders", Order).rows())]);
+   * ```
+   */
   rows(): Promise<Iterable<R>> {
     return this.#read(async (type) => {
       const value = await this.#access.readAll();
@@ -103,7 +153,14 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     });
   }
 
-  /** Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken. */
+  /**
+   * Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 }));
+   * ```
+   */
   insert(row: R | NewRow<R>): Promise<void> {
     const access = this.#access;
     const copy = { ...row };
@@ -125,6 +182,10 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * Adds the row, or replaces the one with its key. An absent table is created. The commit rejects if the row
    * does not fit the table or violates a unique index.
    *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).upsert({ id: 7, customer: 42, total: 990 }));
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
    *   column. Nothing has changed then.
    */
@@ -144,7 +205,14 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     });
   }
 
-  /** Changes some columns of a row, and returns whether the row was there. */
+  /**
+   * Changes some columns of a row, and returns whether the row was there.
+   *
+   * @example
+   * ```ts
+   * const existed = await client.transact((tx) => tx.table("orders", Order).update(7, { total: 990 }));
+   * ```
+   */
   update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
     const access = this.#access;
     const copy = { ...changes };
@@ -167,7 +235,14 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     });
   }
 
-  /** Deletes the row with this key, which need not be there. */
+  /**
+   * Deletes the row with this key, which need not be there.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).delete(7));
+   * ```
+   */
   delete(key: Key): Promise<void> {
     const known = this.#type;
     if (known === undefined || known.isDeclaring || this.#access.prepareDeletions !== undefined) {
@@ -183,22 +258,50 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     });
   }
 
-  /** Rows in the order of their keys. */
+  /**
+   * Rows in the order of their keys.
+   *
+   * @example
+   * ```ts
+   * const { rows, cursor } = await client.transact((tx) => tx.table("orders", Order).page({ limit: 20 }));
+   * ```
+   */
   page(options: PageOptions = {}): Promise<Page<R>> {
     return this.#index("").page(options);
   }
 
-  /** The number of rows in a range of keys. Default: all. */
+  /**
+   * The number of rows in a range of keys. Default: all.
+   *
+   * @example
+   * ```ts
+   * const count = await client.transact((tx) => tx.table("orders", Order).count({ from: [100] }));
+   * ```
+   */
   count(range: RangeOptions = {}): Promise<number> {
     return this.#index("").count(range);
   }
 
-  /** Deletes the rows in a range of keys, and returns their number. */
+  /**
+   * Deletes the rows in a range of keys, and returns their number.
+   *
+   * @example
+   * ```ts
+   * const deleted = await client.transact((tx) => tx.table("orders", Order).deleteRange({ to: [100] }));
+   * ```
+   */
   deleteRange(range: RangeOptions): Promise<number> {
     return this.#index("").delete(range);
   }
 
-  /** A secondary index of the table. */
+  /**
+   * A secondary index of the table.
+   *
+   * @example
+   * ```ts
+   * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
+   * ```
+   */
   by(index: I): AsyncIndex<R> {
     return this.#index(index);
   }

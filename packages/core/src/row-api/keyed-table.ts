@@ -25,9 +25,42 @@ import { headOf } from "./table-head.ts";
 
 /** An index of a table in an embedded store. */
 export interface TableIndex<R extends object> extends IndexContext<R> {
+  /**
+   * Returns the first row with this value. For an index on several columns, pass an array of values.
+   *
+   * @example
+   * ```ts
+   * const first = tx.table("orders", Order).by("byCustomer").get(42);
+   * ```
+   */
   get(value: unknown): R | undefined;
+  /**
+   * Returns rows in index order.
+   *
+   * @example
+   * ```ts
+   * const byCustomer = tx.table("orders", Order).by("byCustomer");
+   * const { rows, cursor } = byCustomer.page({ prefix: [42], limit: 20 });
+   * ```
+   */
   page(options?: PageOptions): Page<R>;
+  /**
+   * Counts the rows in a range of the index. Default: all rows.
+   *
+   * @example
+   * ```ts
+   * const count = tx.table("orders", Order).by("byCustomer").count({ prefix: [42] });
+   * ```
+   */
   count(range?: RangeOptions): number;
+  /**
+   * Deletes the rows in a range of the index, and returns how many were deleted.
+   *
+   * @example
+   * ```ts
+   * const deleted = tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] });
+   * ```
+   */
   delete(range: RangeOptions): number;
 }
 

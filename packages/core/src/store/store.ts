@@ -46,6 +46,12 @@ export class Khonsu implements AsyncDisposable {
    * Begins a transaction that the caller commits or rolls back. `using` rolls it back at the end of the scope
    * unless it has been committed.
    *
+   * @example
+   * ```ts
+   * using tx = db.begin();
+   * tx.table("accounts", Account).upsert({ owner: "alice", balance: 100 });
+   * await tx.commit();
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_STORE_CLOSED`, `KHONSU_STORAGE_FAILED`.
    */
   begin(options: TransactionOptions = NO_OPTIONS): Transaction {
@@ -58,6 +64,12 @@ export class Khonsu implements AsyncDisposable {
   /**
    * Begins a read-only serializable transaction as soon as there is a safe snapshot. Its reads are not
    * tracked, and its commit cannot fail (Ports & Grittner 2012, §4.3).
+   *
+   * @example
+   * ```ts
+   * using tx = await db.beginDeferrable();
+   * const accounts = [...tx.table("accounts", Account).rows()];
+   * ```
    */
   async beginDeferrable(): Promise<Transaction> {
     const state = await this.#host.beginDeferrable({}, false);
@@ -70,6 +82,14 @@ export class Khonsu implements AsyncDisposable {
    * Runs `body` in a transaction and commits it. After a conflict the body runs again. It may be synchronous
    * or not, and must have no effects but those on the transaction, because it may run more than once.
    *
+   * @example
+   * ```ts
+   * await db.transact((tx) => {
+   *   const accounts = tx.table("accounts", Account);
+   *   const balance = accounts.get("alice")?.balance ?? 0;
+   *   accounts.upsert({ owner: "alice", balance: balance + 10 });
+   * });
+   * ```
    * @returns the result of the body, once the transaction is durable.
    * @throws the error of the body, after a rollback; KhonsuError `KHONSU_RETRIES_EXHAUSTED`,
    *   `KHONSU_TIMEOUT`, `KHONSU_ABORTED`; errors of `Transaction.commit` that are no conflicts.
@@ -98,6 +118,12 @@ export class Khonsu implements AsyncDisposable {
    * Iterates over commits in commit order, from now on or after `fromTimestamp`, with one event for each
    * commit.
    *
+   * @example
+   * ```ts
+   * for await (const { timestamp, changes } of db.watch({ prefix: "orders/" })) {
+   *   for (const { key, kind } of changes) console.log(timestamp, kind, key);
+   * }
+   * ```
    * @throws KhonsuError `KHONSU_WATCH_TOO_OLD`, `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`,
    *   `KHONSU_STORE_CLOSED`; the iteration ends with `KHONSU_WATCH_OVERFLOW`, `KHONSU_ABORTED` or
    *   `KHONSU_STORAGE_FAILED`.
@@ -106,6 +132,14 @@ export class Khonsu implements AsyncDisposable {
     return this.#host.watch(options);
   }
 
+  /**
+   * Returns the store's current counters and sizes.
+   *
+   * @example
+   * ```ts
+   * const { commits, retries, openTransactions } = db.stats();
+   * ```
+   */
   stats(): Stats {
     return this.#host.stats();
   }
@@ -113,6 +147,11 @@ export class Khonsu implements AsyncDisposable {
   /**
    * Refuses new transactions, ends open ones without a commit, waits for commits that are on their way to the
    * storage, and closes the storage. Later calls return the same promise.
+   *
+   * @example
+   * ```ts
+   * await db.close();
+   * ```
    */
   close(): Promise<void> {
     return this.#host.close();

@@ -32,14 +32,28 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   protected abstract handleOf(scope: number): this;
 
   /**
-   * The rows of `key` by the key column of `type`. This reads and writes the whole table, so changes of
-   * different rows conflict; a store that can certify rows overrides it.
+   * Returns a handle for row access to any table that has a key, using the table's own columns.
+   *
+   * @example
+   * ```ts
+   * const row = await tx.table("orders").get(7);
+   * ```
    */
   table(
     key: string,
     type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
   ): RowTableContext<Row, never, unknown>;
+  /**
+   * Returns a handle for access to the rows of `key` by the primary key of `type`. This default
+   * implementation reads and writes the whole table, so changes to different rows conflict. Stores with row-
+   * level conflict detection override it.
+   *
+   * @example
+   * ```ts
+   * const order = await tx.table("orders", Order).get(7);
+   * ```
+   */
   table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
     type: RowType<R, K, Key, I>,
@@ -56,7 +70,15 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     return new AsyncTable(this.state, this.scope, key, type, access);
   }
 
-  /** @throws KhonsuError `KHONSU_STORAGE_FORMAT`, unless the store overrides it to keep definitions. */
+  /**
+   * Creates a declared table, or adds its missing columns and indexes.
+   *
+   * @example
+   * ```ts
+   * await tx.defineTable("orders", Order);
+   * ```
+   * @throws KhonsuError `KHONSU_STORAGE_FORMAT`, unless the store overrides it to keep definitions.
+   */
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     _type: RowType<R, K, Key, I> | TableOptions,
@@ -64,11 +86,27 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     throw keepsNoDefinitions(key);
   }
 
-  /** @throws KhonsuError as `defineTable`. */
+  /**
+   * Renames and drops columns of a declared table, and drops indexes.
+   *
+   * @example
+   * ```ts
+   * await tx.alterTable("orders", { rename: { note: "remark" } });
+   * ```
+   * @throws KhonsuError as `defineTable`.
+   */
   alterTable(key: string, _options: AlterOptions): MaybePromise<void> {
     throw keepsNoDefinitions(key);
   }
 
+  /**
+   * Returns the columns, key, indexes and row count, or undefined if the key is absent.
+   *
+   * @example
+   * ```ts
+   * const description = await tx.describeTable("orders");
+   * ```
+   */
   describeTable(key: string): MaybePromise<TableDescription | undefined> {
     const read = (this as unknown as TransactionContext).read(key);
     return andThen(read, (batch) => batch && describeTable(headOf(batch)!, batch.numRows));
@@ -87,6 +125,12 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   }
 
   /**
+   * Rolls back, and runs the body again once a key or range that it has read changes.
+   *
+   * @example
+   * ```ts
+   * const job = await db.transact((tx) => tx.read("jobs/next") ?? tx.retry());
+   * ```
    * @throws KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun by hand. `transact` throws
    *   `KHONSU_RETRY_WITHOUT_READS` where nothing was read, because no change could ever wake the transaction.
    */
@@ -94,40 +138,116 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     requestRetry(this.state, this.scope);
   }
 
+  /**
+   * Calls `retry` unless `condition` is true.
+   *
+   * @example
+   * ```ts
+   * await db.transact((tx) => tx.check(tx.has("ready")));
+   * ```
+   */
   check(condition: boolean): void {
     if (!condition) this.retry();
   }
 
+  /**
+   * Runs `first`. If it calls `retry`, its writes are undone and `second` runs. If both call `retry`, the
+   * transaction waits for a change to the reads of either.
+   *
+   * @example
+   * ```ts
+   * const job = await db.transact((tx) => tx.orElse(takeFrom("urgent"), takeFrom("normal")));
+   * ```
+   */
   orElse<R>(first: (tx: this) => R, second: (tx: this) => R): R {
     return runOrElse(this.state, this.scope, (id) => this.handleOf(id), first, second);
   }
 
+  /**
+   * Runs `body` as a nested transaction. If it throws, its writes are undone and the outer transaction can
+   * continue.
+   *
+   * @example
+   * ```ts
+   * try {
+   *   tx.nested((inner) => inner.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 }));
+   * } catch {
+   *   tx.append("rejected", batch);
+   * }
+   * ```
+   */
   nested<R>(body: (tx: this) => R): R {
     return runNested(this.state, this.scope, (id) => this.handleOf(id), body);
   }
 
+  /**
+   * Creates a savepoint. It hides an earlier savepoint with the same name.
+   *
+   * @example
+   * ```ts
+   * tx.savepoint("beforeImport");
+   * tx.append("events", batch);
+   * ```
+   */
   savepoint(name: string): void {
     this.state.checkUsable(this.scope);
     this.state.savepoint(name);
   }
 
-  /** @throws KhonsuError `KHONSU_SAVEPOINT_UNKNOWN`. */
+  /**
+   * Undoes all writes since the savepoint, and keeps the savepoint.
+   *
+   * @example
+   * ```ts
+   * tx.savepoint("beforeImport");
+   * tx.append("events", batch);
+   * tx.rollbackTo("beforeImport");
+   * ```
+   * @throws KhonsuError `KHONSU_SAVEPOINT_UNKNOWN`.
+   */
   rollbackTo(name: string): void {
     this.state.checkUsable(this.scope);
     this.state.rollbackToSavepoint(name);
   }
 
-  /** @throws KhonsuError `KHONSU_SAVEPOINT_UNKNOWN`. */
+  /**
+   * Removes the savepoint and all later ones, and keeps the writes.
+   *
+   * @example
+   * ```ts
+   * tx.savepoint("beforeImport");
+   * tx.append("events", batch);
+   * tx.release("beforeImport");
+   * ```
+   * @throws KhonsuError `KHONSU_SAVEPOINT_UNKNOWN`.
+   */
   release(name: string): void {
     this.state.checkUsable(this.scope);
     this.state.releaseSavepoint(name);
   }
 
+  /**
+   * Registers a function to call once the transaction has committed and is durable.
+   *
+   * @example
+   * ```ts
+   * tx.onCommit((timestamp) => console.log("committed at", timestamp));
+   * ```
+   */
   onCommit(hook: (timestamp: CommitTimestamp) => void): void {
     this.state.checkUsable(this.scope);
     this.state.onCommit(hook);
   }
 
+  /**
+   * Registers a function to call when the transaction, or the nested transaction that registered it, is
+   * rolled back.
+   *
+   * @example
+   * ```ts
+   * tx.onRollback(() => console.log("rolled back"));
+   * ```
+   */
   onRollback(hook: () => void): void {
     this.state.checkUsable(this.scope);
     this.state.onRollback(hook);
@@ -137,6 +257,16 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    * Ends the transaction without a change. Does nothing after a rollback or a call of `commit`, even one that
    * failed, so it may stand in a `finally`. Works on a stopped store.
    *
+   * @example
+   * ```ts
+   * const tx = db.begin();
+   * try {
+   *   tx.write("settings", batch);
+   *   await tx.commit();
+   * } finally {
+   *   tx.rollback();
+   * }
+   * ```
    * @throws KhonsuError `KHONSU_TRANSACTION_BUSY` in `transact` and in a nested transaction;
    *   `KHONSU_TRANSACTION_CLOSED` in a conflict resolver of the transaction, which returns "abort" instead.
    */

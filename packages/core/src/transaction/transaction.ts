@@ -82,6 +82,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * The rows of `key` in order, with this transaction's own writes; undefined if the key is absent. A batch
    * that was written whole is returned without a copy. Several chunks are combined at the first read.
    *
+   * @example
+   * ```ts
+   * const rowCount = tx.read("readings")?.numRows ?? 0;
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_TRANSACTION_CLOSED`, `KHONSU_STORE_CLOSED`,
    *   `KHONSU_STORAGE_FAILED`.
    */
@@ -90,16 +94,41 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     return value === undefined ? undefined : toBatch(value);
   }
 
-  /** As `read`, without combining chunks. */
+  /**
+   * Like `read`, but returns the chunks as an Arrow table without combining them.
+   *
+   * @example
+   * ```ts
+   * for (const chunk of tx.readTable("readings")?.batches ?? []) console.log(chunk.numRows);
+   * ```
+   */
   readTable(key: string): Table | undefined {
     const value = readValue(this.#state, this.#scope, key);
     return value === undefined ? undefined : toTable(value);
   }
 
+  /**
+   * Returns whether `key` exists, including this transaction's own writes.
+   *
+   * @example
+   * ```ts
+   * if (!tx.has("settings")) tx.write("settings", batch);
+   * ```
+   */
   has(key: string): boolean {
     return readValue(this.#state, this.#scope, key) !== undefined;
   }
 
+  /**
+   * Returns the commit timestamp of the visible version of `key`, or undefined if the key is absent. The
+   * transaction's own writes are not considered.
+   *
+   * @example
+   * ```ts
+   * const ifVersion = await db.transact((tx) => tx.version("settings"));
+   * await db.transact((tx) => tx.write("settings", batch, { ifVersion }));
+   * ```
+   */
   version(key: string): CommitTimestamp | undefined {
     this.#state.checkUsable(this.#scope);
     const version = readCommitted(this.#state, key);
@@ -110,6 +139,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * The selected keys with their rows, in the order of UTF-16 code units. Keys that the transaction writes
    * during the iteration are not added to it.
    *
+   * @example
+   * ```ts
+   * for (const [key, rows] of tx.scan({ prefix: "readings/", limit: 10 })) console.log(key, rows.numRows);
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   scan(options: ScanOptions = {}): IterableIterator<readonly [string, RecordBatch]> {
@@ -124,6 +157,12 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
+   * Replaces the rows of `key`. The batch is not copied, so the caller must not modify it afterwards.
+   *
+   * @example
+   * ```ts
+   * tx.write("settings", batch, { ifAbsent: true });
+   * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_INVALID_BATCH`, `KHONSU_INVALID_OPTION`,
    *   `KHONSU_READ_ONLY`, and `KHONSU_VERSION_MISMATCH` if `ifVersion` or `ifAbsent` does not hold. The
    *   transaction continues as before.
@@ -135,12 +174,28 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     put(this.#state, key, { kind: "put", value }, options);
   }
 
+  /**
+   * Deletes `key` and all its rows. The key need not exist.
+   *
+   * @example
+   * ```ts
+   * tx.delete("readings/2024");
+   * ```
+   */
   delete(key: string, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
     put(this.#state, key, DELETE, options);
   }
 
+  /**
+   * Appends rows to `key` without reading it, and creates the key if it is absent. The schemas must match.
+   *
+   * @example
+   * ```ts
+   * tx.append("events", batch);
+   * ```
+   */
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     const policy = mergePolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
@@ -148,6 +203,12 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
+   * Like `append`, but a new row replaces an existing row that has the same value in the key column.
+   *
+   * @example
+   * ```ts
+   * tx.upsert("prices", batch, { keyColumn: "sku" });
+   * ```
    * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_SCHEMA_MISMATCH`.
    *   The commit throws them if the fault is in the committed rows.
    */
@@ -158,18 +219,31 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * The rows of `key` by the key column of `type` (see `rowType`). Transactions that read and change
-   * different rows do not conflict. The first change by key of a value that was written whole still writes
-   * it whole.
+   * Returns a handle for row access to any table that has a key, using the table's own columns.
    *
-   * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
-   *   can only decide about whole tables.
+   * @example
+   * ```ts
+   * const row = tx.table("orders").get(7);
+   * ```
    */
   override table(
     key: string,
     type?: undefined,
     options?: Pick<MergeOptions, "onConflict">,
   ): KeyedTable<Row, never, unknown>;
+  /**
+   * Returns a handle for access to the rows of `key` by the primary key of `type` (see `rowType`).
+   * Transactions that read and change different rows do not conflict. If the value was last written as a
+   * whole, the first row change still rewrites all of it.
+   *
+   * @example
+   * ```ts
+   * const orders = tx.table("orders", Order);
+   * orders.insert({ id: 7, customer: 42, total: 1050 });
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
+   *   can only decide about whole tables.
+   */
   override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
     type: RowType<R, K, Key, I>,
@@ -283,6 +357,14 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     return tables;
   }
 
+  /**
+   * Reads `key` and writes the result of `fn`. Undefined means an absent key, both as argument and as result.
+   *
+   * @example
+   * ```ts
+   * tx.update("events", (events) => events?.slice(-100));
+   * ```
+   */
   update(
     key: string,
     fn: (batch: RecordBatch | undefined) => BatchInput | undefined,
@@ -293,6 +375,15 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     else this.write(key, result, options);
   }
 
+  /**
+   * Protects `key` without writing it: a concurrent transaction that writes the key conflicts with this one.
+   *
+   * @example
+   * ```ts
+   * tx.ensure("customers/42");
+   * tx.append("orders/42", batch);
+   * ```
+   */
   ensure(key: string): void {
     this.#state.checkWritable(this.#scope);
     ensure(this.#state, key);
@@ -303,6 +394,12 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * and the commits that the transaction has read, are durable. Each error but the last two means that it was
    * rolled back.
    *
+   * @example
+   * ```ts
+   * using tx = db.begin();
+   * tx.write("settings", batch);
+   * const timestamp = await tx.commit();
+   * ```
    * @throws KhonsuError `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE` (a retry can help),
    *   `KHONSU_VERSION_MISMATCH`, `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`,
    *   `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_RESOLVER_FAILED`; `KHONSU_STORAGE_FAILED`: the writes may or may

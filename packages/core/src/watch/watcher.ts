@@ -44,7 +44,26 @@ export interface CommitEvent {
  * The events of a watch, to iterate over once. Leaving the loop ends the watch, and so does `await using`.
  */
 export interface Watch extends AsyncDisposable {
+  /**
+   * Waits for the next commit that changes a watched key.
+   *
+   * @example
+   * ```ts
+   * await using watch = db.watch({ prefix: "orders/" });
+   * const { value: commit } = await watch.next();
+   * ```
+   */
   next(): Promise<IteratorResult<CommitEvent, undefined>>;
+  /**
+   * Ends the watch. Leaving a `for await` loop calls it.
+   *
+   * @example
+   * ```ts
+   * const watch = db.watch();
+   * setTimeout(() => watch.return(), 60_000);
+   * for await (const { changes } of watch) console.log(changes.length);
+   * ```
+   */
   return(): Promise<IteratorResult<CommitEvent, undefined>>;
   [Symbol.asyncIterator](): this;
 }

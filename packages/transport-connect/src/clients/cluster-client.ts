@@ -124,7 +124,15 @@ export class ClusterClient {
     return this.#connections.addresses;
   }
 
-  /** A new session. Each of its transactions sees what the earlier ones saw and wrote. */
+  /**
+   * A new session. Each of its transactions sees what the earlier ones saw and wrote.
+   *
+   * @example
+   * ```ts
+   * const session = client.session();
+   * await session.transact((tx) => tx.write("settings", batch));
+   * ```
+   */
   session(): ClusterSession {
     return new ClusterSession({
       shards: this.#remote,
@@ -136,12 +144,32 @@ export class ClusterClient {
     });
   }
 
-  /** `catchUp` of the client's own session. */
+  /**
+   * Makes every commit that was acknowledged to any client before this call visible to the client's default
+   * session. See `ClusterSession.catchUp`.
+   *
+   * @example
+   * ```ts
+   * await client.catchUp();
+   * ```
+   */
   catchUp(): Promise<void> {
     return this.#session.catchUp();
   }
 
-  /** `transact` of the client's own session. */
+  /**
+   * Runs `body` in a transaction of the client's default session and commits it. After a conflict the body
+   * runs again. See `ClusterSession.transact`.
+   *
+   * @example
+   * ```ts
+   * await client.transact(async (tx) => {
+   *   const accounts = tx.table("accounts", Account);
+   *   const balance = (await accounts.get("alice"))?.balance ?? 0;
+   *   accounts.upsert({ owner: "alice", balance: balance + 10 });
+   * });
+   * ```
+   */
   transact<R>(
     body: (tx: ClusterTransaction) => R | Promise<R>,
     options?: ClusterTransactOptions,
@@ -149,22 +177,57 @@ export class ClusterClient {
     return this.#session.transact(body, options);
   }
 
-  /** `live` of the client's own session. */
+  /**
+   * Starts a live query in the client's default session. See `ClusterSession.live`.
+   *
+   * @example
+   * ```ts
+   * for await (const count of client.live((tx) => tx.table("orders", Order).count())) console.log(count);
+   * ```
+   */
   live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: LiveOptions): LiveQuery<R> {
     return this.#session.live(body, options);
   }
 
-  /** `begin` of the client's own session. */
+  /**
+   * Begins a transaction in the client's default session. The caller commits it or rolls it back. See
+   * `ClusterSession.begin`.
+   *
+   * @example
+   * ```ts
+   * await using tx = client.begin();
+   * tx.append("events", batch);
+   * await tx.commit();
+   * ```
+   */
   begin(options?: ClusterTransactionOptions): ClusterTransaction {
     return this.#session.begin(options);
   }
 
-  /** `upload` of the client's own session. */
+  /**
+   * Streams the rows of one key to its shard, for a transaction to commit with `load`. See
+   * `ClusterSession.upload`.
+   *
+   * @example
+   * ```ts
+   * await using upload = await client.upload("trips", batches);
+   * await client.transact((tx) => tx.load(upload));
+   * ```
+   */
   upload(...args: Parameters<ClusterSession["upload"]>): ReturnType<ClusterSession["upload"]> {
     return this.#session.upload(...args);
   }
 
-  /** `watch` of the client's own session. */
+  /**
+   * Iterates over the cluster's commits. See `ClusterSession.watch`.
+   *
+   * @example
+   * ```ts
+   * for await (const { changes } of client.watch({ prefix: "orders/" })) {
+   *   for (const { key, kind } of changes) console.log(kind, key);
+   * }
+   * ```
+   */
   watch(options?: ClusterWatchOptions): ClusterWatch {
     return this.#session.watch(options);
   }
@@ -173,6 +236,10 @@ export class ClusterClient {
    * The outcome of a transaction after `KHONSU_IN_DOUBT` or `KHONSU_OUTCOME_EXPIRED`, by the `transactionId`
    * of the error. If the transaction is not decided yet, this aborts it, so that the outcome is final.
    *
+   * @example
+   * ```ts
+   * const outcome = await client.outcomeOf(transactionId);
+   * ```
    * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if it is not the id of a transaction of this cluster
    */
   async outcomeOf(transactionId: TransactionId | string): Promise<TransactionOutcome> {
@@ -183,6 +250,11 @@ export class ClusterClient {
   /**
    * Closes the connections. Open calls are rejected, and a commit among them is in doubt. A second call does
    * nothing.
+   *
+   * @example
+   * ```ts
+   * await client.close();
+   * ```
    */
   async close(): Promise<void> {
     this.#connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client was closed"));

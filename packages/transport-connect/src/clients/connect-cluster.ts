@@ -52,9 +52,11 @@ const WINDOW_BYTES = 1024 * 1024;
 /**
  * Connects to a cluster.
  *
- * @example const client = await connectCluster({ addresses: ["127.0.0.1:50052"] }); await
- *   client.transact(async (tx) => tx.append("ledger", rows));
- *
+ * @example
+ * ```ts
+ * await using client = await connectCluster({ addresses: ["127.0.0.1:50052"] });
+ * await client.transact((tx) => tx.append("ledger", batch));
+ * ```
  * @throws ClusterError `KHONSU_UNAVAILABLE` if no node can be reached in time; `KHONSU_UNAUTHENTICATED`,
  *   `KHONSU_PROTOCOL_VERSION`; TransportError `KHONSU_INVALID_OPTION`
  */

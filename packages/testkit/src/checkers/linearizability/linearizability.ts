@@ -67,10 +67,12 @@ interface ObjectCalls {
  * @throws {TypeError} when an operation has more than one micro-operation, or a key is used as both register
  * and set
  * @example
- * const write = { process: 0, invoke: 0, complete: 1, outcome: "ok", ops: [["w", "x", 1]] };
- * // The read is stale, because the write had completed before.
- * const read = { process: 1, invoke: 2, complete: 3, outcome: "ok", ops: [["r", "x", null]] };
- * checkLinearizable([write, read]).valid; // false
+ * const history: History = [
+ *   { process: 0, invoke: 0, complete: 1, outcome: "ok", ops: [["w", "x", 1]] },
+ *   // A stale read: the write completed before it began.
+ *   { process: 1, invoke: 2, complete: 3, outcome: "ok", ops: [["r", "x", null]] },
+ * ];
+ * checkLinearizable(history).valid; // false
  */
 export function checkLinearizable(
   history: History,

@@ -55,10 +55,9 @@ export interface TransactionResult {
  * @throws {HistoryError} when an element is appended twice to a key, a key is used as both list and register
  * or as a set, or a process has two operations in flight
  * @example
- * const t = (process, invoke, ops) => ({ process, invoke, complete: invoke + 1, outcome: "ok", ops });
- * const history = [
- *   t(0, 0, [["r", "x", []], ["append", "y", 1]]),
- *   t(1, 0, [["r", "y", []], ["append", "x", 1]]),
+ * const history: History = [
+ *   { process: 0, invoke: 0, complete: 1, outcome: "ok", ops: [["r", "x", []], ["append", "y", 1]] },
+ *   { process: 1, invoke: 0, complete: 1, outcome: "ok", ops: [["r", "y", []], ["append", "x", 1]] },
  * ];
  * checkTransactions(history, { model: "snapshot-isolation" }).valid; // true
  * checkTransactions(history, { model: "serializable" }).valid; // false: G2-item, write skew

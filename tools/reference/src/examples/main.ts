@@ -1,0 +1,57 @@
+/**
+ * Checks the examples in doc comments: each of them compiles, and each public method of a store, a
+ * transaction or a table has one. `preamble/preamble.ts` declares the names that examples may use.
+ */
+import { globSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { compile } from "./compile.ts";
+import { examplesIn, methodsOf } from "./doc-comments.ts";
+
+/** The classes and interfaces whose methods need examples, by package. Base classes must be listed too. */
+const DOCUMENTED: Readonly<Record<string, readonly string[]>> = {
+  "packages/core": [
+    "Khonsu",
+    "Transaction",
+    "TransactionHandle",
+    "KeyedTable",
+    "TableIndex",
+    "AsyncTable",
+    "AsyncIndex",
+    "LiveQuery",
+    "Watch",
+  ],
+  "packages/threads": ["SharedKhonsu"],
+  "packages/cluster": ["ClusterSession", "ClusterTransaction", "ClusterTable"],
+  "packages/transport-connect": ["ClusterClient"],
+  "apps/node": ["RunningNode"],
+};
+
+const root = resolve(import.meta.dirname, "../../../..");
+const sources = globSync("{apps,packages}/*/src/**/*.ts", { cwd: root })
+  .filter((file) => !/\.test\.ts$|\/gen\//.test(file))
+  .sort()
+  .map((file) => ({ file, text: readFileSync(join(root, file), "utf8") }));
+
+function missingExamples(folder: string, owner: string): string[] {
+  for (const { file, text } of sources) {
+    if (!file.startsWith(`${folder}/`) || !text.includes(owner)) continue;
+    const methods = methodsOf(owner, text);
+    if (methods === undefined) continue;
+    return methods
+      .filter(({ hasExample }) => !hasExample)
+      .map(({ name, line }) => `${file}:${line}: ${owner}.${name} has no @example\n`);
+  }
+  return [`${folder} exports no class or interface named ${owner}\n`];
+}
+
+const examples = sources.flatMap(({ file, text }) => examplesIn(text).map((each) => ({ ...each, file })));
+const missing = Object.entries(DOCUMENTED).flatMap(([folder, owners]) =>
+  owners.flatMap((owner) => missingExamples(folder, owner)),
+);
+const problems = missing.join("") + compile(root, examples);
+if (problems === "") process.stdout.write(`All ${examples.length} examples in doc comments compile\n`);
+else {
+  process.stderr.write(problems);
+  process.exitCode = 1;
+}
