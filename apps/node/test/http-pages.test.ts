@@ -38,8 +38,8 @@ afterAll(() => server.close());
 async function statuses(authorization?: string): Promise<number[]> {
   const { port } = server.address() as AddressInfo;
   const headers = authorization === undefined ? {} : { authorization };
-  const answers = PATHS.map((path) => fetch(`http://127.0.0.1:${port}${path}`, { headers }));
-  return (await Promise.all(answers)).map((answer) => answer.status);
+  const responses = PATHS.map((path) => fetch(`http://127.0.0.1:${port}${path}`, { headers }));
+  return (await Promise.all(responses)).map((response) => response.status);
 }
 
 test("everybody, unless it is set otherwise", async () => {

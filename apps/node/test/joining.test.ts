@@ -11,9 +11,9 @@ import {
   PeerService,
   RefusalSchema,
 } from "../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
-import { makeAuthority, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
+import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { SecretRenewal } from "../src/node/security/secret-renewal.ts";
+import { SecretReloader } from "../src/node/security/secret-renewal.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { clusterToJoin } from "../src/start/joining.ts";
 import { CONFIG_FILE, createNode } from "../src/start/node-folder.ts";
@@ -90,7 +90,7 @@ test("a secret that is given later is kept, and the file of a running node is le
 });
 
 test("a secret that is replaced in the files of running nodes holds for them, and for those that join", async () => {
-  const renewals = vi.spyOn(SecretRenewal.prototype, "start");
+  const renewals = vi.spyOn(SecretReloader.prototype, "start");
   const first = await start({ data: place("f1") });
   const [old] = first.secret!.texts;
   const second = await start({ join: first.node.address, data: place("f2"), settings: [`secret=${old}`] });
@@ -98,7 +98,7 @@ test("a secret that is replaced in the files of running nodes holds for them, an
   const use = async (...texts: readonly string[]) => {
     for (const folder of ["f1", "f2"]) writeFileSync(join(place(folder), "cluster.secret"), texts.join("\n"));
     // A change is taken at the second look.
-    const contexts = renewals.mock.contexts as SecretRenewal[];
+    const contexts = renewals.mock.contexts as SecretReloader[];
     for (const renewal of [...contexts, ...contexts]) await renewal.check();
   };
   const renewed = "the-next-secret-of-the-cluster";
@@ -129,7 +129,7 @@ test("on one machine a node takes the guards of the one that it joins", async ()
 });
 
 test("a node joins a cluster that uses TLS and shows its pages to nobody", async () => {
-  const authority = await makeAuthority("nodes");
+  const authority = await makeCa("nodes");
   const { certificate, key } = await signedBy(authority);
   const files = { "nodes.pem": authority.certificate, "node.pem": certificate, "node.key": key };
   for (const [name, text] of Object.entries(files)) writeFileSync(place(name), text);
@@ -248,7 +248,7 @@ test("the command that joins from another machine has the settings that guard cl
 });
 
 test("a node joins a cluster with mutual TLS and tokens, given only its own certificate", async () => {
-  const [nodes, clients] = [await makeAuthority("nodes"), await makeAuthority("clients")];
+  const [nodes, clients] = [await makeCa("nodes"), await makeCa("clients")];
   const write = (name: string, text: string) => {
     writeFileSync(place(name), text);
     return place(name);

@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { makeAuthority, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
+import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
@@ -16,7 +16,7 @@ const place = (name: string) => join(directory.path, name);
 let cluster: LocalCluster;
 
 beforeAll(async () => {
-  const [nodes, clients] = [await makeAuthority("nodes"), await makeAuthority("clients")];
+  const [nodes, clients] = [await makeCa("nodes"), await makeCa("clients")];
   const [node, client] = [await signedBy(nodes), await signedBy(clients, "client")];
   const files = {
     "nodes.pem": nodes.certificate,

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { withAcceptedEntries } from "../src/client/recovery/replay-log.ts";
 import { copyStore, stampOf } from "../src/client/store-copy.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { PATIENT } from "./node/calm.ts";
+import { LONG_TIMEOUTS } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";
 
@@ -40,7 +40,7 @@ describe("after the loss of two of three nodes", () => {
   let folder: string;
 
   beforeAll(async () => {
-    cluster = await LocalCluster.open(3, { ...PATIENT, log: { level: "silent" } });
+    cluster = await LocalCluster.open(3, { ...LONG_TIMEOUTS, log: { level: "silent" } });
     await fill(cluster);
     survivor = cluster.node(1).address;
     folder = cluster.configs[0]!.data;
@@ -79,7 +79,7 @@ describe("after the loss of two of three nodes", () => {
 
   test.each(["1a", "1b"])("the manual's procedure by step %s ends with a serving cluster", async (step) => {
     if (step === "1b") await cluster.node(1).stop({ force: true });
-    const next = await LocalCluster.open(1, PATIENT);
+    const next = await LocalCluster.open(1, LONG_TIMEOUTS);
     const names = {
       "rescued.khonsu": place(`${step}.khonsu`),
       "10.0.0.1:50052": survivor,
@@ -109,7 +109,7 @@ describe("after the loss of two of three nodes", () => {
 });
 
 test("the folders of crashed nodes have the last commits, and name the shards that they lack", async () => {
-  const cluster = await LocalCluster.open(2, { ...PATIENT, placement: { shards: 4, replicas: 1 } });
+  const cluster = await LocalCluster.open(2, { ...LONG_TIMEOUTS, placement: { shards: 4, replicas: 1 } });
   const folders = [place("crashed-1"), place("crashed-2")];
   try {
     await fill(cluster);

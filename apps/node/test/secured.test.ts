@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { makeAuthority, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
+import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
@@ -19,7 +19,7 @@ const place = (name: string) => join(directory.path, name);
 let cluster: LocalCluster;
 
 beforeAll(async () => {
-  const authority = await makeAuthority("test");
+  const authority = await makeCa("test");
   const { certificate, key } = await signedBy(authority);
   const files = {
     "ca.pem": authority.certificate,
@@ -28,7 +28,7 @@ beforeAll(async () => {
     "token.txt": `${TOKEN}\n`,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(place(name), text);
-  const other = await makeAuthority("other");
+  const other = await makeCa("other");
   writeFileSync(place("other.pem"), other.certificate);
   const tokens = place("tokens.json");
   writeFileSync(tokens, JSON.stringify({ tokens: [{ name: "cli", token: TOKEN }] }));

@@ -1,7 +1,7 @@
 /** `khonsu status` against running nodes, and its text for clusters in trouble. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reportFrom } from "../src/client/status/fetch-report.ts";
-import type { Answer } from "../src/client/status/fetch-status.ts";
+import type { StatusResponse } from "../src/client/status/fetch-status.ts";
 import { statusText } from "../src/client/status/status-text.ts";
 import type { NodeStatus } from "../src/node/node-status.ts";
 import { CALM } from "./node/calm.ts";
@@ -28,8 +28,12 @@ describe("of a running cluster", () => {
 
     await cluster.stop(3);
     const some = await runKhonsu("status", "--address", `127.0.0.1:1,${address}`, "--json");
-    const answers: Answer[] = JSON.parse(some.stdout);
-    expect(answers.map(({ status, problem }) => status?.node ?? problem)).toEqual([2, 1, expect.any(String)]);
+    const responses: StatusResponse[] = JSON.parse(some.stdout);
+    expect(responses.map(({ status, problem }) => status?.node ?? problem)).toEqual([
+      2,
+      1,
+      expect.any(String),
+    ]);
     expect(some.status).toBe(1);
 
     const text = await runKhonsu("status", "--address", `127.0.0.1:1,${address}`);
@@ -98,9 +102,9 @@ test("a node whose replica of the directory has stopped is not all well", () => 
 
 test("without /cluster.json, as of older releases, the report is made of what each node answers", () => {
   const [first, second, , fourth] = sampleStatuses(300);
-  const answers = [first!, second!, fourth!].map((status) => ({ address: status.address, status }));
+  const responses = [first!, second!, fourth!].map((status) => ({ address: status.address, status }));
   const report = reportFrom([
-    ...answers,
+    ...responses,
     { address: "127.0.0.1:50054", problem: "no answer within 2000 ms" },
   ]);
   expect(report.nodes.map(({ standing }) => standing)).toEqual(["ready", "ready", "silent", "ready"]);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { type Bank, balances, dyingSession, inDoubt, openBank, transfer } from "../src/bank.ts";
 
-const IMPATIENT = { inDoubtMs: 20 };
+const SHORT_TIMEOUTS = { inDoubtMs: 20 };
 
 async function untilDecided(bank: Bank): Promise<void> {
   await expect.poll(() => inDoubt(bank), { timeout: 60_000 }).toEqual([0, 0]);
@@ -45,7 +45,7 @@ test.each([
 ])(
   "a coordinator that dies after %i requests leaves all of the money, and nothing in doubt",
   async (requests, prepared, after) => {
-    const bank = await openBank(IMPATIENT);
+    const bank = await openBank(SHORT_TIMEOUTS);
     const dying = dyingSession(bank, requests).transact((tx) => transfer(tx, ...bank.accounts, 50));
     await expect(dying).rejects.toMatchObject({ code: "KHONSU_IN_DOUBT" });
     expect(inDoubt(bank).reduce((sum, count) => sum + count, 0)).toBe(prepared);

@@ -10,12 +10,12 @@ import type { Timestamp } from "./transaction-id.ts";
  */
 const SPAN = 2 ** 21;
 
-export interface BirthStore {
+export interface StartTimeStore {
   readonly size: number;
   deleteUpTo(floor: Timestamp): void;
 }
 
-export class ByBirth<S extends BirthStore> {
+export class ByStartTime<S extends StartTimeStore> {
   readonly #make: () => S;
   readonly #spans = new Map<number, S>();
 

@@ -131,7 +131,7 @@ export function stepCoordinator<P, V, R>(
   state: CoordinatorState<V, R>,
   input: CoordinatorInput<V, R>,
 ): CoordinatorStep<P, V, R> {
-  if (input.kind === "answered" && !expectsAnswer(task, state, input.from)) return { state, effects: [] };
+  if (input.kind === "answered" && !expectsResponse(task, state, input.from)) return { state, effects: [] };
   const event = input.kind === "answered" ? input.status.kind : input.kind;
   // The rule fits the state and the event, but the compiler cannot see that.
   const rule = RULES[state.phase][event] as Rule<Phase, Event>;
@@ -142,7 +142,7 @@ export function stepCoordinator<P, V, R>(
  * All participants may answer while votes are collected, only home until it has decided, and then only the
  * others.
  */
-function expectsAnswer<P, V, R>(
+function expectsResponse<P, V, R>(
   task: Task<P, V>,
   state: CoordinatorState<V, R>,
   from: ParticipantId,

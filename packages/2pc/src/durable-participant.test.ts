@@ -83,10 +83,10 @@ test("what is asked for while a write is in progress goes into one next write, a
     replace: (records) => log.replace(records),
     close: () => log.close(),
   }));
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     [1, 2, 3, 4].map((random) => participant.handle(prepare(random, `k${random}`))),
   );
-  expect(answers.map(({ kind }) => kind)).toEqual(["prepared", "prepared", "prepared", "prepared"]);
+  expect(responses.map(({ kind }) => kind)).toEqual(["prepared", "prepared", "prepared", "prepared"]);
   expect(writes.reduce((sum, count) => sum + count, 0)).toBe(4);
   expect(writes.length).toBeLessThanOrEqual(2);
 });

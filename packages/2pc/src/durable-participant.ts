@@ -7,7 +7,7 @@ import type { DecisionLog } from "./decision-log.ts";
 import type { LogRecord, Request } from "./message.ts";
 import type { Certify, Change, TableCheckpoint } from "./outcome-entry.ts";
 import { OutcomeTable } from "./outcome-table.ts";
-import { checkFloor, checkRequest } from "./request-check.ts";
+import { checkExpiry, checkRequest } from "./request-check.ts";
 import type { Status } from "./status.ts";
 import type { ParticipantId, Timestamp, TransactionId } from "./transaction-id.ts";
 import type { Vote } from "./vote.ts";
@@ -106,7 +106,7 @@ export class DurableParticipant<P, V, R, S> {
    * @throws RangeError if the floor is not a safe integer
    */
   async raiseFloor(floor: Timestamp): Promise<void> {
-    checkFloor(floor);
+    checkExpiry(floor);
     await this.#enqueue({ kind: "floor", floor });
   }
 

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
-import { ByBirth } from "./by-birth.ts";
+import { ByStartTime } from "./by-birth.ts";
 import { SettledCommits } from "./settled-commits.ts";
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "./transaction-id.ts";
 import { TransactionMap } from "./transaction-map.ts";
@@ -68,7 +68,7 @@ test("a map by transaction id holds what a map by its text would", () => {
 
 test("settled commits are found until the floor passes their birth, and a copy is not changed any more", () => {
   const property = fc.property(steps, steps, (before, after) => {
-    const table = new ByBirth(() => new SettledCommits());
+    const table = new ByStartTime(() => new SettledCommits());
     const known: Known = new Map();
     const run = (all: typeof before) => {
       for (const each of all) {

@@ -11,7 +11,7 @@
  *   participant has recorded that it applied it; what is prepared stays until it has an outcome.
  * - TP-10 `expired` frees only what is still prepared.
  */
-import { ByBirth } from "./by-birth.ts";
+import { ByStartTime } from "./by-birth.ts";
 import { InvariantViolation } from "./errors.ts";
 import type { TransactionRecord } from "./message.ts";
 import type {
@@ -25,7 +25,7 @@ import type {
   Unfinished,
 } from "./outcome-entry.ts";
 import { DECIDE, RULES, type State } from "./outcome-rules.ts";
-import { checkFloor } from "./request-check.ts";
+import { checkExpiry } from "./request-check.ts";
 import { SettledCommits } from "./settled-commits.ts";
 import type { AbortReason, Outcome, Status } from "./status.ts";
 import {
@@ -49,9 +49,9 @@ export class OutcomeTable<P, V, R> {
   /** The entries that a coordinator has to finish. */
   readonly #unfinished = new TransactionMap<Unfinished<P, V, R>>();
   /** Finished commits whose value is a number. Each id is in one of the three collections. */
-  readonly #settled = new ByBirth(() => new SettledCommits());
+  readonly #settled = new ByStartTime(() => new SettledCommits());
   /** The other finished entries. */
-  readonly #finished = new ByBirth(() => new TransactionMap<Entry<P, V, R>>());
+  readonly #finished = new ByStartTime(() => new TransactionMap<Entry<P, V, R>>());
   #floor: Timestamp;
 
   /**
@@ -106,17 +106,17 @@ export class OutcomeTable<P, V, R> {
     const rules = RULES[this.#stateOf(record.id)];
     switch (record.kind) {
       case "prepare":
-        return rules.prepare === "certify" ? this.#prepare(record) : this.#answer(record.id);
+        return rules.prepare === "certify" ? this.#prepare(record) : this.#respond(record.id);
       case "commit":
-        return rules.commit === "certify" ? this.#commit(record) : this.#answer(record.id);
+        return rules.commit === "certify" ? this.#commit(record) : this.#respond(record.id);
       case "decide": {
         const rule = rules[DECIDE[record.outcome.kind]];
         if (rule === "answerHome") this.#assertHome(record);
-        return rule === "settle" ? this.#settle(record.id, record.outcome) : this.#answer(record.id);
+        return rule === "settle" ? this.#settle(record.id, record.outcome) : this.#respond(record.id);
       }
       case "acknowledge":
         if (rules.acknowledge === "note") this.#note(record);
-        return this.#answer(record.id);
+        return this.#respond(record.id);
     }
   }
 
@@ -127,7 +127,7 @@ export class OutcomeTable<P, V, R> {
    * @throws RangeError if the floor is not a safe integer
    */
   raiseFloor(floor: Timestamp): void {
-    checkFloor(floor);
+    checkExpiry(floor);
     if (floor <= this.#floor) return;
     this.#floor = floor;
     this.#settled.deleteUpTo(floor);
@@ -200,7 +200,7 @@ export class OutcomeTable<P, V, R> {
     return entry?.state ?? (id.birth <= this.#floor ? "expired" : "unknown");
   }
 
-  #answer(id: TransactionId, change: Change<P, V> = { kind: "none" }): Applied<P, V, R> {
+  #respond(id: TransactionId, change: Change<P, V> = { kind: "none" }): Applied<P, V, R> {
     return { status: this.statusOf(id), change };
   }
 
@@ -209,7 +209,7 @@ export class OutcomeTable<P, V, R> {
     const vote = this.#certify(request, id, undefined);
     if (vote.kind !== "yes") return this.#decline(id, vote);
     this.#put({ state: "prepared", id, participants, request, value: vote.value });
-    return this.#answer(id, { kind: "hold", request, value: vote.value });
+    return this.#respond(id, { kind: "hold", request, value: vote.value });
   }
 
   #commit(record: Extract<TransactionRecord<P, V, R>, { kind: "commit" }>): Applied<P, V, R> {
@@ -227,7 +227,7 @@ export class OutcomeTable<P, V, R> {
     const { reason } = vote;
     if (vote.kind === "refused") return { status: { kind: "refused", reason }, change: { kind: "none" } };
     this.#put({ state: "aborted", id, reason: { kind: "vote", participant: this.self, reason } });
-    return this.#answer(id);
+    return this.#respond(id);
   }
 
   /** Records the first outcome. By `RULES` the transaction is prepared, or it is unknown and aborts. */
@@ -238,7 +238,7 @@ export class OutcomeTable<P, V, R> {
     const reason: AbortReason<R> =
       outcome.kind === "aborted" ? outcome.reason : { kind: "expired", participant: id.home };
     this.#put({ state: "aborted", id, reason });
-    return this.#answer(id, prepared && { kind: "free", request: prepared.request });
+    return this.#respond(id, prepared && { kind: "free", request: prepared.request });
   }
 
   #install(id: TransactionId, prepared: Prepared<P, V, R> | undefined, value: V): Applied<P, V, R> {
@@ -247,7 +247,7 @@ export class OutcomeTable<P, V, R> {
     const { participants, request } = prepared;
     const unacknowledged = id.home === this.self ? participants.filter((other) => other !== this.self) : [];
     this.#put({ state: "committed", id, value, unacknowledged });
-    return this.#answer(id, { kind: "install", request, value });
+    return this.#respond(id, { kind: "install", request, value });
   }
 
   #note({ id, participants }: Extract<TransactionRecord<P, V, R>, { kind: "acknowledge" }>): void {

@@ -53,7 +53,7 @@ export function checkParticipants(id: TransactionId, participants: readonly Part
 }
 
 /** @throws RangeError if the floor is not a safe integer. With NaN as the floor, no id would be expired. */
-export function checkFloor(floor: Timestamp): void {
+export function checkExpiry(floor: Timestamp): void {
   if (!Number.isSafeInteger(floor)) throw new RangeError(`A floor is a safe integer: it is ${floor}`);
 }
 

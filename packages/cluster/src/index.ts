@@ -10,16 +10,21 @@ export * from "./backup/index.ts";
 export * from "./comparison/index.ts";
 export type { CoordinatorDriver } from "./coordination/coordinator-driver.ts";
 export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts";
-export type { AskNode, DirectoryOptions } from "./directory/directory.ts";
+export type {
+  CallNode,
+  /** @deprecated Use `CallNode`. */
+  CallNode as AskNode,
+  DirectoryOptions,
+} from "./directory/directory.ts";
 export * from "./directory/growth/index.ts";
 export * from "./directory/index.ts";
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
 export type {
-  Answer as DirectoryAnswer,
+  DirectoryRequest as DirectoryQuestion,
+  DirectoryResponse as DirectoryAnswer,
   GroupChange,
   GroupView,
-  Question as DirectoryQuestion,
 } from "./directory/question.ts";
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
 export * from "./node/index.ts";
@@ -29,10 +34,12 @@ export * from "./ports/index.ts";
 export type { Certification } from "./replica/certifications.ts";
 export * from "./replica/index.ts";
 export type {
-  Asked,
   LoadSampler,
   /** @deprecated Use `LoadSampler`. */
   LoadSampler as Demand,
+  SampledRequest,
+  /** @deprecated Use `SampledRequest`. */
+  SampledRequest as Asked,
   Touching,
 } from "./replica/load-sampler.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
@@ -50,11 +57,20 @@ export * from "./session/index.ts";
 export type { Capture } from "./shard/capture.ts";
 export type { Resolved } from "./shard/certify.ts";
 export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";
-export type { ReceivedVersion, ShiftCommand } from "./shard/command.ts";
+export type {
+  MigrationCommand,
+  /** @deprecated Use `MigrationCommand`. */
+  MigrationCommand as ShiftCommand,
+  ReceivedVersion,
+} from "./shard/command.ts";
 export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
 export * from "./shard/index.ts";
 export type { LockTable, Obstacle } from "./shard/lock-table.ts";
-export type { EditionRefusal } from "./shard/read.ts";
+export type {
+  EpochRefusal,
+  /** @deprecated Use `EpochRefusal`. */
+  EpochRefusal as EditionRefusal,
+} from "./shard/read.ts";
 export type { RecentCommits } from "./shard/recent-changes.ts";
 export type { DroppedRows } from "./shard/row-conflicts.ts";
 export type { Origin, RowsChange } from "./shard/rows-change.ts";
@@ -63,8 +79,12 @@ export type {
   Closing,
   Coming,
   Moved,
-  Shifting,
-  ShiftingState,
+  ShardMigration,
+  /** @deprecated Use `ShardMigration`. */
+  ShardMigration as Shifting,
+  ShardMigrationState,
+  /** @deprecated Use `ShardMigrationState`. */
+  ShardMigrationState as ShiftingState,
   Standing,
   Standings,
 } from "./shard/shifting.ts";
@@ -76,7 +96,12 @@ export type { RestoredVersion, Versions } from "./shard/versions.ts";
 export type { StalledMigration } from "./shifts/migration-progress.ts";
 export * from "./time/index.ts";
 export * from "./turns/index.ts";
-export type { Footprint, TurnLimits } from "./turns/turns.ts";
+export type {
+  AdvisoryLockLimits,
+  /** @deprecated Use `AdvisoryLockLimits`. */
+  AdvisoryLockLimits as TurnLimits,
+  Footprint,
+} from "./turns/turns.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {
@@ -87,9 +112,13 @@ export {
   encodeCoordinatorRequest,
 } from "./wire/coordinator-codec.ts";
 export {
-  decodeShardAnswer,
   decodeShardRequest,
-  encodeShardAnswer,
+  decodeShardResponse,
+  /** @deprecated Use `decodeShardResponse`. */
+  decodeShardResponse as decodeShardAnswer,
   encodeShardRequest,
+  encodeShardResponse,
+  /** @deprecated Use `encodeShardResponse`. */
+  encodeShardResponse as encodeShardAnswer,
 } from "./wire/request-codec.ts";
 export { decodeKeyLayout, encodeKeyLayout } from "./wire/shift-codec.ts";

@@ -4,8 +4,8 @@ import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import type { Command, Commitment, Refusal, ShardTransaction, Write } from "../src/index.ts";
 import type { KeyLayout } from "../src/ports/key-layout.ts";
-import type { ReceivedVersion, ShiftCommand } from "../src/shard/command.ts";
-import type { ShiftingState } from "../src/shard/shifting.ts";
+import type { MigrationCommand, ReceivedVersion } from "../src/shard/command.ts";
+import type { ShardMigrationState } from "../src/shard/shifting.ts";
 import { byCodeUnits, type RowsRead, type RowsStep } from "../src/shard/transaction.ts";
 
 const NO_BYTES = new Uint8Array();
@@ -215,7 +215,7 @@ const received: fc.Arbitrary<ReceivedVersion> = fc.record({
   chunks: fc.option(fc.array(bytes, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
 
-export const shiftCommand: fc.Arbitrary<ShiftCommand> = fc.oneof(
+export const migrationCommand: fc.Arbitrary<MigrationCommand> = fc.oneof(
   fc.record({ kind: fc.constant("give" as const), layout, round: counter }),
   fc.record({ kind: fc.constant("withdraw" as const), shift: counter, round: counter }),
   fc.record({
@@ -240,7 +240,7 @@ export const shiftCommand: fc.Arbitrary<ShiftCommand> = fc.oneof(
   fc.record({ kind: fc.constant("forget" as const), shift: counter }),
 );
 
-export const shiftingState: fc.Arbitrary<ShiftingState> = fc.record({
+export const migrationState: fc.Arbitrary<ShardMigrationState> = fc.record({
   layout: fc.option(layout, { nil: undefined }),
   closing: fc.option(fc.record({ layout, round: counter }), { nil: undefined }),
   withdrawn: fc.option(fc.record({ shift: counter, round: counter }), { nil: undefined }),
@@ -290,5 +290,5 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     parts: fc.array(fc.uint8Array()),
   }),
   fc.record({ kind: fc.constant("dropUpload" as const), upload: integer }),
-  shiftCommand,
+  migrationCommand,
 );

@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import { applyCommand } from "../src/directory/apply.ts";
 import type { Admission, DirectoryCommand } from "../src/directory/command.ts";
-import { foundingState } from "../src/directory/membership/found.ts";
-import { planShift, type ShardChange } from "../src/directory/plan-shift.ts";
-import { keysOf, shardsOf, shiftsOf, spareShards } from "../src/directory/shift-changes.ts";
+import { bootstrapState } from "../src/directory/membership/found.ts";
+import { planMigration, type ShardChange } from "../src/directory/plan-shift.ts";
+import { keysOf, migrationsOf, shardsOf, spareShards } from "../src/directory/shift-changes.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../src/directory/state.ts";
 
 export const admissionOf = (node: number, life = 1): Admission => ({
@@ -15,9 +15,9 @@ export const admissionOf = (node: number, life = 1): Admission => ({
   weight: 1,
 });
 
-export function founded(nodes: number, shards: number, replicas = 3): DirectoryState {
+export function bootstrapped(nodes: number, shards: number, replicas = 3): DirectoryState {
   const founders = Array.from({ length: nodes }, (_, index) => admissionOf(index + 1));
-  return foundingState("cluster", founders, { shardCount: shards, replicas });
+  return bootstrapState("cluster", founders, { shardCount: shards, replicas });
 }
 
 const node = fc.integer({ min: 1, max: 7 });
@@ -88,9 +88,9 @@ export function commandFor(
         bytesMax: hasRemove ? which * 2 ** 32 : undefined,
       };
     case "cancelShift":
-      return { kind, shift: shiftsOf(state).last + (which % 2) };
+      return { kind, shift: migrationsOf(state).last + (which % 2) };
     case "endShift":
-      return { kind, shift: shiftsOf(state).last + (which % 2), isDone: hasAdd };
+      return { kind, shift: migrationsOf(state).last + (which % 2), isDone: hasAdd };
     case "beginMove":
       return {
         kind: "beginMove",
@@ -121,7 +121,7 @@ function beginningOf(
   const spans = [{ from: which * 1000, to: 2 ** 31 + which }];
   const odd = { kind: "beginShift", giver: shard, taker: into, spans, founders: [node] } as const;
   try {
-    return planShift(state, kind === "split" ? { kind, shard } : { kind, shard, into }) ?? odd;
+    return planMigration(state, kind === "split" ? { kind, shard } : { kind, shard, into }) ?? odd;
   } catch {
     return odd;
   }
@@ -147,7 +147,7 @@ export function done(state: DirectoryState, command: DirectoryCommand): Director
 }
 
 /** The state after a whole shift. */
-export function shifted(state: DirectoryState, change: ShardChange): DirectoryState {
-  const begun = done(state, planShift(state, change)!);
-  return done(begun, { kind: "endShift", shift: shiftsOf(begun).last, isDone: true });
+export function migrated(state: DirectoryState, change: ShardChange): DirectoryState {
+  const begun = done(state, planMigration(state, change)!);
+  return done(begun, { kind: "endShift", shift: migrationsOf(begun).last, isDone: true });
 }

@@ -4,9 +4,9 @@ import {
   type CommitRequest,
   type CommitResult,
   type CoordinatorRequest,
-  type ShardAnswer,
   type ShardRecord,
   type ShardRequest,
+  type ShardResponse,
   ShardValue,
 } from "../src/index.ts";
 import {
@@ -18,13 +18,13 @@ import {
   key,
   keys,
   layout,
+  migrationCommand,
+  migrationState,
   outcome,
   range,
   refusal,
   rowsReads,
   shard,
-  shiftCommand,
-  shiftingState,
   timestamp,
   transaction,
 } from "./arbitraries.ts";
@@ -54,7 +54,7 @@ const rangeRequest = fc.record({
   bytesMax: fc.maxSafeNat(),
 });
 
-const turnRequest = fc.record({
+const lockRequest = fc.record({
   token: fc.maxSafeNat(),
   since: timestamp,
   written: fc.array(key, { maxLength: 3 }),
@@ -86,7 +86,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     toldFrom: fc.option(timestamp, { nil: undefined }),
   }),
   fc.record({ kind: fc.constantFrom("validate" as const, "awaitChange" as const), validation }),
-  fc.record({ kind: fc.constant("turn" as const), request: turnRequest }),
+  fc.record({ kind: fc.constant("turn" as const), request: lockRequest }),
   fc.record({
     kind: fc.constant("reach" as const),
     since: timestamp,
@@ -109,7 +109,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   }),
   fc.record({
     kind: fc.constant("shift" as const),
-    command: fc.option(shiftCommand, { nil: undefined }),
+    command: fc.option(migrationCommand, { nil: undefined }),
     digest: fc.option(fc.record({ shift: shard }), { nil: undefined }),
   }),
 );
@@ -157,7 +157,7 @@ const foundRows = fc.record({
   found: fc.option(bytes, { nil: undefined }),
 });
 
-export const shardAnswer: fc.Arbitrary<ShardAnswer> = fc.oneof(
+export const shardResponse: fc.Arbitrary<ShardResponse> = fc.oneof(
   fc.record({ kind: fc.constant("status" as const), status, clock: timestamp }),
   fc.record({
     kind: fc.constant("read" as const),
@@ -199,7 +199,7 @@ export const shardAnswer: fc.Arbitrary<ShardAnswer> = fc.oneof(
   fc.record({
     kind: fc.constant("shifting" as const),
     edition: fc.nat({ max: 400 }),
-    state: shiftingState,
+    state: migrationState,
     digest: fc.option(shard, { nil: undefined }),
   }),
   fc.record({ kind: fc.constantFrom("outdated" as const, "clock-skew" as const), clock: timestamp }),

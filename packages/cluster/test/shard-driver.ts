@@ -51,7 +51,7 @@ export interface Description {
 
 export class ShardDriver {
   machine: ShardStateMachine;
-  #births = 0;
+  #startTimes = 0;
 
   constructor(shard: number) {
     this.machine = new ShardStateMachine(shard);
@@ -141,7 +141,7 @@ export class ShardDriver {
   }
 
   #idOf({ id, birth }: Description, home: number): TransactionId {
-    return id ?? { birth: birth ?? ++this.#births, random: 0, home };
+    return id ?? { birth: birth ?? ++this.#startTimes, random: 0, home };
   }
 
   #status(command: Parameters<ShardStateMachine["apply"]>[0]): ShardStatus {

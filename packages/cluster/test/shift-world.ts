@@ -3,7 +3,7 @@ import type { Runtime } from "@khonsu/core";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { LiveKeyMap } from "../src/placement/live-key-map.ts";
 import type { Consensus, LogApplication } from "../src/ports/consensus.ts";
-import type { KeyLayout, Shift, Span } from "../src/ports/key-layout.ts";
+import type { KeyLayout, KeyMigration, Span } from "../src/ports/key-layout.ts";
 import type { Placement } from "../src/ports/placement.ts";
 import { copyKeys } from "../src/shifts/copy-keys.ts";
 import { ManualRuntime } from "./manual-runtime.ts";
@@ -32,15 +32,15 @@ class TestPlacement extends LiveKeyMap implements Placement {
   }
 }
 
-export const FOUNDED = { shardCount: 1, delimiter: undefined };
+export const BOOTSTRAPPED = { shardCount: 1, delimiter: undefined };
 
 export class World {
   readonly time = new ManualRuntime();
   readonly random: () => number;
   readonly runtime: Runtime;
-  readonly placement = new TestPlacement(FOUNDED);
+  readonly placement = new TestPlacement(BOOTSTRAPPED);
   readonly node: ClusterNode;
-  shifts: Shift[] = [];
+  shifts: KeyMigration[] = [];
   /** The probability that a replica restarts from its checkpoint before an entry. */
   restores = 0.02;
 
@@ -126,7 +126,7 @@ export class World {
     });
     if (spans.length === 0) return;
     this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
-    const layout: KeyLayout = { ...FOUNDED, shifts: this.shifts };
+    const layout: KeyLayout = { ...BOOTSTRAPPED, shifts: this.shifts };
     for (let isDone = false; !isDone; ) {
       // Nobody copies for a while, so that deletions are purged in the middle of a shift.
       const { edition, state } = this.node.replicaOf(giver)!.log.machine.shifting;
@@ -141,7 +141,7 @@ export class World {
   /** Moves these spans without interruption. */
   async move(giver: number, taker: number, spans = this.placement.keys.spansOf(giver)): Promise<void> {
     this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
-    const layout = { ...FOUNDED, shifts: this.shifts };
+    const layout = { ...BOOTSTRAPPED, shifts: this.shifts };
     await this.copy(layout, () => false);
     this.placement.learn(layout);
   }
@@ -159,8 +159,8 @@ export class World {
   }
 
   /** Some steps of a shift come a second time, later. */
-  #ask(...[shard, request, patienceMs]: Parameters<ClusterNode["router"]["ask"]>) {
-    const asked = this.node.router.ask(shard, request, patienceMs);
+  #ask(...[shard, request, timeoutMs]: Parameters<ClusterNode["router"]["ask"]>) {
+    const asked = this.node.router.ask(shard, request, timeoutMs);
     if (this.random() < 0.2) {
       void this.pause(200 * this.random()).then(() => this.node.router.ask(shard, request).catch(() => {}));
     }

@@ -90,7 +90,7 @@ export function verdictOf(status: ShardStatus | undefined): string | undefined {
 export class TableLog {
   machine = new ShardStateMachine(0);
   readonly entries: Uint8Array[] = [];
-  #births = 0;
+  #startTimes = 0;
   readonly #common: Partial<ShardTransaction>;
 
   /** @param common parts of every request */
@@ -115,7 +115,7 @@ export class TableLog {
 
   /** @param more replaces parts of the request */
   commit(operation: Operation, more: Partial<ShardTransaction> = {}): string | undefined {
-    const id = { birth: ++this.#births, random: 0, home: 0 };
+    const id = { birth: ++this.#startTimes, random: 0, home: 0 };
     return this.apply({
       kind: "commit",
       id,
@@ -129,7 +129,7 @@ export class TableLog {
     operation: Operation,
     more: Partial<ShardTransaction> = {},
   ): { readonly id: TransactionId; readonly verdict: string | undefined } {
-    const id = { birth: ++this.#births, random: 0, home: 1 };
+    const id = { birth: ++this.#startTimes, random: 0, home: 1 };
     return {
       id,
       verdict: this.apply({

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemRuntime } from "@khonsu/core";
 import { afterEach, describe, expect, test } from "vitest";
-import { makeAuthority, signedBy } from "../../transport-connect/test/helpers/certificates.ts";
+import { makeCa, signedBy } from "../../transport-connect/test/helpers/certificates.ts";
 import { EtcdClient, type EtcdClientOptions, EtcdLogs, type Txn } from "../src/index.ts";
 import { EtcdProcesses, hasEtcd } from "./etcd/etcd-processes.ts";
 import { command, largeCommand, Recorder } from "./etcd/recorder.ts";
@@ -61,7 +61,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
   });
 
   test("speaks TLS with a certificate of its own", async () => {
-    const authority = await makeAuthority("etcd's authority");
+    const authority = await makeCa("etcd's authority");
     const [server, own] = [await signedBy(authority, "etcd"), await signedBy(authority, "khonsu")];
     const folder = mkdtempSync(join(tmpdir(), "etcd-tls-"));
     ends.push(() => rmSync(folder, { recursive: true }));

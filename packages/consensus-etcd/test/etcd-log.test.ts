@@ -12,7 +12,7 @@ import { command, largeCommand, Recorder } from "./etcd/recorder.ts";
 
 const NO_FAULTS: EtcdFaults = {
   lostRequests: 0,
-  lostAnswers: 0,
+  lostResponses: 0,
   lateRequests: 0,
   cutWatches: 0,
   lostLeases: 0,
@@ -110,10 +110,10 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const { etcd, logs, open } = nodeOf(1, { historyMs: 20, onSpaceChange: () => changes++ });
     etcd.compact = () => Promise.reject(new EtcdError("KHONSU_ETCD_ACCESS_DENIED", "permission denied"));
     await open();
-    const patience = { timeout: 20_000 };
-    await expect.poll(() => logs.warnings, patience).toEqual([expect.stringContaining("permission denied")]);
+    const timeouts = { timeout: 20_000 };
+    await expect.poll(() => logs.warnings, timeouts).toEqual([expect.stringContaining("permission denied")]);
     etcd.compact = async () => {};
-    await expect.poll(() => logs.warnings, patience).toEqual([]);
+    await expect.poll(() => logs.warnings, timeouts).toEqual([]);
     expect(changes).toBeGreaterThanOrEqual(2);
   });
 
@@ -180,9 +180,9 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     });
     etcd.txn = async (request) => {
       requests++;
-      const answer = await txn(request);
+      const response = await txn(request);
       await held;
-      return answer;
+      return response;
     };
     const barriers: Promise<void>[] = [];
     for (let turn = 0; turn < 100; turn++) {

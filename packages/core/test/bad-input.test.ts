@@ -15,7 +15,7 @@ import {
   type Transaction,
 } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
-import { HandDrivenStorage } from "./hand-driven-storage.ts";
+import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 
 /** Does what is wrong; the error is thrown, or rejects what is returned. */
@@ -26,7 +26,7 @@ function wrong<T>(value: unknown): T {
   return value as T;
 }
 
-const byHand =
+const manual =
   (run: (tx: Transaction) => unknown, options?: Parameters<Khonsu["begin"]>[0]): Provocation =>
   async (db) => {
     using tx = db.begin(options);
@@ -166,9 +166,9 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
   },
   KHONSU_SERIALIZATION_FAILURE: { "write skew": writeSkew },
   KHONSU_VERSION_MISMATCH: {
-    "ifAbsent on a key that is there": byHand((tx) => tx.write("a", rows(1), { ifAbsent: true })),
-    "ifVersion on another version": byHand((tx) => tx.write("a", rows(1), { ifVersion: wrong(99) })),
-    "ifVersion on an absent key": byHand((tx) => tx.delete("none", { ifVersion: wrong(1) })),
+    "ifAbsent on a key that is there": manual((tx) => tx.write("a", rows(1), { ifAbsent: true })),
+    "ifVersion on another version": manual((tx) => tx.write("a", rows(1), { ifVersion: wrong(99) })),
+    "ifVersion on an absent key": manual((tx) => tx.delete("none", { ifVersion: wrong(1) })),
     "ifAbsent, and another inserts": async (db) => {
       const tx = db.begin();
       tx.write("new", rows(1), { ifAbsent: true });
@@ -187,12 +187,12 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       ),
   },
   KHONSU_INVALID_KEY: product(
-    (method, key) => byHand((tx) => KEYED[method]!(tx, wrong(BAD_KEYS[key]))),
+    (method, key) => manual((tx) => KEYED[method]!(tx, wrong(BAD_KEYS[key]))),
     Object.keys(KEYED),
     Object.keys(BAD_KEYS),
   ),
   KHONSU_INVALID_BATCH: product(
-    (method, batch) => byHand((tx) => TAKING[method]!(tx, wrong(BAD_BATCHES[batch]!()))),
+    (method, batch) => manual((tx) => TAKING[method]!(tx, wrong(BAD_BATCHES[batch]!()))),
     Object.keys(TAKING),
     Object.keys(BAD_BATCHES),
   ),
@@ -228,7 +228,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       (options) => (db) => db.transact(() => {}, wrong(options)),
     ),
     ...named({ "limit negative": -1, "limit fractional": 1.5, "limit not a number": Number.NaN }, (limit) =>
-      byHand((tx) => tx.scan({ limit })),
+      manual((tx) => tx.scan({ limit })),
     ),
     ...named(
       {
@@ -238,33 +238,33 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       },
       (options) => (db) => db.watch(wrong(options)),
     ),
-    "ifVersion and ifAbsent": byHand((tx) => tx.write("n", rows(1), { ifVersion: wrong(1), ifAbsent: true })),
-    "upsert without a key column": byHand((tx) => tx.upsert("a", rows(1), { keyColumn: null })),
-    "write onConflict": byHand((tx) => tx.write("a", rows(1), { onConflict: wrong("win") })),
+    "ifVersion and ifAbsent": manual((tx) => tx.write("n", rows(1), { ifVersion: wrong(1), ifAbsent: true })),
+    "upsert without a key column": manual((tx) => tx.upsert("a", rows(1), { keyColumn: null })),
+    "write onConflict": manual((tx) => tx.write("a", rows(1), { onConflict: wrong("win") })),
   },
   KHONSU_INVALID_RANGE: {
-    "key and prefix": byHand((tx) => tx.scan(wrong({ key: "a", prefix: "a" }))),
-    "from above to": byHand((tx) => tx.scan({ from: "b", to: "a" })),
-    "prefix not a string": byHand((tx) => tx.scan(wrong({ prefix: 5 }))),
+    "key and prefix": manual((tx) => tx.scan(wrong({ key: "a", prefix: "a" }))),
+    "from above to": manual((tx) => tx.scan({ from: "b", to: "a" })),
+    "prefix not a string": manual((tx) => tx.scan(wrong({ prefix: 5 }))),
     "watch of a key and a range": (db) => db.watch(wrong({ key: "a", from: "b" })),
   },
   KHONSU_SCHEMA_MISMATCH: {
     "append of other columns": (db) => db.transact((tx) => tx.append("a", strings)),
-    "append of other columns to one's own rows": byHand((tx) => {
+    "append of other columns to one's own rows": manual((tx) => {
       tx.write("n", rows(1));
       tx.append("n", strings);
     }),
     "upsert of other columns": (db) => db.transact((tx) => tx.upsert("a", strings)),
   },
   KHONSU_KEY_COLUMN_MISSING: {
-    "upsert of rows without it": byHand((tx) => tx.upsert("a", withoutKey)),
+    "upsert of rows without it": manual((tx) => tx.upsert("a", withoutKey)),
     "upsert into rows without it": async (db) => {
       await db.transact((tx) => tx.write("keyless", withoutKey));
       await db.transact((tx) => tx.upsert("keyless", rows(1))).finally(() => removed(db, "keyless"));
     },
   },
   KHONSU_KEY_COLUMN_DUPLICATE: {
-    "upsert of a key twice": byHand((tx) => tx.upsert("a", sameKeyTwice)),
+    "upsert of a key twice": manual((tx) => tx.upsert("a", sameKeyTwice)),
     "upsert into rows that have a key twice": async (db) => {
       await db.transact((tx) => tx.write("twice", sameKeyTwice));
       await db.transact((tx) => tx.upsert("twice", rows(1))).finally(() => removed(db, "twice"));
@@ -278,7 +278,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       }),
   },
   KHONSU_UNSUPPORTED_TYPE: {
-    "a key column without equality": byHand((tx) => tx.upsert("n", keyIsAStruct)),
+    "a key column without equality": manual((tx) => tx.upsert("n", keyIsAStruct)),
   },
   KHONSU_TRANSACTION_CLOSED: {
     ...named(AFTER_END, (run) => async (db) => {
@@ -304,8 +304,8 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
     },
   },
   KHONSU_TRANSACTION_BUSY: {
-    "the outer handle while a nested transaction runs": byHand((tx) => tx.nested(() => tx.read("a"))),
-    "two nested transactions at once": byHand(async (tx) => {
+    "the outer handle while a nested transaction runs": manual((tx) => tx.nested(() => tx.read("a"))),
+    "two nested transactions at once": manual(async (tx) => {
       const gate = Promise.withResolvers<void>();
       const first = tx.nested(() => gate.promise);
       try {
@@ -322,11 +322,11 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
         void outer.nested(() => gate.promise).catch(() => {});
       });
     },
-    "the handle of a nested transaction that has ended": byHand((tx) => {
+    "the handle of a nested transaction that has ended": manual((tx) => {
       const [inner] = tx.nested((handle) => [handle]);
       inner!.read("a");
     }),
-    "commit within a nested transaction": byHand((tx) => tx.nested((inner) => inner.commit())),
+    "commit within a nested transaction": manual((tx) => tx.nested((inner) => inner.commit())),
     "commit within transact": (db) => db.transact((tx) => tx.commit()),
     "rollback within transact": (db) => db.transact((tx) => tx.rollback()),
     "commit from a conflict resolver": async (db) => {
@@ -344,7 +344,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
     Object.fromEntries(
       ["write", "delete", "append", "upsert", "update", "ensure"].map((name) => [name, KEYED[name]!]),
     ),
-    (run) => byHand((tx) => run(tx, "a"), { readOnly: true }),
+    (run) => manual((tx) => run(tx, "a"), { readOnly: true }),
   ),
   KHONSU_STORE_CLOSED: named(
     {
@@ -375,18 +375,18 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
     },
   },
   KHONSU_SAVEPOINT_UNKNOWN: {
-    "never set": byHand((tx) => tx.rollbackTo("s")),
-    "released: release": byHand((tx) => {
+    "never set": manual((tx) => tx.rollbackTo("s")),
+    "released: release": manual((tx) => {
       tx.savepoint("s");
       tx.release("s");
       tx.release("s");
     }),
-    "of the outer transaction": byHand((tx) => {
+    "of the outer transaction": manual((tx) => {
       tx.savepoint("s");
       tx.nested((inner) => inner.rollbackTo("s"));
     }),
   },
-  KHONSU_RETRY_OUTSIDE_TRANSACT: { "begun by hand": byHand((tx) => tx.retry()) },
+  KHONSU_RETRY_OUTSIDE_TRANSACT: { "begun by hand": manual((tx) => tx.retry()) },
   KHONSU_RETRY_WITHOUT_READS: { "nothing read": (db) => db.transact((tx) => tx.check(false)) },
   KHONSU_RESOLVER_FAILED: {
     "it throws": (db) =>
@@ -407,7 +407,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       tx.onRollback(hook);
       tx.rollback();
     },
-    "onRollback of a nested transaction throws": byHand((tx) =>
+    "onRollback of a nested transaction throws": manual((tx) =>
       tx.nested((inner) => {
         inner.onRollback(hook);
         throw new Error("from the body");
@@ -431,7 +431,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
   },
   KHONSU_STORAGE_FAILED: {
     "a write fails": async () => {
-      const storage = new HandDrivenStorage();
+      const storage = new ManualStorage();
       const db = await Khonsu.open({ storage });
       const commit = db.transact((tx) => tx.write("a", rows(1)));
       await settle();

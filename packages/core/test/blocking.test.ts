@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { check, Khonsu, orElse, type Transaction, type TransactOptions } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
-import { HandDrivenStorage } from "./hand-driven-storage.ts";
+import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 
 const put = (db: Khonsu, key: string, value = 1) => db.transact((tx) => tx.write(key, rows(value)));
@@ -302,7 +302,7 @@ test("closing the store ends a wait", async () => {
 });
 
 test("a storage failure ends a wait", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const { done } = waitForNothing(db);
   const writer = put(db, "a");

@@ -12,7 +12,7 @@ import {
   type Transaction,
 } from "../src/index.ts";
 import { rows, valuesIn } from "./batches.ts";
-import { HandDrivenStorage } from "./hand-driven-storage.ts";
+import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle } from "./virtual-runtime.ts";
 
 const put = (db: Khonsu, key: string, value: number) => db.transact((tx) => tx.write(key, rows(value)));
@@ -34,7 +34,7 @@ function outcomes(promises: readonly Promise<unknown>[]): string[] {
 }
 
 test("commits of one turn go out together, those of a write in progress gather for the next", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const seen = outcomes([put(db, "a", 1), put(db, "b", 2)]);
   await settle();
@@ -58,7 +58,7 @@ test("commits of one turn go out together, those of a write in progress gather f
 });
 
 test("a commit is visible to others before it is durable, and theirs waits for it", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const writer = put(db, "a", 1);
   await settle();
@@ -78,7 +78,7 @@ test("a commit is visible to others before it is durable, and theirs waits for i
 });
 
 test("a read-only commit does not wait for what came after its snapshot", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const reader = db.begin({ readOnly: true });
   const writer = put(db, "a", 1);
@@ -90,7 +90,7 @@ test("a read-only commit does not wait for what came after its snapshot", async 
 });
 
 test("under read committed, a commit waits for the newest that it may have read", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const reader = db.begin({ isolation: "read-committed" });
   const writer = put(db, "a", 1);
@@ -106,7 +106,7 @@ test("under read committed, a commit waits for the newest that it may have read"
 });
 
 test("commit hooks run once the commit is durable", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const ran: unknown[] = [];
   const tx = db.begin();
@@ -121,7 +121,7 @@ test("commit hooks run once the commit is durable", async () => {
 });
 
 test("a failed write refuses all that wait, and the store serves nothing any more", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const durable = put(db, "a", 1);
   await settle();
@@ -157,7 +157,7 @@ test("a failed write refuses all that wait, and the store serves nothing any mor
 });
 
 test("closing waits for the commits in progress, and for nothing else", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const open = db.begin();
   open.write("b", rows(2));

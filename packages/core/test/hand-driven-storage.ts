@@ -7,7 +7,7 @@ interface Write {
   readonly reject: (error: unknown) => void;
 }
 
-export class HandDrivenStorage implements Storage {
+export class ManualStorage implements Storage {
   /** Every group that was handed over, as timestamps. */
   readonly groups: number[][] = [];
   #pending: Write | undefined = undefined;

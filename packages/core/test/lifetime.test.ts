@@ -7,7 +7,7 @@ import { runInNewContext } from "node:vm";
 import { expect, test, vi } from "vitest";
 import { Khonsu, type LeakReport, type Transaction } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
-import { HandDrivenStorage } from "./hand-driven-storage.ts";
+import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 
 function expectNothingOpen(db: Khonsu): void {
@@ -104,7 +104,7 @@ test("a transaction that leaves its scope uncommitted is rolled back", async () 
 });
 
 test("a rollback in a finally leaves the outcome of the commit, and its error, as they are", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   await using db = await Khonsu.open({ storage });
   const commitOf = async (tx: Transaction) => {
     try {

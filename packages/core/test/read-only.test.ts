@@ -57,7 +57,7 @@ test("with a writer in progress, a reader that would complete a cycle is refused
 
 test("a reader is not refused for what committed after its snapshot, though writers are in progress", async () => {
   const db = await openAccounts();
-  const underWay = db.begin();
+  const inProgress = db.begin();
   const reader = db.begin({ readOnly: true });
   const pivot = await beginPivot(db);
   await pivot.commit();
@@ -65,7 +65,7 @@ test("a reader is not refused for what committed after its snapshot, though writ
   // reader -rw-> pivot -rw-> the writer of x, which committed first of the three, but not before the reader's
   // snapshot.
   await reader.commit();
-  underWay.rollback();
+  inProgress.rollback();
 });
 
 test("with a writer in progress, a reader that commits first makes the pivot fail", async () => {

@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { type CommitEvent, type CommitTimestamp, Khonsu, type WatchOptions } from "../src/index.ts";
 import { rows, valueIn, valuesIn } from "./batches.ts";
-import { HandDrivenStorage } from "./hand-driven-storage.ts";
+import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle } from "./virtual-runtime.ts";
 
 const put = (db: Khonsu, key: string, value: number) => db.transact((tx) => tx.write(key, rows(value)));
@@ -95,7 +95,7 @@ test("a store that keeps no commits shows those to come", async () => {
 });
 
 test("a commit is shown once it is durable, not before", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const watch = db.watch();
   const shown: string[] = [];
@@ -110,7 +110,7 @@ test("a commit is shown once it is durable, not before", async () => {
 });
 
 test("what was visible and not durable when a watch began with a timestamp is shown once", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const first = put(db, "a", 1);
   await settle();
@@ -170,7 +170,7 @@ test("breaking out of the loop ends the watch", async () => {
 });
 
 test("a storage failure ends a watch with an error", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const watch = db.watch();
   const [next, commit] = [watch.next(), put(db, "a", 1)];

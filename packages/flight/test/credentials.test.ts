@@ -35,12 +35,12 @@ test.each([{}, header("Bearer wrong"), header("Basic cmVhZGVyOndyb25n")])(
   "a client with %j is refused",
   async (options) => {
     const { client } = served;
-    for (const answers of [
+    for (const responses of [
       client.listFlights({}, options),
       client.doGet({}, options),
       client.handshake(none(), options),
     ]) {
-      const error = await all<unknown>(answers).catch(ConnectError.from);
+      const error = await all<unknown>(responses).catch(ConnectError.from);
       expect(error).toMatchObject({
         code: Code.Unauthenticated,
         rawMessage: expect.stringContaining("KHONSU_UNAUTHENTICATED"),

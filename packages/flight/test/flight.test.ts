@@ -236,8 +236,8 @@ test("the end of a call's time and of the server end its work", async () => {
     const endless = new Endless();
     source.read = () => endless.read() as Promise<Table>;
     const options = how === "late" ? { headers: { "grpc-timeout": "20m" } } : {};
-    const answers = served.client.doGet({ ticket: Buffer.from("x") }, options);
-    const refused = codeOf(answers);
+    const responses = served.client.doGet({ ticket: Buffer.from("x") }, options);
+    const refused = codeOf(responses);
     if (how === "stop") served.shutdown.abort(new Error("the server stops"));
     expect((await refused)[0]).toBe(code);
     if (how === "late") await endless.ended;

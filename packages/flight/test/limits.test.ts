@@ -28,7 +28,7 @@ async function* stream(items: Iterable<FlightData>): AsyncGenerator<FlightData> 
   yield* items;
 }
 
-const outcomeOf = (answers: AsyncIterable<unknown>) => all(answers).catch(ConnectError.from);
+const outcomeOf = (responses: AsyncIterable<unknown>) => all(responses).catch(ConnectError.from);
 
 test.each([
   ["with batches", true],

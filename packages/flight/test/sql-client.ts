@@ -90,8 +90,8 @@ export class SqlClient {
     async function* stream() {
       yield* messages;
     }
-    const [answer] = await all(this.flight.doPut(stream(), this.options));
-    return fromBinary(result, answer!.appMetadata);
+    const [response] = await all(this.flight.doPut(stream(), this.options));
+    return fromBinary(result, response!.appMetadata);
   }
 }
 

@@ -62,9 +62,11 @@ function improvement(problem: Balance): Move[] | undefined {
   const above = where(({ load, most }) => load > most);
   const below = where(({ load, least }) => load < least);
   if (above.length === 0 && below.length === 0) return undefined;
-  const givers = where(({ load, least }) => load > least);
-  const takers = where(({ load, most }) => load < most);
-  return chainOf(problem, above, below) ?? chainOf(problem, above, takers) ?? chainOf(problem, givers, below);
+  const sources = where(({ load, least }) => load > least);
+  const targets = where(({ load, most }) => load < most);
+  return (
+    chainOf(problem, above, below) ?? chainOf(problem, above, targets) ?? chainOf(problem, sources, below)
+  );
 }
 
 /** The shortest chain of moves from one of `sources` to one of `targets`. Earlier sources are preferred. */

@@ -15,7 +15,14 @@ export { compareBallots, formatBallot, maxBallot, sameBallot, ZERO_BALLOT } from
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
-export { foundingConfiguration, LogAdmin, type LogMembership, type LogReplica } from "./driver/log-admin.ts";
+export {
+  bootstrapConfiguration,
+  /** @deprecated Use `bootstrapConfiguration`. */
+  bootstrapConfiguration as foundingConfiguration,
+  LogAdmin,
+  type LogMembership,
+  type LogReplica,
+} from "./driver/log-admin.ts";
 export {
   ReplicatedLog,
   type ReplicatedLogOptions,
@@ -29,7 +36,9 @@ export type {
   AcceptorStorage,
   Recovered,
   RecoveredEntry,
-  StagedImage,
+  StagedCheckpoint,
+  /** @deprecated Use `StagedCheckpoint`. */
+  StagedCheckpoint as StagedImage,
   WriteBatch,
 } from "./log/acceptor-storage.ts";
 export { chainAfter, crc32c, entryChecksum, isIntact, type UnsealedEntry } from "./log/checksum.ts";

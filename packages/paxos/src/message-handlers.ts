@@ -116,8 +116,8 @@ function serviceHandlers(
     readResponse: (_from, { sequence, index }) => reads.onResponse(sequence, index),
     fetch: (from, message) => {
       if (catchUp.isAnswering(from, message)) return;
-      const answer = catchUp.answer(from, message);
-      if (answer !== undefined) context.outbox.send(from, answer);
+      const response = catchUp.answer(from, message);
+      if (response !== undefined) context.outbox.send(from, response);
       else checkpoints.offer(from);
     },
     learn: (from, message) => onLearn(roles, from, message),

@@ -1,7 +1,7 @@
 /** Creates the roles of one replica and connects them. Each role owns a part of the replica's state. */
 
 import { Checkpoints } from "./checkpoint/checkpoints.ts";
-import { ImageTransfer } from "./checkpoint/image-transfer.ts";
+import { CheckpointTransfer } from "./checkpoint/image-transfer.ts";
 import type { Context } from "./context.ts";
 import { LeaderElection } from "./election/leader-election.ts";
 import { Leadership } from "./election/leadership.ts";
@@ -31,7 +31,7 @@ export interface Roles {
   readonly confirmation: ReadConfirmation;
   readonly lease: Lease;
   readonly catchUp: CatchUp;
-  readonly images: ImageTransfer;
+  readonly images: CheckpointTransfer;
   readonly checkpoints: Checkpoints;
   readonly transfer: Transfer;
   readonly membership: MembershipChanges;
@@ -56,7 +56,7 @@ export function assembleRoles(parts: Parts, recovered: Recovered): Roles {
     confirmation: new ReadConfirmation(context, learner, reads, lease),
     lease,
     catchUp: new CatchUp(context, learner),
-    images: new ImageTransfer(context, recovered.staged),
+    images: new CheckpointTransfer(context, recovered.staged),
     transfer,
     membership: new MembershipChanges(context, learner, transfer),
     chain: new ChainCheck(context, learner, recovered.decided, recovered.chain),

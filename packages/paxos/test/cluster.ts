@@ -106,13 +106,13 @@ export class Cluster {
         this.apply(node, effect.first, effect.entries);
         break;
       case "takeCheckpoint": {
-        const image = concat(effect.preface, encodeState(node));
-        node.disk.images.set(effect.slot, image);
+        const checkpointData = concat(effect.preface, encodeState(node));
+        node.disk.images.set(effect.slot, checkpointData);
         const input = {
           kind: "checkpointTaken",
           slot: effect.slot,
-          size: image.length,
-          checksum: crc32c(image),
+          size: checkpointData.length,
+          checksum: crc32c(checkpointData),
         } as const;
         this.step(node.id, input);
         break;
@@ -145,10 +145,10 @@ export class Cluster {
   }
 
   private restore(node: Node, checkpoint: Checkpoint): void {
-    const image = node.disk.images.get(checkpoint.slot);
-    if (image === undefined) throw new Error(`node ${node.id} has no image at ${checkpoint.slot}`);
-    decodeState(node, image.slice(checkpoint.prefaceSize), checkpoint.slot);
-    const preface = image.slice(0, checkpoint.prefaceSize);
+    const checkpointData = node.disk.images.get(checkpoint.slot);
+    if (checkpointData === undefined) throw new Error(`node ${node.id} has no image at ${checkpoint.slot}`);
+    decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
+    const preface = checkpointData.slice(0, checkpoint.prefaceSize);
     this.step(node.id, { kind: "restored", slot: checkpoint.slot, preface });
   }
 
@@ -234,9 +234,9 @@ export class Cluster {
   recovered(id: ReplicaId): Recovered {
     const { disk } = this.node(id);
     return recover(disk.records, (checkpoint) => {
-      const image = disk.images.get(checkpoint.slot);
-      if (image === undefined || crc32c(image) !== checkpoint.checksum) return undefined;
-      return image.slice(0, checkpoint.prefaceSize);
+      const checkpointData = disk.images.get(checkpoint.slot);
+      if (checkpointData === undefined || crc32c(checkpointData) !== checkpoint.checksum) return undefined;
+      return checkpointData.slice(0, checkpoint.prefaceSize);
     });
   }
 
@@ -251,9 +251,9 @@ export class Cluster {
     const { checkpoint, preface } = recovered;
     node.applied = [];
     node.appliedThrough = 0;
-    const image = checkpoint === undefined ? undefined : node.disk.images.get(checkpoint.slot);
-    if (checkpoint !== undefined && preface !== undefined && image !== undefined) {
-      decodeState(node, image.slice(checkpoint.prefaceSize), checkpoint.slot);
+    const checkpointData = checkpoint === undefined ? undefined : node.disk.images.get(checkpoint.slot);
+    if (checkpoint !== undefined && preface !== undefined && checkpointData !== undefined) {
+      decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
     }
     const all = {
       self: id,

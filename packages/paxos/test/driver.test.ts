@@ -57,8 +57,8 @@ class World implements DriverClock {
       stateMachine: {
         apply: (_slot, command) => log.push(Buffer.from(command).toString()),
         save: () => [Buffer.from(JSON.stringify(log))],
-        restore: (image) => {
-          log = JSON.parse(Buffer.from(image).toString());
+        restore: (checkpointData) => {
+          log = JSON.parse(Buffer.from(checkpointData).toString());
           this.logs.set(self, log);
         },
       },

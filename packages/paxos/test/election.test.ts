@@ -181,14 +181,14 @@ test("PX-16 a leader that is cut off after one very late answer resigns nearly a
     const cluster = found(3);
     cluster.tickUntil(() => cluster.leaders.length === 1);
     const { id } = cluster.leaders[0]!;
-    const answers: Envelope[] = [];
+    const responses: Envelope[] = [];
     cluster.onDeliver = (envelope) => {
-      if (envelope.to === id && envelope.message.kind === "pong") answers.push(envelope);
+      if (envelope.to === id && envelope.message.kind === "pong") responses.push(envelope);
     };
-    cluster.tickUntil(() => answers.length > 0);
-    const [answer] = answers;
+    cluster.tickUntil(() => responses.length > 0);
+    const [response] = responses;
     cluster.tick(roundsLate * roundTicks);
-    cluster.step(id, { kind: "received", ...answer! });
+    cluster.step(id, { kind: "received", ...response! });
     cut(cluster, 3, 0);
     return cluster.tickUntil(() => cluster.node(id).replica.status().role !== "leader") / roundTicks;
   };

@@ -214,8 +214,8 @@ export class Exploration {
       const envelopes =
         effect.kind === "persist" ? effect.release : effect.kind === "send" ? [effect.envelope] : [];
       if (effect.kind === "persist") records.push(...effect.records);
-      for (const { message: answer } of envelopes)
-        if (answer.kind === "promise") release.push(this.message(this.ids[index]!, answer));
+      for (const { message: response } of envelopes)
+        if (response.kind === "promise") release.push(this.message(this.ids[index]!, response));
     }
     return this.answered(id, index, records, release);
   }

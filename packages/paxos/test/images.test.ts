@@ -37,7 +37,7 @@ test("an image is taken a piece in a turn, and is what the pieces are together",
   const saved: Uint8Array[] = [];
   const spied = {
     ...storage,
-    saveImage: async (_slot: Slot, image: Uint8Array) => void saved.push(image),
+    saveImage: async (_slot: Slot, checkpointData: Uint8Array) => void saved.push(checkpointData),
   } as typeof storage;
   const effect = { kind: "takeCheckpoint", slot: 7 as Slot, preface: Buffer.from("zero") } as const;
   const taken = await takeCheckpoint({ clock, stateMachine, storage: spied }, effect);
@@ -89,9 +89,9 @@ test("an image becomes the checkpoint although the log has gone on by more than 
   const storage = new MemoryDisk().open();
   const saving: (() => void)[] = [];
   const save = storage.saveImage.bind(storage);
-  storage.saveImage = async (slot, image) => {
+  storage.saveImage = async (slot, checkpointData) => {
     await new Promise<void>((resolve) => saving.push(resolve));
-    await save(slot, image);
+    await save(slot, checkpointData);
   };
   const clock = clockOfTurns();
   // Beside a small image, the limit of entries alone decides when the next one is due.

@@ -51,15 +51,15 @@ test("PX-5 an answer to an accept of an earlier ballot, however late, is no vote
     proposals: [{ client: 1, sequence: 1, command: Buffer.from("new") }],
   });
   cluster.flush(leader);
-  const answer = (round: number) => ({
+  const respond = (round: number) => ({
     kind: "accepted" as const,
     ballot: { ...ballot, round },
     through: replica.status().last,
     decided,
   });
   const from = ids(1, 2, 3).find((id) => id !== leader)!;
-  cluster.step(leader, { kind: "received", from, to: leader, message: answer(ballot.round - 1) });
+  cluster.step(leader, { kind: "received", from, to: leader, message: respond(ballot.round - 1) });
   expect(replica.status().decided).toBe(decided);
-  cluster.step(leader, { kind: "received", from, to: leader, message: answer(ballot.round) });
+  cluster.step(leader, { kind: "received", from, to: leader, message: respond(ballot.round) });
   expect(replica.status().decided).toBe(decided + 1);
 });

@@ -1,6 +1,6 @@
 /** The values that a program passes for the parameters of a statement, as the row that statements take. */
 import { FileError } from "@khonsu/files";
-import { batchOf, inferRows, type Plain, RowError } from "@khonsu/files/values";
+import { batchOf, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import { type Field, Float64, type RecordBatch, Schema, Type } from "apache-arrow";
 import { SqlError } from "./sql-error.ts";
 
@@ -29,7 +29,7 @@ export function parameterRow(
       values.map((value) => [value]),
     );
   } catch (error) {
-    if (error instanceof RowError || error instanceof FileError) throw invalid(error.message);
+    if (error instanceof CellError || error instanceof FileError) throw invalid(error.message);
     throw error;
   }
 }

@@ -26,7 +26,7 @@ export type Segment = Counted;
  */
 type KeptSegment = { -readonly [name in keyof Segment]: Segment[name] };
 
-export class Contents {
+export class StoreContents {
   readonly #counter = new RecordCounter();
   /** The keys whose rows were changed one by one. They may have segments too. */
   readonly tables = new TableDirectory(this.#counter);

@@ -5,7 +5,7 @@
  */
 import type { CommitTimestamp, LoadOptions, RowsCommitRecord, Storage, StoredEntry } from "@khonsu/core";
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
-import type { Contents } from "./contents.ts";
+import type { StoreContents } from "./contents.ts";
 import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
 import { corrupt, failed, readFailure } from "./failures.ts";
 import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
@@ -25,7 +25,7 @@ export class DatabaseStorage implements Storage {
   readonly takesRows = true;
   readonly takesDefinitions = true;
   readonly #database: LevelDatabase;
-  readonly #contents: Contents;
+  readonly #contents: StoreContents;
   readonly #merger: SegmentMerger;
   readonly #sync: boolean;
   readonly #space: OpenedStorageOptions["space"];
@@ -36,7 +36,7 @@ export class DatabaseStorage implements Storage {
 
   protected constructor(
     database: LevelDatabase,
-    contents: Contents,
+    contents: StoreContents,
     timestamp: number,
     format: Format,
     { space, sync = true }: OpenedStorageOptions,
@@ -171,7 +171,7 @@ async function declare(
   database: LevelDatabase,
   format: Format,
   head: Head | undefined,
-  contents: Contents,
+  contents: StoreContents,
   sync: boolean,
 ): Promise<void> {
   const batch = new WriteBatch();

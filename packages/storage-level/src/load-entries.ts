@@ -5,7 +5,7 @@
 import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
 import { chunksOf, type TableChunk, type TableRow, type TableSegment, tableOf } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import type { Contents } from "./contents.ts";
+import type { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted, readFailure } from "./failures.ts";
 import { numberedKey, parseNumberedKey, TAG } from "./key-codec.ts";
@@ -24,7 +24,7 @@ const NUMBER_MAX = 2 ** 32 - 1;
 /** Reads every key with its rows. */
 export async function* loadEntries(
   database: LevelDatabase,
-  contents: Contents,
+  contents: StoreContents,
   onBytes: (bytes: number) => void,
 ): AsyncGenerator<StoredEntry> {
   const { tables } = contents;
@@ -54,7 +54,7 @@ export async function* loadEntries(
 
 async function loadTable(
   database: LevelDatabase,
-  { schemas, tables }: Contents,
+  { schemas, tables }: StoreContents,
   key: string,
   { chunks: batches, timestamp: lastSegment }: Segments,
   onBytes: (bytes: number) => void,

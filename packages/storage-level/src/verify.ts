@@ -7,7 +7,7 @@
 
 import type { LoadProgress } from "@khonsu/core";
 import { Buffer } from "./buffer.ts";
-import { Contents } from "./contents.ts";
+import { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted } from "./failures.ts";
 import { checkFormat, type Format, hasTables, readableFormats } from "./format.ts";
@@ -25,7 +25,7 @@ import {
 
 /** The result of the check. */
 export interface Verified {
-  readonly contents: Contents;
+  readonly contents: StoreContents;
   /** Undefined for a database without any record. */
   readonly head: Head | undefined;
   /** The format in its format record; undefined for a database without any record. */
@@ -54,7 +54,7 @@ export async function verify(
 }
 
 class Verification {
-  readonly #contents = new Contents();
+  readonly #contents = new StoreContents();
   #head: Head | undefined;
   #records = 0;
   readonly #known: readonly Format[];

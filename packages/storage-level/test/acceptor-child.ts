@@ -6,7 +6,7 @@
 import { writeSync } from "node:fs";
 import type { AcceptorStorage, DurableRecord, Recovered, Slot, WriteId } from "@khonsu/paxos";
 import { replicaId } from "@khonsu/paxos";
-import { ballotOf, commandAt, imageAt } from "@khonsu/paxos/testing";
+import { ballotOf, checkpointDataAt, commandAt } from "@khonsu/paxos/testing";
 import { LevelAcceptorLog } from "../src/acceptor/index.ts";
 
 export const GROUPS = 4;
@@ -28,7 +28,7 @@ async function work(group: number, storage: AcceptorStorage, recovered: Recovere
     await persist(...recordsOf(slot));
     writeSync(1, `${group} ${slot}\n`);
     if (slot % 10 !== 0) continue;
-    const { checkpoint, image } = imageAt(slot, 2000);
+    const { checkpoint, image } = checkpointDataAt(slot, 2000);
     await storage.saveImage(slot, image);
     await persist({ kind: "checkpoint", checkpoint, trimmed: (slot - 5) as Slot });
   }

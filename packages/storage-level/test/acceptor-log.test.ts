@@ -4,7 +4,7 @@
  */
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
 import { recover, replicaId } from "@khonsu/paxos";
-import { ballotOf, commandAt, imageAt, randomStream } from "@khonsu/paxos/testing";
+import { ballotOf, checkpointDataAt, commandAt, randomStream } from "@khonsu/paxos/testing";
 import { expect, test, vi } from "vitest";
 import { LevelAcceptorLog, type LevelDatabase, type Operation } from "../src/acceptor/index.ts";
 import { LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";
@@ -136,7 +136,7 @@ test("trimming deletes the beginning of the stream, and what is recovered stays 
       { kind: "decided", slot: slot as Slot, chain: slot },
     ];
     if (slot % 10 === 0) {
-      const { checkpoint, image } = imageAt(slot, 50);
+      const { checkpoint, image } = checkpointDataAt(slot, 50);
       await storage.saveImage(checkpoint.slot, image);
       records.push({ kind: "checkpoint", checkpoint, trimmed: (slot - 5) as Slot });
     }
@@ -148,7 +148,7 @@ test("trimming deletes the beginning of the stream, and what is recovered stays 
   log = await LevelAcceptorLog.over(database);
   const reopened = await opened(log, "g");
   storage = reopened.storage;
-  expect(reopened.recovered).toEqual(recover(all, () => imageAt(100, 50).image.slice(0, 8)));
+  expect(reopened.recovered).toEqual(recover(all, () => checkpointDataAt(100, 50).image.slice(0, 8)));
 });
 
 test("a write that is lost, at the end or within, and one that is changed, are found out", async () => {
@@ -182,7 +182,7 @@ test("a write that is lost, at the end or within, and one that is changed, are f
 test("an image that a newer one replaces while it is written stops there, and the newer one is whole", async () => {
   const log = await LevelAcceptorLog.over(memoryDatabase());
   const { storage } = await opened(log, "g");
-  const { checkpoint, image } = imageAt(9, 5000);
+  const { checkpoint, image } = checkpointDataAt(9, 5000);
   const pieces = async function* () {
     yield new Uint8Array(2 ** 20);
     await storage.saveImage(checkpoint.slot, image);

@@ -60,7 +60,7 @@ class Machine {
   /** Continues with what the disk has after the power was lost, nothing being in progress. */
   async losePower(): Promise<LevelStorage> {
     const rest = join(root, `${this.random.uint32()}-${this.#boots++}`);
-    await this.#image(rest);
+    await this.#checkpointData(rest);
     for (const log of await logsIn(rest)) await this.#lose(join(rest, log), this.#safe.get(log) ?? 0);
     await this.storage?.close();
     await rm(this.#location, { recursive: true });
@@ -75,7 +75,7 @@ class Machine {
   }
 
   /** A copy that no flush in the background has changed in the middle. */
-  async #image(to: string): Promise<void> {
+  async #checkpointData(to: string): Promise<void> {
     for (;;) {
       const before = await readdir(this.#location);
       const copied = await copyDatabase(this.#location, to).then(

@@ -39,7 +39,7 @@ class KilledStore {
     return new Promise((resolve) => {
       this.#waiting.set(order, resolve);
       child.send({ order, transaction }, (error) => {
-        if (error !== null) this.#answer(order, undefined);
+        if (error !== null) this.#respond(order, undefined);
       });
     });
   }
@@ -63,20 +63,20 @@ class KilledStore {
       this.#directory,
     ]);
     await once(child, "message");
-    child.on("message", (answer) => {
-      const { order, ...executed } = answer as { order: number } & Executed;
-      this.#answer(order, executed);
+    child.on("message", (response) => {
+      const { order, ...executed } = response as { order: number } & Executed;
+      this.#respond(order, executed);
     });
     child.on("exit", () => {
       this.#child = undefined;
-      for (const order of [...this.#waiting.keys()]) this.#answer(order, undefined);
+      for (const order of [...this.#waiting.keys()]) this.#respond(order, undefined);
     });
     this.#child = child;
     this.#starting = undefined;
     return child;
   }
 
-  #answer(order: number, executed: Executed | undefined): void {
+  #respond(order: number, executed: Executed | undefined): void {
     this.#waiting.get(order)?.(executed);
     this.#waiting.delete(order);
   }

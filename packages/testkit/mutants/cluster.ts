@@ -57,8 +57,8 @@ const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
   "tx-18-undecided-is-harmless": [
     {
       file: cluster("replica/shard-replica.ts"),
-      search: "if (isOpen && isNewest) return answers.note(id, status);",
-      replace: "if (isOpen) return answers.note(id, status);",
+      search: "if (isOpen && isNewest) return responses.note(id, status);",
+      replace: "if (isOpen) return responses.note(id, status);",
     },
   ],
   "tx-18-committed-is-harmless": [
@@ -78,9 +78,9 @@ const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
   "tx-21-committed-is-harmless": [
     {
       file: cluster("replica/shard-replica.ts"),
-      search: 'answers.note(id, status);\n        if (status.kind === "committed") {',
+      search: 'responses.note(id, status);\n        if (status.kind === "committed") {',
       replace:
-        'answers.note(id, status);\n        if (status.kind === "committed" && validation.snapshot < 0) {',
+        'responses.note(id, status);\n        if (status.kind === "committed" && validation.snapshot < 0) {',
     },
   ],
 };
@@ -99,12 +99,12 @@ const CLIENTS: readonly Mutant[] = [
     also: [
       {
         file: cluster("session/cluster-state.ts"),
-        search: "    this.observe(answer.at);\n",
+        search: "    this.observe(response.at);\n",
         replace: "",
       },
       {
         file: cluster("session/cluster-state.ts"),
-        search: "    this.host.clock.merge(answer.at);\n",
+        search: "    this.host.clock.merge(response.at);\n",
         replace: "",
       },
     ],
@@ -174,8 +174,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-21-not-validated",
     description: "A strict read-only transaction is not validated.",
     file: cluster("session/commit.ts"),
-    search: 'if (answers.some(({ kind }) => kind === "outdated")) {',
-    replace: 'if (answers.some(({ kind }) => kind !== "outdated" && kind !== "valid")) {',
+    search: 'if (responses.some(({ kind }) => kind === "outdated")) {',
+    replace: 'if (responses.some(({ kind }) => kind !== "outdated" && kind !== "valid")) {',
     profile: "readers",
   },
   {
@@ -195,8 +195,8 @@ const CLIENTS: readonly Mutant[] = [
     also: [
       {
         file: cluster("session/cluster-state.ts"),
-        search: "    this.isFresh = answer.isNewest;",
-        replace: "    this.isFresh ||= answer.isNewest;",
+        search: "    this.isFresh = response.isNewest;",
+        replace: "    this.isFresh ||= response.isNewest;",
       },
     ],
     profile: "readers",
@@ -206,9 +206,9 @@ const CLIENTS: readonly Mutant[] = [
     description: "Under read committed, what home said before the read began is believed.",
     file: cluster("replica/shard-replica.ts"),
     search:
-      "    const deadline = runtime.now() + patience.readMs;\n    const answers = new Answers();\n    for (;;) {\n      const { machine } = log;",
+      "    const deadline = runtime.now() + patience.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
     replace:
-      "    const deadline = runtime.now() + patience.readMs;\n    const answers: Answers = (log.early ??= new Answers());\n    for (;;) {\n      const { machine } = log;",
+      "    const deadline = runtime.now() + patience.readMs;\n    const answers: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
     profile: "committed",
   },
   {
@@ -240,8 +240,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-36-session-goes-back",
     description: "A reader without a majority takes what is older than what its session has seen.",
     file: cluster("session/nearby-cut.ts"),
-    search: "answer !== undefined && answer.upTo < Math.max(",
-    replace: "answer !== undefined && answer.upTo < Math.min(0, ",
+    search: "response.upTo < Math.max(",
+    replace: "response.upTo < Math.min(0, ",
     profile: "nearby",
   },
   {

@@ -10,8 +10,8 @@ const acceptorMutants: readonly Mutant[] = [
     name: "accepted-before-durable",
     description: "An acceptor answers an accept before it is on disk.",
     file: source("replication/acceptor.ts"),
-    search: "this.context.outbox.sendDurably(from, answer);",
-    replace: "this.context.outbox.send(from, answer);",
+    search: "this.context.outbox.sendDurably(from, response);",
+    replace: "this.context.outbox.send(from, response);",
   },
   {
     name: "promise-before-durable",
@@ -156,13 +156,13 @@ const proposerMutants: readonly Mutant[] = [
     description:
       "An acceptor that cannot tell what it accepted in a slot counts as one that accepted nothing.",
     file: source("election/phase-1-proposer.ts"),
-    search: "const known = !answer.doubtful.has(at) || compareBallots(reported, answer.doubtBound) >= 0;",
-    replace: "const known = compareBallots(reported, answer.doubtBound) <= 0 || true;",
+    search: "const known = !response.doubtful.has(at) || compareBallots(reported, response.doubtBound) >= 0;",
+    replace: "const known = compareBallots(reported, response.doubtBound) <= 0 || true;",
     also: [
       {
         file: source("election/phase-1-proposer.ts"),
-        search: "answer.next === NO_SLOT && answer.doubtful.size === 0",
-        replace: "answer.next === NO_SLOT",
+        search: "response.next === NO_SLOT && response.doubtful.size === 0",
+        replace: "response.next === NO_SLOT",
       },
     ],
   },

@@ -74,8 +74,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-39-read-committed",
     description: "A read of the newest versions passes over a transaction that may commit below them.",
     file: shard("read.ts"),
-    search: 'return mayBeLate(prepared) ? answer?.kind !== "aborted" : !isHarmlessToNewest(answer);',
-    replace: "return !isHarmlessToNewest(answer);",
+    search: 'return mayBeLate(prepared) ? response?.kind !== "aborted" : !isHarmlessToNewest(response);',
+    replace: "return !isHarmlessToNewest(response);",
   },
   {
     name: "tx-40-prepared-rows-not-counted",

@@ -99,7 +99,7 @@ const certificationMutants: readonly Mutant[] = [
     description: "A no is not recorded, so that a repeated request may be certified.",
     file: table("outcome-table.ts"),
     search:
-      '    this.#put({ state: "aborted", id, reason: { kind: "vote", participant: this.self, reason } });\n    return this.#answer(id);',
+      '    this.#put({ state: "aborted", id, reason: { kind: "vote", participant: this.self, reason } });\n    return this.#respond(id);',
     replace:
       '    return { status: { kind: "aborted", reason: { kind: "vote", participant: this.self, reason } }, change: { kind: "none" } };',
   },
@@ -374,24 +374,24 @@ const readMutants: readonly Mutant[] = [
     name: "tx-18-undecided-is-harmless",
     description: "A read passes over what home has not decided.",
     file: shard("in-the-way.ts"),
-    search: 'return answer?.kind === "aborted" || (answer?.kind === "committed"',
+    search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
-      'return answer?.kind === "aborted" || answer?.kind === "prepared" || answer?.kind === "unknown" || (answer?.kind === "committed"',
+      'response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown" || (response?.kind === "committed"',
   },
   {
     name: "tx-18-committed-is-harmless",
     description: "A read passes over what is committed at or below it.",
     file: shard("in-the-way.ts"),
-    search: "answer.value.timestamp > timestamp);",
-    replace: "answer.value.timestamp > 0);",
+    search: "response.value.timestamp > timestamp)",
+    replace: "response.value.timestamp > 0)",
   },
   {
     name: "tx-18-expired-is-harmless",
     description: "A read passes over what home has forgotten.",
     file: shard("in-the-way.ts"),
-    search: 'return answer?.kind === "aborted" || (answer?.kind === "committed"',
+    search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
-      'return answer?.kind === "aborted" || answer?.kind === "expired" || (answer?.kind === "committed"',
+      'response?.kind === "aborted" || response?.kind === "expired" || (response?.kind === "committed"',
   },
   {
     name: "tx-18-covered",
@@ -411,29 +411,31 @@ const readMutants: readonly Mutant[] = [
     name: "tx-22-prepared",
     description: "A read of the newest by one request passes over what is prepared.",
     file: shard("in-the-way.ts"),
-    search: 'return answer?.kind === "aborted" || answer?.kind === "prepared" || answer?.kind === "unknown";',
-    replace: 'return answer?.kind !== "committed";',
+    search:
+      'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
+    replace: 'return response?.kind !== "committed";',
   },
   {
     name: "tx-24-committed-skipped",
     description: "Under read committed, a read does not wait for what is committed at home.",
     file: shard("in-the-way.ts"),
-    search: 'return answer?.kind === "aborted" || answer?.kind === "prepared" || answer?.kind === "unknown";',
-    replace: "return answer !== undefined;",
+    search:
+      'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
+    replace: "return response !== undefined;",
   },
   {
     name: "tx-24-asked-too-early",
     description: "Under read committed, what home said before the read began is believed.",
     file: model("reader.ts"),
-    search: "class HomeAnswers {\n  readonly #answers = new Map<string, ShardStatus>();",
+    search: "class HomeResponses {\n  readonly #responses = new Map<string, ShardStatus>();",
     replace:
-      "const everything = new WeakMap<object, Map<string, ShardStatus>>();\nclass HomeAnswers {\n  #answers = new Map<string, ShardStatus>();",
+      "const everything = new WeakMap<object, Map<string, ShardStatus>>();\nclass HomeResponses {\n  #responses = new Map<string, ShardStatus>();",
     also: [
       {
         file: model("reader.ts"),
         search: "    for (const id of holders) {\n      yield;",
         replace:
-          "    this.#answers = everything.get(world) ?? this.#answers;\n    everything.set(world, this.#answers);\n    for (const id of holders) {\n      if (this.#answers.has(formatTransactionId(id))) continue;\n      yield;",
+          "    this.#responses = everything.get(world) ?? this.#responses;\n    everything.set(world, this.#responses);\n    for (const id of holders) {\n      if (this.#responses.has(formatTransactionId(id))) continue;\n      yield;",
       },
     ],
   },
@@ -488,8 +490,8 @@ const readerMutants: readonly Mutant[] = [
     name: "tx-21-committed-is-harmless",
     description: "Validation passes over what home has committed and is not installed yet.",
     file: shard("in-the-way.ts"),
-    search: 'return answer?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(answer));',
-    replace: "return answer !== undefined && (timestamp > snapshot || snapshot >= 0);",
+    search: 'return response?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(response));',
+    replace: "return response !== undefined && (timestamp > snapshot || snapshot >= 0);",
   },
 ];
 

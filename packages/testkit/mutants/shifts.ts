@@ -4,7 +4,7 @@
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
-const SHIFTING = cluster("shard/shifting.ts");
+const MIGRATION = cluster("shard/shifting.ts");
 const MACHINE = cluster("shard/state-machine.ts");
 const COPY = cluster("shifts/copy-keys.ts");
 
@@ -12,15 +12,15 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-1-reads",
     description: "A question is answered whatever map of keys it was made by.",
-    file: SHIFTING,
-    search: "    if (edition === this.#edition) return undefined;",
-    replace: "    if (edition >= 0) return undefined;",
+    file: MIGRATION,
+    search: "    if (epoch === this.#epoch) return undefined;",
+    replace: "    if (epoch >= 0) return undefined;",
   },
   {
     name: "sh-1-commits",
     description: "A transaction is certified whatever map of keys it was divided by.",
-    file: SHIFTING,
-    search: "return (transaction.edition ?? 0) === this.#edition && !this.isClosedTo(transaction);",
+    file: MIGRATION,
+    search: "return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);",
     replace: "return !this.isClosedTo(transaction);",
   },
   {
@@ -84,7 +84,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-7-any-piece",
     description: "A piece counts although others before it have not come.",
-    file: SHIFTING,
+    file: MIGRATION,
     search: "      coming.pieces + 1 === piece;",
     replace: "      coming.pieces + 1 <= piece;",
   },
@@ -120,7 +120,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-10-coming",
     description: "Keys that are on their way show in the answers of the target shard.",
-    file: SHIFTING,
+    file: MIGRATION,
     search: 'if (keys.shardOf(key) === this.#shard) return "own";',
     replace:
       'if (keys.shardOf(key) === this.#shard || (coming !== undefined && isWithin(kept, keys.hashOf(key)))) return "own";',
@@ -128,7 +128,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-11-withdrawn",
     description: "An attempt to give keys counts although it was withdrawn before it came.",
-    file: SHIFTING,
+    file: MIGRATION,
     search: "const isWithdrawn = this.isWithdrawn(number, closing.round);",
     replace: "const isWithdrawn = false;",
   },
@@ -157,7 +157,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-14-own-times",
     description: "Shards are read at their own times although a shift has brought later commits.",
     file: cluster("session/nearby-cut.ts"),
-    search: "round >= ROUNDS_MAX || lowest < takenIn(answers)",
+    search: "round >= ROUNDS_MAX || lowest < takenIn(responses)",
     replace: "round >= ROUNDS_MAX",
   },
   {
@@ -213,8 +213,8 @@ const mutants: readonly Mutant[] = [
     name: "sh-17-idle",
     description: "A watch is not told how far there were no commits before the keys moved.",
     file: cluster("replica/previous-epoch.ts"),
-    search: "if (edition !== this.#edition || after < since) return after;",
-    replace: "if (edition >= 0) return after;",
+    search: "if (epoch !== this.#epoch || after < since) return after;",
+    replace: "if (epoch >= 0) return after;",
   },
   {
     name: "sh-17-skips",
@@ -260,7 +260,7 @@ const mutants: readonly Mutant[] = [
   },
 ];
 
-export const shiftsMutants: MutantSuite = {
+export const migrationsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: {
     kind: "command",

@@ -13,14 +13,14 @@ import {
 } from "./handle.ts";
 import { Membership } from "./log/membership.ts";
 import { SharedMemory } from "./log/shared-memory.ts";
-import { Replica } from "./replica/replica.ts";
+import { ThreadReplica } from "./replica/replica.ts";
 import { failureIn, publishingStorage, RemoteStorage } from "./replica/storages.ts";
 
 export class SharedKhonsu extends Khonsu {
   /** Pass it to other threads, which call `SharedKhonsu.join` with it. */
   readonly handle: SharedHandle;
 
-  private constructor(replica: Replica, options: OpenOptions, handle: SharedHandle) {
+  private constructor(replica: ThreadReplica, options: OpenOptions, handle: SharedHandle) {
     super(replica, options);
     this.handle = handle;
   }
@@ -41,7 +41,11 @@ export class SharedKhonsu extends Khonsu {
     const handle = handleOf(memory.buffer, memory.layout, options);
     const own = { ...options, storage: options.storage && publishingStorage(options.storage, memory) };
     const loaded = await loadStore(own);
-    return new SharedKhonsu(new Replica(own, loaded, await Membership.open(handle.id, memory)), own, handle);
+    return new SharedKhonsu(
+      new ThreadReplica(own, loaded, await Membership.open(handle.id, memory)),
+      own,
+      handle,
+    );
   }
 
   /**
@@ -70,7 +74,7 @@ export class SharedKhonsu extends Khonsu {
     const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
     const storage = handle.storage && new RemoteStorage(memory, handle.storage.takesDefinitions);
     const own: OpenOptions = { ...handle.defaults, ...given, storage };
-    const replica = new Replica(own, await loadStore(own), await Membership.join(handle.id, memory));
+    const replica = new ThreadReplica(own, await loadStore(own), await Membership.join(handle.id, memory));
     try {
       using abort = new AbortScope(replica.runtime, options.signal, options.timeout);
       await abort.race(replica.whenLoaded());

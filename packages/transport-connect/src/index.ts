@@ -11,7 +11,14 @@
 export { type ClientOptions, ClusterClient } from "./clients/cluster-client.ts";
 export { type ClientTls, type ConnectOptions, connectCluster } from "./clients/connect-cluster.ts";
 export type { TransactionOutcome } from "./clients/outcome.ts";
-export { DEFAULT_REMOTE_PATIENCE, type RemotePatience } from "./clients/remote-cluster.ts";
+export {
+  DEFAULT_REMOTE_TIMEOUTS,
+  /** @deprecated Use `DEFAULT_REMOTE_TIMEOUTS`. */
+  DEFAULT_REMOTE_TIMEOUTS as DEFAULT_REMOTE_PATIENCE,
+  type RemoteTimeouts,
+  /** @deprecated Use `RemoteTimeouts`. */
+  type RemoteTimeouts as RemotePatience,
+} from "./clients/remote-cluster.ts";
 export { toConnectError } from "./clients/server/client-error.ts";
 export {
   type ClientLimits,
@@ -27,7 +34,9 @@ export { TransportError, type TransportErrorCode } from "./errors.ts";
 export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
 export {
-  askIntroduction,
+  fetchIntroduction,
+  /** @deprecated Use `fetchIntroduction`. */
+  fetchIntroduction as askIntroduction,
   type IntroducedCluster,
   type IntroductionOptions,
 } from "./peers/ask-introduction.ts";
@@ -43,10 +52,14 @@ export {
 } from "./peers/options.ts";
 export { PeerNetwork } from "./peers/peer-network.ts";
 export {
-  answerShard,
-  type LargeAnswers,
+  type LargeResponses,
+  /** @deprecated Use `LargeResponses`. */
+  type LargeResponses as LargeAnswers,
   SHARD_CHANNEL,
   type ShardTransportOptions,
+  serveShardRequest,
+  /** @deprecated Use `serveShardRequest`. */
+  serveShardRequest as answerShard,
   shardTransport,
 } from "./peers/shard-transport.ts";
 export type { Dropped, LinkState, PeerEvent, PeerStatus, Traffic } from "./peers/status.ts";
@@ -63,4 +76,11 @@ export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
 export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";
 export type { StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
 export { readTlsFiles, type TlsFiles, type TlsIdentity } from "./server/tls.ts";
-export { HeldAnswers, type HeldAnswersOptions } from "./wire/held-answers.ts";
+export {
+  HeldResponses,
+  /** @deprecated Use `HeldResponses`. */
+  HeldResponses as HeldAnswers,
+  type HeldResponsesOptions,
+  /** @deprecated Use `HeldResponsesOptions`. */
+  type HeldResponsesOptions as HeldAnswersOptions,
+} from "./wire/held-answers.ts";

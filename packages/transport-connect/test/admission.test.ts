@@ -24,7 +24,7 @@ import { KhonsuService } from "../src/gen/khonsu/client/v1/khonsu_pb.ts";
 import { type ClientTls, connectCluster, TokenFile } from "../src/index.ts";
 import { isSignedBy } from "../src/server/certificate.ts";
 import { one, valuesOf } from "./helpers/batches.ts";
-import { makeAuthority, signedBy } from "./helpers/certificates.ts";
+import { makeCa, signedBy } from "./helpers/certificates.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
 
 const TOKEN = "correct horse battery staple".replaceAll(" ", "-");
@@ -224,9 +224,9 @@ describe("a page in a browser", () => {
     expect(preflight.status).toBe(204);
     expect(preflight.headers.get("access-control-allow-origin")).toBe("https://app.example");
     expect(preflight.headers.get("access-control-allow-headers")).toContain("authorization");
-    const answer = await ask("https://app.example", "POST");
-    expect(answer.status).toBe(200);
-    expect(answer.headers.get("access-control-allow-origin")).toBe("https://app.example");
+    const response = await ask("https://app.example", "POST");
+    expect(response.status).toBe(200);
+    expect(response.headers.get("access-control-allow-origin")).toBe("https://app.example");
   });
 
   test("of another origin may not", async () => {
@@ -237,7 +237,7 @@ describe("a page in a browser", () => {
 
 describe("where clients must show a certificate", () => {
   const makeWorld = async () => {
-    const [peers, clients] = [await makeAuthority("peers"), await makeAuthority("clients")];
+    const [peers, clients] = [await makeCa("peers"), await makeCa("clients")];
     const tls = { ...(await signedBy(peers)), clientAuthority: clients.certificate };
     const cluster = await MemoryCluster.open({
       tls,
@@ -265,13 +265,13 @@ describe("where clients must show a certificate", () => {
     await expect(connect(mine, "a-token-that-nobody-has")).rejects.toMatchObject({ code });
     await expect(connect({})).rejects.toMatchObject({ code });
     await expect(connect(shownOf(await signedBy(peers)))).rejects.toMatchObject({ code });
-    const strange = await makeAuthority("strange");
+    const strange = await makeCa("strange");
     await expect(connect(shownOf(await signedBy(strange)))).rejects.toMatchObject({ code });
     await cluster.close();
   });
 
   test("a chain is followed by its signatures: a name that two authorities share gets nobody in as a peer", async () => {
-    const [peers, clients] = [await makeAuthority("authority"), await makeAuthority("authority")];
+    const [peers, clients] = [await makeCa("authority"), await makeCa("authority")];
     const [ofPeers, ofClients] = [peers, clients].map(({ certificate }) => [
       new X509Certificate(certificate),
     ]);
@@ -283,8 +283,8 @@ describe("where clients must show a certificate", () => {
   });
 
   test("a certificate without its key, or with that of another, is refused before anybody is called", async () => {
-    const { certificate } = await signedBy(await makeAuthority("a"));
-    const { key } = await signedBy(await makeAuthority("b"));
+    const { certificate } = await signedBy(await makeCa("a"));
+    const { key } = await signedBy(await makeCa("b"));
     const connect = (shown: ClientTls) => connectCluster({ addresses: ["127.0.0.1:1"], tls: shown });
     await expect(connect({ certificate })).rejects.toMatchObject({ code: "KHONSU_INVALID_OPTION" });
     await expect(connect({ certificate, key })).rejects.toMatchObject({ code: "KHONSU_TLS_INVALID" });
@@ -292,7 +292,7 @@ describe("where clients must show a certificate", () => {
 });
 
 test("over TLS a client comes in that believes in the authority, and no other", async () => {
-  const authority = await makeAuthority("authority");
+  const authority = await makeCa("authority");
   const tls = await signedBy(authority);
   const secret = await MemoryCluster.open({ tls, routes: { authenticate: tokens } });
   const client = await connectCluster({

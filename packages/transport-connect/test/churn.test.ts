@@ -60,12 +60,12 @@ class Churn {
   ask(from: number, to: number): void {
     const asking = this.nodes.get(from);
     if (asking === undefined) return;
-    const answer = asking.network.ask(to, "shard", bytes("?"), 5000).then(
+    const response = asking.network.ask(to, "shard", bytes("?"), 5000).then(
       (body) => text(body),
       ({ code }: { code: string }) => code,
     );
     this.asked.push(
-      answer.then((outcome) => (outcome === `${to} to ${from}: shard ?` ? "answered" : outcome)),
+      response.then((outcome) => (outcome === `${to} to ${from}: shard ?` ? "answered" : outcome)),
     );
   }
 }

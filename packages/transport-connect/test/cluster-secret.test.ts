@@ -7,7 +7,7 @@ import {
   PeerService,
   WelcomeSchema,
 } from "../src/gen/khonsu/peer/v1/peer_pb.ts";
-import { askIntroduction, type PeerEvent, startServer } from "../src/index.ts";
+import { fetchIntroduction, type PeerEvent, startServer } from "../src/index.ts";
 import { Transcript } from "../src/peers/cluster-secret.ts";
 import {
   bytes,
@@ -150,11 +150,11 @@ test("a changed secret ends the second one of two links as well, which stays for
 });
 
 test("a node that insists leaves a server that asks for no proof, as one of an older release", async () => {
-  const answer = async function* () {
+  const respond = async function* () {
     yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
   };
   const older = await startServer({
-    routes: (router) => router.service(PeerService, { link: answer, bulk: async function* () {} }),
+    routes: (router) => router.service(PeerService, { link: respond, bulk: async function* () {} }),
   });
   const a = await startNode(1, { secret });
   a.network.setPeers(new Map([[2, `127.0.0.1:${older.port}`]]));
@@ -164,13 +164,13 @@ test("a node that insists leaves a server that asks for no proof, as one of an o
 });
 
 test("WIRE-12: a server that has heard a proof, and cannot give its own, gets no link", async () => {
-  const answer = async function* () {
+  const respond = async function* () {
     yield { challenge: nonce };
     yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
     yield { proof: new Uint8Array(32) };
   };
   const fake = await startServer({
-    routes: (router) => router.service(PeerService, { link: answer, bulk: async function* () {} }),
+    routes: (router) => router.service(PeerService, { link: respond, bulk: async function* () {} }),
   });
   const a = await startNode(1, { secret });
   a.network.setPeers(new Map([[2, `127.0.0.1:${fake.port}`]]));
@@ -216,7 +216,7 @@ test("a node that is to join waits for no server that is silent", async () => {
   const server = await startServer({
     routes: (router) => router.service(PeerService, { link: silent, bulk: silent }),
   });
-  const asked = askIntroduction({ address: `127.0.0.1:${server.port}`, timeoutMs: 50 });
+  const asked = fetchIntroduction({ address: `127.0.0.1:${server.port}`, timeoutMs: 50 });
   await expect(asked).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
     message: expect.stringContaining("no answer within 50 ms"),
@@ -295,35 +295,37 @@ test("a node that is to join learns what it needs, if it knows the secret", asyn
   };
   const a = await startNode(1, { secret, introduce: () => introduction });
   const { address } = a;
-  expect(await askIntroduction({ address, secret })).toEqual({
+  expect(await fetchIntroduction({ address, secret })).toEqual({
     ...{ clusterId: "test", node: 1 },
     ...introduction,
   });
-  await expect(askIntroduction({ address })).rejects.toMatchObject({
+  await expect(fetchIntroduction({ address })).rejects.toMatchObject({
     code: UNAUTHENTICATED,
     message: "The new node has no secret of the cluster, and node 1 links only with nodes that have it",
   });
-  await expect(askIntroduction({ address, secret: other })).rejects.toMatchObject({ code: UNAUTHENTICATED });
+  await expect(fetchIntroduction({ address, secret: other })).rejects.toMatchObject({
+    code: UNAUTHENTICATED,
+  });
   expect(a.network.status()).toEqual([]);
   const open = await startNode(2, {
     introduce: () => {
       throw new Error("the node does not know its cluster yet");
     },
   });
-  await expect(askIntroduction({ address: open.address, secret })).rejects.toMatchObject({
+  await expect(fetchIntroduction({ address: open.address, secret })).rejects.toMatchObject({
     code: UNAUTHENTICATED,
     message: "Node 2 has no secret of the cluster, and the new node links only with nodes that have it",
   });
-  await expect(askIntroduction({ address: open.address })).rejects.toMatchObject({
+  await expect(fetchIntroduction({ address: open.address })).rejects.toMatchObject({
     code: "KHONSU_PEER_FAILED",
     message: "the node does not know its cluster yet",
   });
   const silent = await startNode(3);
-  await expect(askIntroduction({ address: silent.address })).rejects.toMatchObject({
+  await expect(fetchIntroduction({ address: silent.address })).rejects.toMatchObject({
     code: "KHONSU_PEER_MISMATCH",
   });
   await silent.stop();
-  await expect(askIntroduction({ address: silent.address })).rejects.toMatchObject({
+  await expect(fetchIntroduction({ address: silent.address })).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
   });
 });

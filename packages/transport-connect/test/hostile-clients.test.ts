@@ -167,13 +167,13 @@ describe("bytes of any kind", () => {
       ClientService,
       createConnectTransport({ baseUrl: cluster.url, httpVersion: "2" }),
     );
-    const question = fc.oneof(
+    const request = fc.oneof(
       mutated(commitOf("q")).map((value) => ({ case: "coordinator" as const, value })),
       fc
         .tuple(mutated(readOf("q")), fc.nat({ max: 4 }))
         .map(([request, shard]) => ({ case: "shard" as const, value: { shard, request, patienceMs: 50 } })),
     );
-    const property = fc.asyncProperty(fc.array(question, { minLength: 1, maxLength: 20 }), async (all) => {
+    const property = fc.asyncProperty(fc.array(request, { minLength: 1, maxLength: 20 }), async (all) => {
       const questions = all.map((each, number) => ({ number, question: each }));
       const replies: Reply[] = [];
       for await (const frame of client.exchange({ questions })) replies.push(...frame.replies);

@@ -11,7 +11,7 @@ import { afterEach, expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { type LinkResponseSchema, PeerService, WelcomeSchema } from "../src/gen/khonsu/peer/v1/peer_pb.ts";
 import { startServer } from "../src/index.ts";
-import { makeAuthority, signedBy } from "./helpers/certificates.ts";
+import { makeCa, signedBy } from "./helpers/certificates.ts";
 import {
   bytes,
   introduce,
@@ -149,9 +149,9 @@ test("answers that nobody asked for, and any group number, do no harm", async ()
   const link = rawLink(a.address);
   link.say(hello());
   await link.hear();
-  const answer = [10, 4, 8, 3, 16, 5]; // to question 5
+  const response = [10, 4, 8, 3, 16, 5]; // to question 5
   const message = [10, 11, 8, 1, 16, 255, 255, 255, 255, 255, 255, 255, 15]; // for group 2^53 - 1
-  const frames = Uint8Array.of(...answer, ...message);
+  const frames = Uint8Array.of(...response, ...message);
   link.say({ frames, checksum: crc32(frames) });
   await until(() => a.messages.length === 1);
   expect(a.messages).toEqual([`9/${Number.MAX_SAFE_INTEGER}/`]);
@@ -208,9 +208,9 @@ test("WIRE-7: who does not read gets no more than its queue; the rest is dropped
 });
 
 test("more questions than are answered at a time are refused", async () => {
-  let answer = (_body: Uint8Array) => {};
+  let respond = (_body: Uint8Array) => {};
   const held = new Promise<Uint8Array>((resolve) => {
-    answer = resolve;
+    respond = resolve;
   });
   const [a] = await pair({ limits: { servedMax: 2, asksMax: 4 }, onAsk: () => held });
   const asked = Array.from({ length: 5 }, () =>
@@ -218,13 +218,13 @@ test("more questions than are answered at a time are refused", async () => {
   );
   expect(await asked[4]).toBe("KHONSU_OVERLOADED"); // above asksMax, at once
   expect(await Promise.all([asked[2], asked[3]])).toEqual(["KHONSU_OVERLOADED", "KHONSU_OVERLOADED"]);
-  answer(bytes("done"));
+  respond(bytes("done"));
   expect(await Promise.all([asked[0], asked[1]])).toEqual(["done", "done"]);
 });
 
 test("WIRE-1: peers need a certificate of the peers' authority", async () => {
-  const authority = await makeAuthority("peers");
-  const others = await makeAuthority("others");
+  const authority = await makeCa("peers");
+  const others = await makeCa("others");
   const [a, b] = [
     await startNode(1, { tls: await signedBy(authority, "1") }),
     await startNode(2, { tls: await signedBy(authority, "2") }),
@@ -269,9 +269,9 @@ test("WIRE-2: of the versions that both speak the highest is used", async () => 
 });
 
 /** What node 1 makes of a server that answers like this in place of node 2. */
-async function dialled(answer: () => AsyncGenerator<LinkResponseInit>): Promise<string | undefined> {
+async function dialled(respond: () => AsyncGenerator<LinkResponseInit>): Promise<string | undefined> {
   const impostor = await startServer({
-    routes: (router) => router.service(PeerService, { link: answer, bulk: async function* () {} }),
+    routes: (router) => router.service(PeerService, { link: respond, bulk: async function* () {} }),
   });
   const a = await startNode(1);
   a.network.setPeers(new Map([[2, `127.0.0.1:${impostor.port}`]]));
@@ -288,17 +288,17 @@ test("a server that is no node, or answers as none would, is left with the reaso
   const welcome = (fields: object): LinkResponseInit => ({
     welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n, ...fields }),
   });
-  const answering = (...responses: LinkResponseInit[]) =>
+  const responding = (...responses: LinkResponseInit[]) =>
     async function* (): AsyncGenerator<LinkResponseInit> {
       yield* responses;
     };
-  expect(await dialled(answering(welcome({ protocol: 2 })))).toBe("KHONSU_PROTOCOL_VERSION");
-  expect(await dialled(answering(welcome({ node: 3 })))).toBe("KHONSU_PEER_MISMATCH");
-  expect(await dialled(answering(welcome({ clusterId: "other" })))).toBe("KHONSU_PEER_MISMATCH");
-  expect(await dialled(answering(welcome({ incarnation: 2n ** 40n })))).toBe("KHONSU_FRAME_MALFORMED");
-  expect(await dialled(answering({ frames: bytes("?") }))).toBe("KHONSU_FRAME_MALFORMED");
-  expect(await dialled(answering())).toBe("KHONSU_FRAME_MALFORMED");
-  expect(await dialled(answering(welcome({}), { frames: bytes("no frames") }))).toBe(
+  expect(await dialled(responding(welcome({ protocol: 2 })))).toBe("KHONSU_PROTOCOL_VERSION");
+  expect(await dialled(responding(welcome({ node: 3 })))).toBe("KHONSU_PEER_MISMATCH");
+  expect(await dialled(responding(welcome({ clusterId: "other" })))).toBe("KHONSU_PEER_MISMATCH");
+  expect(await dialled(responding(welcome({ incarnation: 2n ** 40n })))).toBe("KHONSU_FRAME_MALFORMED");
+  expect(await dialled(responding({ frames: bytes("?") }))).toBe("KHONSU_FRAME_MALFORMED");
+  expect(await dialled(responding())).toBe("KHONSU_FRAME_MALFORMED");
+  expect(await dialled(responding(welcome({}), { frames: bytes("no frames") }))).toBe(
     "KHONSU_FRAME_MALFORMED",
   );
   const nobody = await startServer({ routes: () => {} });

@@ -1,10 +1,10 @@
 /** Tests answers that are too large for one message: between nodes, and from a node to its clients. */
-import { encodeShardAnswer, type Serve, type ShardAnswer, type ShardRequest } from "@khonsu/cluster";
+import { encodeShardResponse, type Serve, type ShardRequest, type ShardResponse } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";
-import { answerShard, HeldAnswers, shardTransport } from "../src/index.ts";
-import { type HeldAnswersOptions, wholeAnswer } from "../src/wire/held-answers.ts";
+import { HeldResponses, serveShardRequest, shardTransport } from "../src/index.ts";
+import { type HeldResponsesOptions, wholeResponse } from "../src/wire/held-answers.ts";
 import { ManualClock } from "./helpers/manual-clock.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
 import { introduce, startNode, stopAll } from "./helpers/nodes.ts";
@@ -12,18 +12,18 @@ import { introduce, startNode, stopAll } from "./helpers/nodes.ts";
 afterEach(stopAll);
 
 const request: ShardRequest = { kind: "identities", keys: ["a"] };
-const answer: ShardAnswer = { kind: "unavailable", message: "x".repeat(10_000) };
+const response: ShardResponse = { kind: "unavailable", message: "x".repeat(10_000) };
 
 test("a node fetches a large answer of another in pieces, and reports its progress", async () => {
   const limits = { messageBytesMax: 2000 };
-  const held = new HeldAnswers({ runtime: systemRuntime, pieceBytes: 1000 });
-  const serve: Serve = async () => answer;
+  const held = new HeldResponses({ runtime: systemRuntime, pieceBytes: 1000 });
+  const serve: Serve = async () => response;
   const onAsk = (_from: number, _channel: string, body: Uint8Array) =>
-    answerShard(serve, body, { held, ...limits });
+    serveShardRequest(serve, body, { held, ...limits });
   const [a, b] = [await startNode(1, { onAsk, limits }), await startNode(2, { onAsk, limits })];
   introduce(a, b);
   let progress = 0;
-  expect(await shardTransport(a.network).ask(2, 7, request, () => progress++)).toEqual(answer);
+  expect(await shardTransport(a.network).ask(2, 7, request, () => progress++)).toEqual(response);
   expect(progress).toBe(11);
   expect(held.bytes).toBe(0);
 });
@@ -51,17 +51,17 @@ test("clients read, scan and watch values for which their stream has no room", a
 });
 
 /** Holds each answer for 100 ms of a clock that the test moves. */
-function holding(options: Partial<HeldAnswersOptions>) {
+function holding(options: Partial<HeldResponsesOptions>) {
   const clock = new ManualClock();
   let drawn = 0;
   const random = () => ++drawn / 1000;
   const runtime = { now: () => clock.now(), random, schedule: clock.schedule.bind(clock) };
-  return { clock, held: new HeldAnswers({ runtime, keepMs: 100, ...options }) };
+  return { clock, held: new HeldResponses({ runtime, keepMs: 100, ...options }) };
 }
 
 test("an answer is held for as long as its pieces are fetched, and no longer", async () => {
   const { clock, held } = holding({ pieceBytes: 1000 });
-  const [fetched, left] = [encodeShardAnswer(answer), new Uint8Array(3000)];
+  const [fetched, left] = [encodeShardResponse(response), new Uint8Array(3000)];
   const first = held.hold(fetched);
   clock.pass(60);
   held.hold(left);
@@ -72,7 +72,7 @@ test("an answer is held for as long as its pieces are fetched, and no longer", a
     if (pieces === 4) expect(held.bytes).toBe(fetched.length);
     return held.pieceFor(piece)!;
   };
-  expect(await wholeAnswer(first, fetchSlowly)).toEqual(fetched);
+  expect(await wholeResponse(first, fetchSlowly)).toEqual(fetched);
   held.hold(left);
   clock.pass(60);
   held.hold(left);
@@ -84,8 +84,8 @@ test("an answer is held for as long as its pieces are fetched, and no longer", a
 
 test("an answer that nobody fetches is forgotten, and there is a limit for all together", async () => {
   const { clock, held } = holding({ bytesMax: 15_000 });
-  const first = held.hold(encodeShardAnswer(answer));
-  expect(() => held.hold(encodeShardAnswer(answer))).toThrow(
+  const first = held.hold(encodeShardResponse(response));
+  expect(() => held.hold(encodeShardResponse(response))).toThrow(
     expect.objectContaining({ code: "KHONSU_OVERLOADED" }),
   );
   clock.pass(100);
@@ -96,7 +96,7 @@ test("an answer that nobody fetches is forgotten, and there is a limit for all t
   held.hold(new Uint8Array(5000), {});
   held.forget(client);
   expect(held.bytes).toBe(5000);
-  await expect(wholeAnswer(first, async (piece) => held.pieceFor(piece)!)).rejects.toMatchObject({
+  await expect(wholeResponse(first, async (piece) => held.pieceFor(piece)!)).rejects.toMatchObject({
     code: "KHONSU_OVERLOADED",
   });
 });

@@ -23,9 +23,9 @@ async function open(leaders: (number | undefined)[], options: MemoryClusterOptio
   const around: MemoryClusterOptions["around"] = (node, self) => ({
     shards: {
       placement: node.router.placement,
-      ask: (shard, request, patienceMs) => {
+      ask: (shard, request, timeoutMs) => {
         note(self, `${request.kind} ${shard}`);
-        return node.router.ask(shard, request, patienceMs);
+        return node.router.ask(shard, request, timeoutMs);
       },
     },
     coordinator: {
@@ -65,8 +65,8 @@ async function untilDirect(client: Client, asked: Map<number, string[]>, leaders
     .toEqual(
       [1, 2, 3].flatMap((node) => {
         const shards = leaders.flatMap((leader, shard) => (leader === node ? [shard] : []));
-        const questions = shards.flatMap((shard) => [`read ${shard}`, `commit ${shard}`]);
-        return questions.length === 0 ? [] : [[node, questions]];
+        const requests = shards.flatMap((shard) => [`read ${shard}`, `commit ${shard}`]);
+        return requests.length === 0 ? [] : [[node, requests]];
       }),
     );
 }

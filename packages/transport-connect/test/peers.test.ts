@@ -32,8 +32,8 @@ test("what is sent and asked before the link is up goes out once it is", async (
   introduce(a, b);
   a.network.send(2, 1, bytes("early"));
   b.network.send(1, 1, bytes("early as well"));
-  const answers = [a.network.ask(2, "shard", bytes("a")), b.network.ask(1, "shard", bytes("b"))];
-  expect((await Promise.all(answers)).map(text)).toEqual(["2 to 1: shard a", "1 to 2: shard b"]);
+  const responses = [a.network.ask(2, "shard", bytes("a")), b.network.ask(1, "shard", bytes("b"))];
+  expect((await Promise.all(responses)).map(text)).toEqual(["2 to 1: shard a", "1 to 2: shard b"]);
   await until(() => a.messages.length + b.messages.length === 2);
   expect([...a.messages, ...b.messages]).toEqual(["2/1/early as well", "1/1/early"]);
 });

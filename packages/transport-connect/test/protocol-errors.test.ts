@@ -26,7 +26,7 @@ async function call(method: string, contentType: string) {
   const path = `/khonsu.client.v1.KhonsuService/${method}`;
   const stream = session.request({ ":method": "POST", ":path": path, "content-type": contentType });
   stream.end(EMPTY_MESSAGE);
-  const answer = await new Promise<{ headers: IncomingHttpHeaders; isEnd: boolean }>((resolve, reject) => {
+  const response = await new Promise<{ headers: IncomingHttpHeaders; isEnd: boolean }>((resolve, reject) => {
     stream.on("error", reject);
     stream.on("response", (headers, flags) => {
       resolve({ headers, isEnd: (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0 });
@@ -34,7 +34,7 @@ async function call(method: string, contentType: string) {
   });
   stream.resume();
   session.close();
-  return answer;
+  return response;
 }
 
 test.each(["Get", "Scan"])(

@@ -8,7 +8,7 @@ import { request as httpsRequest } from "node:https";
 import { type Socket, connect as tcpConnect } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { type NodeRequest, type NodeResponse, type RunningServer, startServer } from "../src/index.ts";
-import { makeAuthority, signedBy } from "./helpers/certificates.ts";
+import { makeCa, signedBy } from "./helpers/certificates.ts";
 
 const running: RunningServer[] = [];
 afterEach(async () => {
@@ -48,7 +48,7 @@ async function get2(url: string, options: object = {}): Promise<string> {
 }
 
 test("renewed certificates are used for new connections, unless they cannot be", async () => {
-  const [former, later] = [await makeAuthority("former"), await makeAuthority("later")];
+  const [former, later] = [await makeCa("former"), await makeCa("later")];
   const server = await start({ tls: await signedBy(former) });
   const url = `https://127.0.0.1:${server.port}/hello`;
   const renewed = await signedBy(later);
@@ -93,7 +93,7 @@ test("a preface that arrives byte by byte is HTTP/2 all the same", async () => {
 });
 
 test("HTTP/1.1 and HTTP/2 over TLS on one port", async () => {
-  const authority = await makeAuthority("test authority");
+  const authority = await makeCa("test authority");
   const tls = await signedBy(authority);
   const { port } = await start({ tls });
   const trusting = { ca: authority.certificate };

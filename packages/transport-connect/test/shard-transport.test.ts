@@ -4,7 +4,7 @@
  */
 import type { Serve, ShardRequest } from "@khonsu/cluster";
 import { afterEach, expect, test } from "vitest";
-import { answerShard, shardTransport } from "../src/index.ts";
+import { serveShardRequest, shardTransport } from "../src/index.ts";
 import { bytes, introduce, startNode, stopAll } from "./helpers/nodes.ts";
 
 afterEach(stopAll);
@@ -17,7 +17,7 @@ test("a shard of another node, and of this one", async () => {
     asked.push([shard, what]);
     return { kind: "unavailable", message: `shard ${shard} is not here` };
   };
-  const onAsk = (_from: number, _channel: string, body: Uint8Array) => answerShard(serve, body);
+  const onAsk = (_from: number, _channel: string, body: Uint8Array) => serveShardRequest(serve, body);
   const [a, b] = [await startNode(1, { onAsk }), await startNode(2, { onAsk })];
   introduce(a, b);
   const transport = shardTransport(a.network);
@@ -36,13 +36,13 @@ test("a shard of another node, and of this one", async () => {
 
 test("a question that is none is refused, and nobody is asked", async () => {
   const serve = () => Promise.reject(new Error("unreachable"));
-  await expect(answerShard(serve, bytes("no question"))).rejects.toMatchObject({
+  await expect(serveShardRequest(serve, bytes("no question"))).rejects.toMatchObject({
     code: "KHONSU_FRAME_MALFORMED",
   });
-  await expect(answerShard(serve, Uint8Array.of(8, 1))).rejects.toMatchObject({
+  await expect(serveShardRequest(serve, Uint8Array.of(8, 1))).rejects.toMatchObject({
     code: "KHONSU_FRAME_MALFORMED",
   });
-  await expect(answerShard(serve, Uint8Array.of(8, 1, 18, 2, 255, 255))).rejects.toMatchObject({
+  await expect(serveShardRequest(serve, Uint8Array.of(8, 1, 18, 2, 255, 255))).rejects.toMatchObject({
     code: "KHONSU_REQUEST_MALFORMED",
   });
 });

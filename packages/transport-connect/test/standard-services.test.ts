@@ -58,10 +58,10 @@ test.each([
       { messageRequest: { case: "fileContainingSymbol", value: "no.such.Thing" } } as const,
       { messageRequest: { case: undefined } } as const,
     );
-    const answers: v1.ServerReflectionResponse["messageResponse"][] = [];
+    const responses: v1.ServerReflectionResponse["messageResponse"][] = [];
     for await (const { messageResponse } of reflection.serverReflectionInfo(requests))
-      answers.push(messageResponse);
-    const [list, symbol, file, missing, empty] = answers;
+      responses.push(messageResponse);
+    const [list, symbol, file, missing, empty] = responses;
     const names = list?.case === "listServicesResponse" ? list.value.service.map(({ name }) => name) : [];
     expect(names).toEqual([
       "grpc.health.v1.Health",
@@ -70,9 +70,9 @@ test.each([
       "khonsu.client.v1.ClientService",
       "khonsu.client.v1.KhonsuService",
     ]);
-    const filesIn = (answer: (typeof answers)[number] | undefined) =>
-      answer?.case === "fileDescriptorResponse"
-        ? answer.value.fileDescriptorProto.map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes).name)
+    const filesIn = (response: (typeof responses)[number] | undefined) =>
+      response?.case === "fileDescriptorResponse"
+        ? response.value.fileDescriptorProto.map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes).name)
         : [];
     expect(filesIn(symbol)).toEqual(["khonsu/client/v1/khonsu.proto"]);
     expect(filesIn(file)).toEqual(["khonsu/client/v1/client.proto", "khonsu/client/v1/failure.proto"]);

@@ -2,7 +2,13 @@
 import type { Serve, Transport } from "@khonsu/cluster";
 import { type TransportNetwork, transportSuite } from "@khonsu/testkit/transport-suite";
 import { test } from "vitest";
-import { answerShard, PeerNetwork, type RunningServer, shardTransport, startServer } from "../src/index.ts";
+import {
+  PeerNetwork,
+  type RunningServer,
+  serveShardRequest,
+  shardTransport,
+  startServer,
+} from "../src/index.ts";
 
 class Loopback implements TransportNetwork {
   readonly #nodes = new Map<number, { readonly network: PeerNetwork; readonly server: RunningServer }>();
@@ -11,7 +17,7 @@ class Loopback implements TransportNetwork {
     const network = new PeerNetwork({
       identity: () => ({ clusterId: "suite", node, incarnation: 1 }),
       onMessage: () => {},
-      onAsk: (_from, _channel, body) => answerShard(serve, body),
+      onAsk: (_from, _channel, body) => serveShardRequest(serve, body),
       limits: { backoffMaxMs: 50 },
     });
     this.#nodes.set(node, { network, server: await startServer({ routes: network.routes }) });

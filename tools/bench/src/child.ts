@@ -1,5 +1,5 @@
 /**
- * The parent's side of a child process that answers one question at a time, and `answerParent`, the child's
+ * The parent's side of a child process that answers one question at a time, and `replyToParent`, the child's
  * side.
  */
 import { type ChildProcess, fork } from "node:child_process";
@@ -16,7 +16,7 @@ interface Message {
   readonly kind: string;
 }
 
-export class Child<Question extends Message, Answer extends Message> {
+export class Child<ParentRequest extends Message, Answer extends Message> {
   readonly #process: Promise<ChildProcess>;
   readonly #exited: Promise<Failed>;
 
@@ -33,17 +33,17 @@ export class Child<Question extends Message, Answer extends Message> {
   }
 
   /** @throws Error if the child failed or has ended */
-  async ask(question: Question): Promise<Answer> {
+  async ask(request: ParentRequest): Promise<Answer> {
     const child = await this.#process;
-    const answered = once(child, "message").then(([answer]: (Answer | Failed)[]) => answer!);
-    child.send(question);
-    const answer = await Promise.race([answered, this.#exited]);
-    if (isFailed(answer)) throw new Error(`Cannot ${question.kind}: ${answer.message}`);
-    return answer;
+    const answered = once(child, "message").then(([response]: (Answer | Failed)[]) => response!);
+    child.send(request);
+    const response = await Promise.race([answered, this.#exited]);
+    if (isFailed(response)) throw new Error(`Cannot ${request.kind}: ${response.message}`);
+    return response;
   }
 
   /** Sends the last question and waits for the end of the process. */
-  async end(last: Question): Promise<void> {
+  async end(last: ParentRequest): Promise<void> {
     const child = await this.#process;
     if (child.connected) child.send(last);
     await this.#exited;
@@ -51,23 +51,23 @@ export class Child<Question extends Message, Answer extends Message> {
 }
 
 /** Runs in the child: answers each question until one of kind "close" arrives. */
-export function answerParent<Question extends Message, Answer extends Message>(
-  answer: (question: Question) => Promise<Answer>,
+export function replyToParent<ParentRequest extends Message, Answer extends Message>(
+  respond: (request: ParentRequest) => Promise<Answer>,
 ): void {
-  process.on("message", (question: Question) => {
-    answer(question)
+  process.on("message", (request: ParentRequest) => {
+    respond(request)
       .catch((error: unknown): Failed => ({ kind: "failed", message: textOf(error) }))
       .then((reply) => {
         process.send!(reply);
-        if (question.kind === "close") process.disconnect();
+        if (request.kind === "close") process.disconnect();
       });
   });
   // The child ends with its parent.
   process.on("disconnect", () => process.exit());
 }
 
-function isFailed(answer: Message): answer is Failed {
-  return answer.kind === "failed";
+function isFailed(response: Message): response is Failed {
+  return response.kind === "failed";
 }
 
 function textOf(error: unknown): string {

@@ -7,7 +7,7 @@
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CommandError, reasonOf } from "../failure.ts";
-import { described, type Issued, issue, issueAuthority } from "./issue.ts";
+import { described, type Issued, issue, issueCa } from "./issue.ts";
 
 export type Kind = "node" | "client";
 
@@ -27,11 +27,11 @@ export interface Written {
   readonly hasIssuerName: boolean;
 }
 
-export const AUTHORITIES: Readonly<Record<Kind, string>> = {
+export const CAS: Readonly<Record<Kind, string>> = {
   node: "nodes-authority",
   client: "clients-authority",
 };
-const AUTHORITY_DAYS = 3650;
+const CA_DAYS = 3650;
 
 /**
  * Makes a certificate for each holder. Makes the missing authorities first.
@@ -53,14 +53,14 @@ export async function writeCertificates(
       code: "KHONSU_FILE_FAILED",
     });
   }
-  const authorities = {
-    node: await authorityOf(folder, "node", present),
-    client: await authorityOf(folder, "client", present),
+  const caCertificates = {
+    node: await caOf(folder, "node", present),
+    client: await caOf(folder, "client", present),
   };
   const written: Written[] = [];
   for (const holder of holders) {
     const file = fileOf(holder);
-    const issued = await issue(authorities[holder.kind], { name: file, hosts: holder.hosts, days });
+    const issued = await issue(caCertificates[holder.kind], { name: file, hosts: holder.hosts, days });
     await writePair(folder, file, issued);
     const { hasIssuerName, until } = described(issued.certificate);
     written.push({ holder, file, until, hasIssuerName });
@@ -83,8 +83,8 @@ function fileOf({ kind, name }: Holder): string {
   return `${kind}-${name}`;
 }
 
-async function authorityOf(folder: string, kind: Kind, present: ReadonlySet<string>): Promise<Issued> {
-  const file = AUTHORITIES[kind];
+async function caOf(folder: string, kind: Kind, present: ReadonlySet<string>): Promise<Issued> {
+  const file = CAS[kind];
   const parts = [`${file}.pem`, `${file}.key`].filter((name) => present.has(name));
   if (parts.length === 2)
     return { certificate: await textOf(folder, parts[0]!), key: await textOf(folder, parts[1]!) };
@@ -96,7 +96,7 @@ async function authorityOf(folder: string, kind: Kind, present: ReadonlySet<stri
   }
   // The names are distinct, because TLS looks for the signer of a certificate by name.
   const suffix = Math.floor(Math.random() * 2 ** 32).toString(36);
-  const authority = await issueAuthority(`Khonsu ${kind}s ${suffix}`, AUTHORITY_DAYS);
+  const authority = await issueCa(`Khonsu ${kind}s ${suffix}`, CA_DAYS);
   await writePair(folder, file, authority);
   return authority;
 }

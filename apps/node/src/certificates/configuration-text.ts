@@ -2,7 +2,7 @@
  * Explains how to use new certificates: the lines for each node's configuration, and the flags for clients.
  */
 import { join } from "node:path";
-import { AUTHORITIES, type Written } from "./certificate-folder.ts";
+import { CAS, type Written } from "./certificate-folder.ts";
 
 export function configurationText(folder: string, written: readonly Written[]): string {
   const nodes = written.filter(({ holder }) => holder.kind === "node");
@@ -15,20 +15,20 @@ export function configurationText(folder: string, written: readonly Written[]): 
   for (const { file, holder } of nodes) {
     lines.push(
       "",
-      `# Node ${holder.name}: copy ${file}.pem, ${file}.key, ${AUTHORITIES.node}.pem and ${AUTHORITIES.client}.pem to it.`,
+      `# Node ${holder.name}: copy ${file}.pem, ${file}.key, ${CAS.node}.pem and ${CAS.client}.pem to it.`,
       "# Paths in its configuration are relative to that file.",
       "tls:",
       `  certificate: ${file}.pem`,
       `  key: ${file}.key`,
-      `  peerAuthority: ${AUTHORITIES.node}.pem`,
-      `  clientAuthority: ${AUTHORITIES.client}.pem # without this line clients need no certificate`,
+      `  peerAuthority: ${CAS.node}.pem`,
+      `  clientAuthority: ${CAS.client}.pem # without this line clients need no certificate`,
     );
   }
   for (const { file, holder } of clients) {
     lines.push(
       "",
-      `# Client ${holder.name}: copy ${file}.pem, ${file}.key and ${AUTHORITIES.node}.pem to it.`,
-      `khonsu status --ca ${AUTHORITIES.node}.pem --certificate ${file}.pem --key ${file}.key`,
+      `# Client ${holder.name}: copy ${file}.pem, ${file}.key and ${CAS.node}.pem to it.`,
+      `khonsu status --ca ${CAS.node}.pem --certificate ${file}.pem --key ${file}.key`,
     );
   }
   return `${lines.join("\n")}\n`;

@@ -29,7 +29,9 @@ export function clientOf(name: string): Holder | undefined {
 }
 
 /** The nodes that found the cluster according to a configuration. */
-export function foundersOf(found: readonly { readonly node: number; readonly address: string }[]): Holder[] {
+export function initialMembersOf(
+  found: readonly { readonly node: number; readonly address: string }[],
+): Holder[] {
   return found.map(({ address, node }) => ({
     kind: "node",
     name: String(node),

@@ -38,7 +38,7 @@ const DAY_MS = 86_400_000;
 /** Certificates are valid from an hour ago, so that machines with a slow clock accept them. */
 const HEAD_START_MS = 3_600_000;
 
-export async function issueAuthority(name: string, days: number): Promise<Issued> {
+export async function issueCa(name: string, days: number): Promise<Issued> {
   const keys = await newKeys();
   const { subject, ...rest } = common(name, days);
   const certificate = await X509CertificateGenerator.createSelfSigned({

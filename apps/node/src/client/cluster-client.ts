@@ -7,14 +7,14 @@ import type { StoreClient } from "./store-client.ts";
 import { Unanswered } from "./unanswered.ts";
 
 /** The time limit for an answer, from any node, in milliseconds. */
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 /** After this time without a connection the command says what it is waiting for. */
 const SLOW_MS = 2000;
 
 /** @throws ClusterError, TransportError; CommandError if a file cannot be read or no node answers */
 export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
   const connection = await connectionOf(flags);
-  const { token, tls, timeoutMs = ANSWER_MS } = connection;
+  const { token, tls, timeoutMs = RESPONSE_TIMEOUT_MS } = connection;
   const addresses = await reach(connection.addresses, connection.timeoutMs);
   const unanswered = new Unanswered({ addresses, token, tls }, timeoutMs);
   const { connectCluster } = await import("@khonsu/transport-connect");

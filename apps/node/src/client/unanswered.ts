@@ -1,7 +1,7 @@
 /** Explains why a cluster did not answer in time: which of its nodes can be reached and which cannot. */
 import { printable } from "@khonsu/files/printable";
 import { CommandError, codeOf } from "../failure.ts";
-import type { Answer, StatusConnection } from "./status/fetch-status.ts";
+import type { StatusConnection, StatusResponse } from "./status/fetch-status.ts";
 
 /** The errors of a client that got no answer, or none in time. */
 const UNANSWERED: ReadonlySet<string> = new Set([
@@ -10,7 +10,7 @@ const UNANSWERED: ReadonlySet<string> = new Set([
   "KHONSU_PEER_UNREACHABLE",
 ]);
 /** The time limit for asking the nodes, in milliseconds. */
-const ASK_MS = 700;
+const REQUEST_TIMEOUT_MS = 700;
 /** The maximum length of a problem that a node reports. It may name many shards. */
 const LENGTH_MAX = 80;
 
@@ -31,12 +31,12 @@ export class Unanswered {
     this.#addresses = addresses;
   }
 
-  /** @param isNearby whether the work reads what the reachable nodes have */
-  async explain<R>(work: Promise<R>, isNearby = false): Promise<R> {
+  /** @param isStaleRead whether the work reads what the reachable nodes have */
+  async explain<R>(work: Promise<R>, isStaleRead = false): Promise<R> {
     try {
       return await work;
     } catch (error) {
-      throw await this.#explained(error, isNearby);
+      throw await this.#explained(error, isStaleRead);
     }
   }
 
@@ -48,7 +48,7 @@ export class Unanswered {
     }
   }
 
-  async #explained(error: unknown, isNearby = false): Promise<unknown> {
+  async #explained(error: unknown, isStaleRead = false): Promise<unknown> {
     const code = codeOf(error);
     const isUnknown = code === "KHONSU_IN_DOUBT";
     if (!isUnknown && !UNANSWERED.has(code ?? "")) return error;
@@ -56,7 +56,7 @@ export class Unanswered {
       ? "Whether the commit took effect is not known yet"
       : `The cluster did not answer within ${this.#timeoutMs / 1000} s`;
     const next = isUnknown ? ". Read what you wrote before you write it again" : "";
-    return new CommandError(`${what}: ${await this.#standing(isNearby)}${next}`, {
+    return new CommandError(`${what}: ${await this.#standing(isStaleRead)}${next}`, {
       code: isUnknown ? code : "KHONSU_UNAVAILABLE",
     });
   }
@@ -65,35 +65,37 @@ export class Unanswered {
   readonly onSlow = (): void => {
     if (this.#isTelling) return;
     this.#isTelling = true;
-    void this.#askNodes().then((answers) => {
-      if (answers.some(({ status }) => status?.ready)) this.#isTelling = false;
+    void this.#queryNodes().then((responses) => {
+      if (responses.some(({ status }) => status?.ready)) this.#isTelling = false;
       else {
         const limit = `at most ${this.#timeoutMs / 1000} s`;
-        process.stderr.write(`khonsu: waiting for the cluster, ${limit}: ${printable(described(answers))}\n`);
+        process.stderr.write(
+          `khonsu: waiting for the cluster, ${limit}: ${printable(described(responses))}\n`,
+        );
       }
     });
   };
 
   /** Says which nodes can be reached, and what to do about the others. */
-  async #standing(isNearby: boolean): Promise<string> {
-    const answers = await this.#askNodes();
-    if (answers.every(({ status }) => status !== undefined))
-      return `${described(answers)}. Try again, or wait longer with --timeout`;
-    const need = isNearby
+  async #standing(isStaleRead: boolean): Promise<string> {
+    const responses = await this.#queryNodes();
+    if (responses.every(({ status }) => status !== undefined))
+      return `${described(responses)}. Try again, or wait longer with --timeout`;
+    const need = isStaleRead
       ? "each shard needs one of its replicas"
       : "each shard needs most of its replicas. Until then, get, scan, export and backup read what is there with --consistency available";
-    return `${described(answers)}. Start the nodes that are missing: ${need}`;
+    return `${described(responses)}. Start the nodes that are missing: ${need}`;
   }
 
-  async #askNodes(): Promise<readonly Answer[]> {
-    const { askNodes } = await import("./status/fetch-status.ts");
-    return askNodes(this.#addresses(), { ...this.#connection, patienceMs: ASK_MS });
+  async #queryNodes(): Promise<readonly StatusResponse[]> {
+    const { queryNodes } = await import("./status/fetch-status.ts");
+    return queryNodes(this.#addresses(), { ...this.#connection, patienceMs: REQUEST_TIMEOUT_MS });
   }
 }
 
-function described(answers: readonly Answer[]): string {
-  const missing = answers.flatMap(({ address, status }) => (status === undefined ? [address] : []));
-  const there = answers.flatMap(({ address, status }) => {
+function described(responses: readonly StatusResponse[]): string {
+  const missing = responses.flatMap(({ address, status }) => (status === undefined ? [address] : []));
+  const there = responses.flatMap(({ address, status }) => {
     if (status === undefined) return [];
     return [`${address} answers${status.ready ? "" : `, but ${short(status.problems.join("; "))}`}`];
   });

@@ -1,7 +1,7 @@
 /** `khonsu certificates`: makes the certificates for mutual TLS between nodes and clients. */
 import { Command, InvalidArgumentError } from "commander";
 import type { Holder } from "../certificates/certificate-folder.ts";
-import { clientOf, foundersOf, nodeOf } from "../certificates/holders.ts";
+import { clientOf, initialMembersOf, nodeOf } from "../certificates/holders.ts";
 import { wholeNumber } from "./options.ts";
 
 interface CertificateFlags {
@@ -49,7 +49,7 @@ function collect(parse: (text: string) => Holder | undefined, expected: string) 
 
 async function certificates(folder: string, flags: CertificateFlags): Promise<void> {
   const { holdersIn, writeCertificates } = await import("../certificates/certificate-folder.ts");
-  const named = [...foundersOf(await foundersIn(flags.config)), ...flags.node, ...flags.client];
+  const named = [...initialMembersOf(await initialMembersIn(flags.config)), ...flags.node, ...flags.client];
   const holders = named.length === 0 && flags.renew ? await holdersIn(folder) : named;
   const { CommandError } = await import("../failure.ts");
   if (holders.length === 0) {
@@ -80,7 +80,7 @@ function isSame(a: Holder, b: Holder): boolean {
   return a.kind === b.kind && a.name === b.name;
 }
 
-async function foundersIn(file: string | undefined) {
+async function initialMembersIn(file: string | undefined) {
   if (file === undefined) return [];
   const { loadConfig } = await import("../node/config/load.ts");
   return (await loadConfig({ file })).found ?? [];

@@ -83,9 +83,9 @@ async function list(flags: ConnectionFlags & { readonly json?: true }): Promise<
     import("../client/status/fetch-status.ts"),
     import("../client/status/members-text.ts"),
   ]);
-  const answers = await fetchCluster(await connectionOf(flags));
-  const members = answers[0]!.status!.members;
-  process.stdout.write(flags.json ? `${JSON.stringify(members, undefined, 2)}\n` : membersText(answers));
+  const responses = await fetchCluster(await connectionOf(flags));
+  const members = responses[0]!.status!.members;
+  process.stdout.write(flags.json ? `${JSON.stringify(members, undefined, 2)}\n` : membersText(responses));
 }
 
 async function add(address: string, flags: WaitFlags): Promise<void> {
@@ -96,10 +96,10 @@ async function add(address: string, flags: WaitFlags): Promise<void> {
   const connection = await connectionOf({ ...flags, timeout: undefined });
   await waitFor(
     connection,
-    (answers) => {
-      const [first] = answers;
+    (responses) => {
+      const [first] = responses;
       const member = first?.status?.members.find((member) => member.address === address);
-      const own = answers.find((answer) => answer.address === address)?.status;
+      const own = responses.find((response) => response.address === address)?.status;
       return member?.state === "active" && own?.ready === true;
     },
     `${address} is a member and serves`,
@@ -123,8 +123,8 @@ async function remove(node: number, flags: WaitFlags): Promise<void> {
   }
   await waitFor(
     connection,
-    (answers) => {
-      const known = answers.find(({ status }) => status?.members.some((member) => member.node === node));
+    (responses) => {
+      const known = responses.find(({ status }) => status?.members.some((member) => member.node === node));
       const member = known?.status?.members.find((member) => member.node === node);
       return known === undefined || member?.state === "gone";
     },

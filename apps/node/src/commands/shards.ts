@@ -1,7 +1,7 @@
 /** `khonsu shards`: lists the shards of a cluster, divides and merges them. */
 
 import { Argument, Command } from "commander";
-import type { ShiftCommand } from "../client/status/shift-keys.ts";
+import type { MigrationCommand } from "../client/status/shift-keys.ts";
 import type { AdminCommand } from "../node/http/admin-route.ts";
 import { byteSize } from "./byte-size.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
@@ -109,9 +109,13 @@ async function split(shard: number, flags: WaitFlags & { readonly into: number }
   if (flags.into > 2 && flags.wait === false)
     await refuse("--into makes one part after the other, so it has to wait");
   for (let parts = flags.into; parts > 2; parts--) {
-    await shift(flags, { kind: "split", shard, parts }, `shard ${shard} has given one part of ${flags.into}`);
+    await migration(
+      flags,
+      { kind: "split", shard, parts },
+      `shard ${shard} has given one part of ${flags.into}`,
+    );
   }
-  await shift(flags, { kind: "split", shard }, `shard ${shard} is divided`);
+  await migration(flags, { kind: "split", shard }, `shard ${shard} is divided`);
 }
 
 async function merge(
@@ -120,7 +124,7 @@ async function merge(
 ): Promise<void> {
   const { all, into } = flags;
   const mergeOne = (each: number) =>
-    shift(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
+    migration(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
   if ((shard === undefined) === (all === undefined)) await refuse("Name the shard to merge, or --all");
   if (shard !== undefined) return mergeOne(shard);
   if (flags.wait === false) await refuse("--all merges one shard after the other, so it has to wait");
@@ -142,14 +146,14 @@ async function listOf(flags: ConnectionFlags) {
   return shardsList(await fetchKnownCluster(await connectionOf(flags)));
 }
 
-async function shift(flags: WaitFlags, command: ShiftCommand, done: string): Promise<void> {
-  const [{ connectionOf }, { shiftKeys }] = await Promise.all([
+async function migration(flags: WaitFlags, command: MigrationCommand, done: string): Promise<void> {
+  const [{ connectionOf }, { migrateKeys }] = await Promise.all([
     import("../client/connection.ts"),
     import("../client/status/shift-keys.ts"),
   ]);
   // Here `--timeout` limits the waiting for the shift and not a single answer.
   const connection = await connectionOf({ ...flags, timeout: undefined });
-  await shiftKeys(connection, command, flags.wait === false ? undefined : flags.timeout);
+  await migrateKeys(connection, command, flags.wait === false ? undefined : flags.timeout);
   process.stderr.write(flags.wait === false ? "keys begin to move\n" : `${done}\n`);
 }
 

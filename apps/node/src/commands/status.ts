@@ -29,9 +29,9 @@ async function status(flags: StatusFlags): Promise<void> {
   ]);
   const connection = await connectionOf(flags);
   const asJson = async () => {
-    const answers = await fetchCluster(connection);
-    const text = `${JSON.stringify(answers, undefined, flags.watch === undefined ? 2 : 0)}\n`;
-    return { text, isReady: answers.every(({ status }) => status?.ready) };
+    const responses = await fetchCluster(connection);
+    const text = `${JSON.stringify(responses, undefined, flags.watch === undefined ? 2 : 0)}\n`;
+    return { text, isReady: responses.every(({ status }) => status?.ready) };
   };
   const asText = async () => {
     const report = await fetchReport(connection);

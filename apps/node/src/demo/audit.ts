@@ -14,7 +14,7 @@ import {
 } from "./flights.ts";
 import { turn } from "./workers.ts";
 
-const SLOTS_PER_TURN = 8;
+const SLOTS_PER_SLICE = 8;
 
 export interface AuditCounts {
   readonly audits: number;
@@ -30,7 +30,7 @@ export function auditByScan(db: Khonsu): Promise<Totals> {
       let slots = 0;
       for (const [, batch] of tx.scan({ prefix: FLIGHTS_PREFIX })) {
         totals = addFlights(totals, batch);
-        if (++slots % SLOTS_PER_TURN === 0) await turn();
+        if (++slots % SLOTS_PER_SLICE === 0) await turn();
       }
       return totals;
     },
@@ -49,7 +49,7 @@ export function auditByKey(db: Khonsu, isolation: IsolationLevel): Promise<Total
       for (let slot = 0; slot < SLOT_COUNT; slot++) {
         const batch = tx.read(slotKey(slot));
         if (batch !== undefined) totals = addFlights(totals, batch);
-        if (slot % SLOTS_PER_TURN === 0) await turn();
+        if (slot % SLOTS_PER_SLICE === 0) await turn();
       }
       return totals;
     },

@@ -19,7 +19,7 @@ import { describe } from "./traffic.ts";
 const ACKNOWLEDGED_MIN = 200;
 const ACKNOWLEDGED_MAX = 1000;
 /** On a slow disk the process is killed earlier: this long after its first acknowledgement. */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 /** The time limit for the first acknowledgement. */
 const START_MS = 60_000;
 
@@ -116,7 +116,7 @@ async function killAfter(orders: CrashOrders, acknowledgements: number): Promise
       if (acknowledged.push(Number(line)) === acknowledgements) kill();
       if (acknowledged.length > 1) continue;
       clearTimeout(deadline);
-      deadline = setTimeout(kill, PATIENCE_MS);
+      deadline = setTimeout(kill, TIMEOUT_MS);
     }
   } finally {
     clearTimeout(deadline);

@@ -5,9 +5,9 @@ import {
   DIRECTORY_GROUP,
   type DirectoryState,
   type GrowthReport,
+  migrationsOf,
   type ReplicaComparison,
   shardsOf,
-  shiftsOf,
 } from "@khonsu/cluster";
 import type { PeerStatus } from "@khonsu/transport-connect";
 import type { NodeConfig } from "./config/schema.ts";
@@ -74,7 +74,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
       prefixSeparator: state?.delimiter ?? null,
       version: state?.version ?? 0,
       directoryReplicas: directoryReplicasOf(state),
-      shift: state === undefined ? null : describeShift(state),
+      shift: state === undefined ? null : describeMigration(state),
       growth: growth === undefined ? null : { isAutomatic: growth.isAutomatic, bytesMax: growth.bytesMax },
     },
     members: describeMembers(config.node, state, links),
@@ -85,8 +85,8 @@ export function describeNode(sources: StatusSources): NodeStatus {
   };
 }
 
-function describeShift(state: DirectoryState): PlacementStatus["shift"] {
-  const { isCancelled, underWay } = shiftsOf(state);
+function describeMigration(state: DirectoryState): PlacementStatus["shift"] {
+  const { isCancelled, underWay } = migrationsOf(state);
   if (underWay === undefined) return null;
   const { giver, number, taker } = underWay;
   return { number, from: giver, to: taker, isCancelled };

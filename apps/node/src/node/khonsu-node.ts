@@ -19,13 +19,13 @@ import {
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level";
 import {
-  answerShard,
   type ClusterSecret,
-  HeldAnswers,
+  HeldResponses,
   PeerNetwork,
   type ProtocolRange,
   type RunningServer,
   SHARD_CHANNEL,
+  serveShardRequest,
   shardTransport,
   startServer,
   type TlsIdentity,
@@ -55,8 +55,8 @@ import { ResourceGuard, withinRoom } from "./resource-guard.ts";
 import type { RunningNode } from "./running-node.ts";
 import { HostCheck } from "./security/host-check.ts";
 import { isOpenToPeers, OPEN_TO_PEERS } from "./security/open-to-peers.ts";
-import { SecretRenewal } from "./security/secret-renewal.ts";
-import { TlsRenewal } from "./security/tls-renewal.ts";
+import { SecretReloader } from "./security/secret-renewal.ts";
+import { TlsReloader } from "./security/tls-renewal.ts";
 import { limited } from "./size-limit.ts";
 import { VERSION } from "./version.ts";
 
@@ -83,7 +83,7 @@ export class KhonsuNode implements RunningNode {
   readonly #telemetry: Telemetry;
   readonly #groups: HostedGroups;
   readonly #reporter: ClusterReporter;
-  readonly #held = new HeldAnswers({ runtime: systemRuntime });
+  readonly #held = new HeldResponses({ runtime: systemRuntime });
   readonly #room: ResourceGuard;
   readonly #startedAt = Date.now();
   #peers: PeerNetwork | undefined;
@@ -273,7 +273,7 @@ export class KhonsuNode implements RunningNode {
       peers.renewTls(renewed);
     };
     const files = this.#config.tls!;
-    const renewal = new TlsRenewal({ files, identity, log: this.#telemetry.log, onRenewed });
+    const renewal = new TlsReloader({ files, identity, log: this.#telemetry.log, onRenewed });
     this.#closers.defer(renewal.start());
   }
 
@@ -282,7 +282,7 @@ export class KhonsuNode implements RunningNode {
     const config = this.#config;
     if (config.secretFile === undefined || config.secret !== undefined) return;
     const onRenewed = (renewed: ClusterSecret | undefined): void => peers.renewSecret(renewed);
-    const renewal = new SecretRenewal({ config, secret, log: this.#telemetry.log, onRenewed });
+    const renewal = new SecretReloader({ config, secret, log: this.#telemetry.log, onRenewed });
     this.#closers.defer(renewal.start());
   }
 
@@ -314,7 +314,7 @@ export class KhonsuNode implements RunningNode {
       introduce: () => introductionTo(this.#config, this.#member?.directory.state),
       limits: { messageBytesMax: messageBytesMax(this.#config), queueBytesMax: limits.peerQueueBytes },
       onMessage: (_from, group, message) => this.#groups.receive(group, message),
-      onAsk: (from, channel, body) => this.#answer(from, channel, body),
+      onAsk: (from, channel, body) => this.#respond(from, channel, body),
       onEvent: (event) => {
         this.#telemetry.onPeerEvent(event);
         if (event.kind === "disowned") this.#standAside(event.error);
@@ -337,12 +337,12 @@ export class KhonsuNode implements RunningNode {
     return peers;
   }
 
-  async #answer(from: number, channel: string, body: Uint8Array): Promise<Uint8Array> {
+  async #respond(from: number, channel: string, body: Uint8Array): Promise<Uint8Array> {
     if (channel === REPORT_CHANNEL) return this.#reporter.answer();
     const member = this.#running();
     switch (channel) {
       case SHARD_CHANNEL:
-        return answerShard((shard, request) => member.node.serve(shard, request), body, {
+        return serveShardRequest((shard, request) => member.node.serve(shard, request), body, {
           held: this.#held,
           messageBytesMax: messageBytesMax(this.#config),
         });
@@ -362,11 +362,11 @@ export class KhonsuNode implements RunningNode {
     const seeds = seedsOf(this.#config);
     const member = await ClusterMember.open({
       self: { node, address: this.address, zone, weight },
-      founders: found?.map((founder) => founder.node),
+      founders: found?.map((initialMember) => initialMember.node),
       seeds: [...seeds.keys()],
       layout: { shardCount: shards, delimiter, replicas },
       store: new RecordFile(join(data, "node.json")),
-      askNode: (to, question) => peers.ask(to, DIRECTORY_CHANNEL, question),
+      askNode: (to, request) => peers.ask(to, DIRECTORY_CHANNEL, request),
       onAddresses: (addresses) => peers.setPeers(this.#peerAddresses.with(addresses)),
       onCluster: (clusterId, incarnation) => {
         this.#identity = { clusterId, incarnation };

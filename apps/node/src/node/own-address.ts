@@ -21,17 +21,17 @@ const HIDDEN =
 /** @param port the port that the node listens on. Default: the configured one, which may be 0 */
 export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddress {
   const { advertise, found, listen, node } = config;
-  const founder = found?.find((member) => member.node === node)?.address;
-  const told = advertise ?? founder ?? addressOf(listen.host, port);
+  const initialMember = found?.find((member) => member.node === node)?.address;
+  const told = advertise ?? initialMember ?? addressOf(listen.host, port);
   const colon = told.lastIndexOf(":");
   const host = bareHost(told.slice(0, colon));
-  const toldPort = Number(told.slice(colon + 1));
+  const advertisedPort = Number(told.slice(colon + 1));
   // The founders' list cannot have the port that the system chooses.
-  const isFree = toldPort === 0 || (advertise === undefined && listen.port === 0);
+  const isFree = advertisedPort === 0 || (advertise === undefined && listen.port === 0);
   const isGuess = isWildcard(host);
   const reached = isGuess ? hostOfInterface() : host;
   const problem = isHidden(reached, bareHost(listen.host)) ? HIDDEN : isGuess ? GUESSED : undefined;
-  return { address: addressOf(reached, isFree ? port : toldPort), problem };
+  return { address: addressOf(reached, isFree ? port : advertisedPort), problem };
 }
 
 /** Whether a node that listens on `own`, an address of loopback, is told to others as another host. */

@@ -9,11 +9,11 @@ import type { NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport } from "./cluster-report.ts";
 import { LargestTables } from "./largest-tables.ts";
 import { makeReport } from "./make-report.ts";
-import { digestOf, type NodeAnswer, type NodeDigest } from "./node-digest.ts";
+import { digestOf, type NodeDigest, type NodeResponse } from "./node-digest.ts";
 
 /** The channel between nodes for this question, which has no body. */
 export const REPORT_CHANNEL = "status";
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 const AGE_MAX_MS = 500;
 
 export interface ClusterReporterOptions {
@@ -54,12 +54,12 @@ export class ClusterReporter {
     const members = status.members.filter(({ state }) => state !== "gone");
     for (const node of this.#last.keys())
       if (!members.some((member) => member.node === node)) this.#last.delete(node);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       members.map(({ node }) =>
         node === status.node ? { node, digest: this.#digest(status) } : this.#ask(node),
       ),
     );
-    return makeReport(status, answers, traffic.time());
+    return makeReport(status, responses, traffic.time());
   }
 
   #digest(status: NodeStatus): NodeDigest {
@@ -68,10 +68,10 @@ export class ClusterReporter {
     return { ...digestOf(status, traffic.read(), now), tables: this.#tables.of(machines?.() ?? [], now) };
   }
 
-  async #ask(node: number): Promise<NodeAnswer> {
+  async #ask(node: number): Promise<NodeResponse> {
     const last = this.#last.get(node);
     try {
-      const bytes = await this.#options.ask(node, PATIENCE_MS);
+      const bytes = await this.#options.ask(node, TIMEOUT_MS);
       const digest = JSON.parse(Buffer.from(bytes).toString()) as NodeDigest;
       if (digest.format !== 1) return { node, isOlder: true, last };
       this.#last.set(node, digest);

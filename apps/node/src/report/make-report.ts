@@ -5,31 +5,31 @@
 import type { MemberStatus, NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport, NodeReport, ShardReport, TableReport, TrafficReport } from "./cluster-report.ts";
 import { largest } from "./largest-tables.ts";
-import type { NodeAnswer, NodeDigest } from "./node-digest.ts";
+import type { NodeDigest, NodeResponse } from "./node-digest.ts";
 import { shardReports } from "./shard-reports.ts";
 import { trafficHistory } from "./traffic-history.ts";
 import { verdictOf } from "./verdict.ts";
 
 /**
  * @param status the status of the node that asked
- * @param answers the answers of all members, including that node
+ * @param responses the answers of all members, including that node
  * @param now the time by the clock of that node's traffic
  */
 export function makeReport(
   status: NodeStatus,
-  answers: readonly NodeAnswer[],
+  responses: readonly NodeResponse[],
   now = status.now,
 ): ClusterReport {
-  const digests = answers.flatMap(({ digest }) => (digest === undefined ? [] : [digest]));
+  const digests = responses.flatMap(({ digest }) => (digest === undefined ? [] : [digest]));
   const members = status.members.filter(({ state }) => state !== "gone");
-  const reached = reachedBy(answers, digests, members);
+  const reached = reachedBy(responses, digests, members);
   const shards = shardReports(status.shards, digests, reached);
   const nodes = members.map((member) => {
-    const answer = answers.find(({ node }) => node === member.node);
-    return nodeReport(member, answer, shards);
+    const response = responses.find(({ node }) => node === member.node);
+    return nodeReport(member, response, shards);
   });
   // The charts include what a node did before it stopped answering.
-  const past = answers.flatMap(({ digest, last }) => digest ?? last ?? []);
+  const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
   const { latencyMs, samples } = trafficHistory(past, now);
   const { directoryReplicas, prefixSeparator, version } = status.placement;
   return {
@@ -61,30 +61,30 @@ function tablesOf(digests: readonly NodeDigest[], shards: readonly ShardReport[]
 }
 
 function reachedBy(
-  answers: readonly NodeAnswer[],
+  responses: readonly NodeResponse[],
   digests: readonly NodeDigest[],
   members: readonly MemberStatus[],
 ): ReadonlySet<number> {
   const reached = new Set(digests.flatMap(({ node, reaches }) => [node, ...reaches]));
-  for (const { isOlder, node } of answers) if (isOlder) reached.add(node);
+  for (const { isOlder, node } of responses) if (isOlder) reached.add(node);
   return new Set(members.map(({ node }) => node).filter((node) => reached.has(node)));
 }
 
 function nodeReport(
   { address, link, linkError, node, queuedBytes, state, weight, zone }: MemberStatus,
-  answer: NodeAnswer | undefined,
+  response: NodeResponse | undefined,
   shards: readonly ShardReport[],
 ): NodeReport {
-  const digest = answer?.digest;
-  const why = link === "up" || link === "self" ? answer?.problem : (linkError ?? answer?.problem);
+  const digest = response?.digest;
+  const why = link === "up" || link === "self" ? response?.problem : (linkError ?? response?.problem);
   return {
     node,
     address,
     zone,
     weight,
     state,
-    standing: standingOf(answer),
-    problems: digest?.problems ?? (why === undefined || answer?.isOlder ? [] : [causeOf(why)]),
+    standing: standingOf(response),
+    problems: digest?.problems ?? (why === undefined || response?.isOlder ? [] : [causeOf(why)]),
     warnings: digest?.warnings ?? [],
     version: digest?.version ?? null,
     upMs: digest === undefined ? null : digest.now - digest.startedAt,
@@ -104,9 +104,9 @@ function causeOf(problem: string): string {
   return problem.replace(/^Cannot reach node \d+ at \S+: /, "").replace(/^\[\w+\] /, "");
 }
 
-function standingOf(answer: NodeAnswer | undefined): NodeReport["standing"] {
-  if (answer?.digest !== undefined) return answer.digest.ready ? "ready" : "not ready";
-  return answer?.isOlder ? "older" : "silent";
+function standingOf(response: NodeResponse | undefined): NodeReport["standing"] {
+  if (response?.digest !== undefined) return response.digest.ready ? "ready" : "not ready";
+  return response?.isOlder ? "older" : "silent";
 }
 
 function trafficOf(digests: readonly NodeDigest[]): Omit<TrafficReport, "latencyMs"> {

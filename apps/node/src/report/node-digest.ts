@@ -7,9 +7,17 @@ import type { TrafficSlot } from "../node/metrics/recent-traffic.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { TableReport } from "./cluster-report.ts";
 
-type Told = "node" | "version" | "startedAt" | "ready" | "problems" | "transactions" | "storage" | "memory";
+type Reported =
+  | "node"
+  | "version"
+  | "startedAt"
+  | "ready"
+  | "problems"
+  | "transactions"
+  | "storage"
+  | "memory";
 
-export interface NodeDigest extends Pick<NodeStatus, Told | "warnings"> {
+export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings"> {
   readonly format: 1;
   /** The time by the clock of `traffic`. */
   readonly now: number;
@@ -36,7 +44,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
 }
 
 /** The result of asking a node. */
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly node: number;
   /** The node's answer; undefined if it did not answer, or if its release does not know the question. */
   readonly digest?: NodeDigest | undefined;

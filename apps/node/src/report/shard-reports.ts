@@ -33,13 +33,13 @@ export function shardReports(
       else replicas.push({ node, here });
     }
   }
-  const answering = new Set(digests.map(({ node }) => node));
+  const responding = new Set(digests.map(({ node }) => node));
   return placement.map(({ leader, replicas, shard }) => {
     const told = (heard.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
     const isVoting = (node: number): boolean => {
       const here = told.find((replica) => replica.node === node)?.here;
       // A node that only others reach, or one of an older release, is assumed to vote.
-      return here === undefined ? reached.has(node) && !answering.has(node) : VOTING.has(here.role);
+      return here === undefined ? reached.has(node) && !responding.has(node) : VOTING.has(here.role);
     };
     return reportOf(shard, replicas, replicas.filter(isVoting), told, leader);
   });

@@ -4,7 +4,7 @@
  */
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { askIntroduction, type TlsIdentity } from "@khonsu/transport-connect";
+import { fetchIntroduction, type TlsIdentity } from "@khonsu/transport-connect";
 import { reach } from "../client/reach.ts";
 import { CommandError, codeOf, reasonOf } from "../failure.ts";
 import { readIdentity } from "../node/config/parts.ts";
@@ -28,7 +28,7 @@ export interface ClusterToJoin {
 }
 
 /** How long a node that was just started may take to know its cluster, in milliseconds. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const ADDRESS = /^(?:\d{1,7}@)?((?:\[[0-9a-fA-F:.]+\]|[^\s:[\]/@]+):\d{1,5})$/;
 
 /**
@@ -63,7 +63,7 @@ type Introduced = Omit<ClusterToJoin, "guards">;
 /** Asks the nodes in turn, and again while one of them does not know its cluster yet. */
 async function introducedBy(addresses: readonly string[], guards: Guards): Promise<Introduced> {
   const tls = await readIdentity(guards.tls);
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {
     const failures: unknown[] = [];
     for (const address of addresses) {
@@ -82,7 +82,7 @@ async function introducedBy(addresses: readonly string[], guards: Guards): Promi
 async function ask(address: string, tls: TlsIdentity | undefined, guards: Guards): Promise<Introduced> {
   const { secret } = guards;
   try {
-    const { cluster, members, node, ...rest } = await askIntroduction({ address, tls, secret });
+    const { cluster, members, node, ...rest } = await fetchIntroduction({ address, tls, secret });
     return {
       ...rest,
       name: cluster,
@@ -103,8 +103,8 @@ async function ask(address: string, tls: TlsIdentity | undefined, guards: Guards
 async function fromStatus(address: string, identity: TlsIdentity | undefined): Promise<Introduced> {
   const { fetchCluster } = await import("../client/status/fetch-status.ts");
   const tls = identity && { ...identity, ca: identity.peerAuthority };
-  const [answer] = await fetchCluster({ addresses: [address], tls });
-  const { cluster, clusterId, members, node, problems } = answer!.status!;
+  const [response] = await fetchCluster({ addresses: [address], tls });
+  const { cluster, clusterId, members, node, problems } = response!.status!;
   if (members.length === 0) throw new CommandError(problems.join("; "), { code: "KHONSU_PEER_FAILED" });
   return {
     clusterId,

@@ -12,7 +12,7 @@ import { type RecordBatch, Table, tableFromIPC } from "apache-arrow";
 import { all, toFlightData, toTable } from "../../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
-import { shift } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
+import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
 import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
 import { CALM } from "../node/calm.ts";
@@ -120,7 +120,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
       const into = cluster.placement
         .shardsOf({ low: "", high: undefined, isHighIncluded: false })
         .find((other) => other !== shard);
-      await shift(
+      await migration(
         cluster,
         restarts % 2 && into !== undefined ? { kind: "merge", shard, into } : { kind: "split", shard },
       );

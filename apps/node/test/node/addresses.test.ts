@@ -37,7 +37,7 @@ async function stopAll(): Promise<void> {
 }
 
 /** The test's own limit ends a wait in vain. */
-const PATIENT = { timeout: 30_000 };
+const LONG_TIMEOUTS = { timeout: 30_000 };
 const membersOf = (node: RunningNode) => node.status().members.map(({ address }) => address);
 
 test("clients reach a node at an IPv6 address", async () => {
@@ -63,7 +63,7 @@ test("a node that joins is known at the address where it listens", async () => {
   ];
   await Promise.all(others.map((node) => node.ready()));
   await expect
-    .poll(() => membersOf(first), PATIENT)
+    .poll(() => membersOf(first), LONG_TIMEOUTS)
     .toEqual([first, ...others].map(({ address }) => address));
   expect(others[0]!.address).toMatch(/^127\.0\.0\.1:[1-9]\d*$/);
   expect(others[1]!.address).toMatch(/^\[::1\]:[1-9]\d*$/);
@@ -87,13 +87,13 @@ test.each(["founders", "joined"] as const)("%s find each other after all have mo
     );
     const nodes = await Promise.all(started);
     await Promise.all(nodes.map((node) => node.ready()));
-    for (const node of nodes) await expect.poll(() => membersOf(node), PATIENT).toEqual(addresses);
+    for (const node of nodes) await expect.poll(() => membersOf(node), LONG_TIMEOUTS).toEqual(addresses);
     return nodes;
   };
   const before = await startAt(ports.slice(0, 3));
   await before[0]!.transact((tx) => tx.write("kept", batch(7)));
   // Each node keeps the directory, so that none of them can go on alone.
-  await expect.poll(() => before[0]!.status().placement.directoryReplicas, PATIENT).toEqual([1, 2, 3]);
+  await expect.poll(() => before[0]!.status().placement.directoryReplicas, LONG_TIMEOUTS).toEqual([1, 2, 3]);
   await stopAll();
   const after = await startAt(ports.slice(3));
   expect(valueIn(await after[1]!.transact((tx) => tx.read("kept")))).toBe(7);

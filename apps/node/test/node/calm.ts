@@ -10,4 +10,4 @@ export const CALM: Partial<NodeConfigInput> = { timing: { electionTicks: 80 } };
  * Settings for clusters whose nodes are killed. They tolerate a busy machine and still elect a new leader
  * soon.
  */
-export const PATIENT: Partial<NodeConfigInput> = { timing: { electionTicks: 30 } };
+export const LONG_TIMEOUTS: Partial<NodeConfigInput> = { timing: { electionTicks: 30 } };

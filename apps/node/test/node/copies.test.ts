@@ -6,7 +6,7 @@ import { startNode } from "../../src/node/start-node.ts";
 import { freePorts } from "./free-ports.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
-const PATIENT = { timeout: 30_000 };
+const LONG_TIMEOUTS = { timeout: 30_000 };
 const KEYS = Array.from({ length: 20 }, (_, i) => `key/${i}`);
 
 let cluster: LocalCluster | undefined;
@@ -39,7 +39,7 @@ test("an old copy of a directory does not vote away what was written since", asy
   await cluster.stop(3);
   await cp(data, `${data}.copy`, { recursive: true });
   await (await cluster.start(3)).ready();
-  await expect.poll(() => cluster!.node(2).status().members[2]?.link, PATIENT).toBe("up");
+  await expect.poll(() => cluster!.node(2).status().members[2]?.link, LONG_TIMEOUTS).toBe("up");
   await cluster.stop(2);
   await write(1, KEYS);
   await cluster.stop(1);

@@ -5,7 +5,7 @@ import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test
 import { quickKhonsu } from "../quick-khonsu.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
-const PATIENCE = { timeout: 30_000 };
+const TIMEOUTS = { timeout: 30_000 };
 const MIB = 2 ** 20;
 
 test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning comes first", async () => {
@@ -31,15 +31,15 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   // etcd copies its pages when it writes, so large values would grow the file in unpredictable steps.
   while ((await usedBytes()) < 13 * MIB) await fill(MIB / 32);
   await expect
-    .poll(() => node.status().warnings, PATIENCE)
+    .poll(() => node.status().warnings, TIMEOUTS)
     .toEqual([expect.stringContaining("quota of 16 MiB")]);
   expect((await khonsu("status")).stdout).toContain("Node 1 warns: etcd's database");
 
   await expect
-    .poll(() => fill().then(String, String), { ...PATIENCE, interval: 10 })
+    .poll(() => fill().then(String, String), { ...TIMEOUTS, interval: 10 })
     .toContain("space exceeded");
   await expect
-    .poll(() => node.status().problems, PATIENCE)
+    .poll(() => node.status().problems, TIMEOUTS)
     .toContainEqual(expect.stringContaining("NOSPACE"));
   await expect(write()).rejects.toMatchObject({
     code: "KHONSU_STORAGE_FULL",
@@ -52,7 +52,7 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   });
   expect((await khonsu("delete", "a")).stderr).toMatch(/KHONSU_STORAGE_FULL.*quota/);
   await expect
-    .poll(async () => (await khonsu("status")).stdout, PATIENCE)
+    .poll(async () => (await khonsu("status")).stdout, TIMEOUTS)
     .toContain("etcd has reached its quota");
   expect((await khonsu("status")).stdout).not.toContain("all well");
   expect((await khonsu("export", "-", "--consistency", "available")).stdout).toBe("n\n1\n");
@@ -66,6 +66,6 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   const { alarms } = await etcd.ask("/v3/maintenance/alarm", { action: "GET" });
   for (const alarm of alarms as object[])
     await etcd.ask("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
-  await expect.poll(() => [...node.status().problems, ...node.status().warnings!], PATIENCE).toEqual([]);
+  await expect.poll(() => [...node.status().problems, ...node.status().warnings!], TIMEOUTS).toEqual([]);
   await write();
 });

@@ -83,16 +83,16 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     const shards = () => cluster.node(2).status().shards.length;
     const before = shards();
     const first = await total(cluster, 2);
-    let isDivided = false;
+    let isSplit = false;
     let rounds = 0;
     const counting = (async () => {
-      for (; !isDivided; rounds++)
+      for (; !isSplit; rounds++)
         await cluster.node(2).transact(async (tx) => {
           for (const key of keys) tx.write(key, batch((valueIn(await tx.read(key)) as number) + 1));
         });
     })();
     const split = await runKhonsu("shards", "split", "0", "--address", cluster.addresses[0]!);
-    isDivided = true;
+    isSplit = true;
     await counting;
     expect(split).toMatchObject({ status: 0 });
     expect(shards()).toBe(before + 1);

@@ -8,7 +8,7 @@ import { runKhonsu } from "../run-khonsu.ts";
 import { CALM } from "./calm.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
-const PATIENTLY = { timeout: 40_000 };
+const LONG_WAIT = { timeout: 40_000 };
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 const batch = tableFromArrays({ text: ["x".repeat(1000)] }).batches[0]!;
 
@@ -31,7 +31,7 @@ test.runIf(isLong)(
       expect(status, stderr).toBe(0);
       return String(stdout);
     };
-    const atRest = () => {
+    const settled = () => {
       const { placement, shards } = cluster.node(1).status();
       return placement.shift ?? shards.map(({ shard }) => shard);
     };
@@ -39,11 +39,11 @@ test.runIf(isLong)(
       for (const key of KEYS) tx.write(key, batch);
     });
     await shards("limit", "--bytes", "100kB");
-    await expect.poll(atRest, PATIENTLY).toEqual([0, 1]);
+    await expect.poll(settled, LONG_WAIT).toEqual([0, 1]);
     await using idle = await connectCluster({ addresses: [cluster.addresses[0]!] });
 
     await shards("limit", "--bytes", "1GiB");
-    await expect.poll(atRest, PATIENTLY).toEqual([0]);
+    await expect.poll(settled, LONG_WAIT).toEqual([0]);
     expect(idle.shardCount).toBe(2);
     for (const key of KEYS.slice(0, 10)) await idle.transact((tx) => tx.delete(key), { maxRetries: 0 });
 
@@ -51,7 +51,7 @@ test.runIf(isLong)(
     await shards("split", "0", "--into", "3");
     const third = { keyShare: expect.closeTo(1 / 3), bytes: expect.any(Number), load: expect.any(Number) };
     await expect
-      .poll(async () => JSON.parse(await shards("list", "--json")), PATIENTLY)
+      .poll(async () => JSON.parse(await shards("list", "--json")), LONG_WAIT)
       .toMatchObject({
         growth: { isAutomatic: false, bytesMax: 2 ** 30 },
         shards: [0, 2, 3].map((shard) => ({ shard, ...third })),

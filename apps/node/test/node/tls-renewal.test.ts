@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect";
 import { afterAll, expect, test, vi } from "vitest";
-import { makeAuthority, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
+import { makeCa, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
 import { readIdentity } from "../../src/node/config/parts.ts";
-import { TlsRenewal } from "../../src/node/security/tls-renewal.ts";
+import { TlsReloader } from "../../src/node/security/tls-renewal.ts";
 import { startNode } from "../../src/node/start-node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
@@ -18,21 +18,21 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const DAY_MS = 86_400_000;
 
 test("renewed files are used once certificate and key match, and one that expires soon is a warning", async () => {
-  const authority = await makeAuthority("nodes");
+  const authority = await makeCa("nodes");
   const [former, renewed] = [await signedBy(authority), await signedBy(authority)];
   writeFileSync(files.certificate, former.certificate);
   writeFileSync(files.key, former.key);
   const lines: string[] = [];
   const used: TlsIdentity[] = [];
   let now = Date.now();
-  const renewal = new TlsRenewal({
+  const renewal = new TlsReloader({
     files,
     identity: (await readIdentity(files))!,
     log: {
       error: () => lines.push("error"),
       info: () => lines.push("info"),
       warn: ({ file }: { file: string }) => lines.push(`warn ${file}`),
-    } as unknown as ConstructorParameters<typeof TlsRenewal>[0]["log"],
+    } as unknown as ConstructorParameters<typeof TlsReloader>[0]["log"],
     onRenewed: (identity) => used.push(identity),
     now: () => now,
   });
@@ -72,7 +72,7 @@ function shownBy(address: string): Promise<string> {
 }
 
 test("a running node shows renewed certificates to clients and to other nodes", async () => {
-  const authority = await makeAuthority("nodes");
+  const authority = await makeCa("nodes");
   const use = async () => {
     const { certificate, key } = await signedBy(authority);
     writeFileSync(files.certificate, certificate);
@@ -80,7 +80,7 @@ test("a running node shows renewed certificates to clients and to other nodes", 
     return certificate;
   };
   const serialOf = (certificate: string) => new X509Certificate(certificate).serialNumber;
-  const renewals = vi.spyOn(TlsRenewal.prototype, "start");
+  const renewals = vi.spyOn(TlsReloader.prototype, "start");
   const links = vi.spyOn(PeerNetwork.prototype, "renewTls");
   const former = await use();
   await using node = await startNode({
@@ -89,7 +89,7 @@ test("a running node shows renewed certificates to clients and to other nodes", 
   });
   expect(await shownBy(node.address)).toBe(serialOf(former));
   const renewed = await use();
-  const renewal = renewals.mock.contexts[0] as TlsRenewal;
+  const renewal = renewals.mock.contexts[0] as TlsReloader;
   for (let i = 0; i < 2; i++) await renewal.check();
   expect(await shownBy(node.address)).toBe(serialOf(renewed));
   expect(links).toHaveBeenCalledWith(expect.objectContaining({ certificate: renewed }));

@@ -23,14 +23,14 @@ export function sampleReport(second: number, options: SampleOptions = {}): Clust
   const { change = (status) => status, reachedByOthers = [], seenBy = 1, silent = [] } = options;
   const statuses = sampleStatuses(second, silent).map(change);
   const own = statuses.find(({ node }) => node === seenBy)!;
-  const answers = own.members.map(({ node }) => {
+  const responses = own.members.map(({ node }) => {
     if (silent.includes(node)) return { node, problem: "no answer within 1000 ms" };
     const status = statuses.find((status) => status.node === node)!;
     const digest = digestOf(status, traffic(status.now));
     const reaches = node === seenBy ? digest.reaches : [...digest.reaches, ...reachedByOthers];
     return { node, digest: { ...digest, reaches } };
   });
-  return makeReport(own, answers);
+  return makeReport(own, responses);
 }
 
 /** The status of each node in the sample. Silent nodes have no link and lead nothing. */

@@ -241,12 +241,12 @@ test("a running node serves it, and says which of its files have not changed", a
   );
   try {
     await node.ready();
-    const answer = await fetch(`http://${address}/page/main.js`);
-    expect([answer.status, answer.headers.get("content-security-policy")]).toEqual([
+    const response = await fetch(`http://${address}/page/main.js`);
+    expect([response.status, response.headers.get("content-security-policy")]).toEqual([
       200,
       expect.stringContaining("default-src 'none'"),
     ]);
-    const etag = answer.headers.get("etag")!;
+    const etag = response.headers.get("etag")!;
     const again = await fetch(`http://${address}/page/main.js`, { headers: { "if-none-match": etag } });
     expect([again.status, await again.text()]).toEqual([304, ""]);
     expect((await fetch(`http://${address}/page/../package.json`)).status).toBe(404);

@@ -5,14 +5,20 @@
  */
 import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
-import { PATIENT } from "../node/calm.ts";
+import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKills } from "./kill-run.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
 const KILLS = Number(process.env.KHONSU_KILLS ?? howMany(1, 4));
 
 test(`clients of three processes see one history through ${KILLS} kills, with seed ${SEED}`, async () => {
-  const report = await runKills({ seed: SEED, kills: KILLS, clients: 2, betweenMs: 40, settings: PATIENT });
+  const report = await runKills({
+    seed: SEED,
+    kills: KILLS,
+    clients: 2,
+    betweenMs: 40,
+    settings: LONG_TIMEOUTS,
+  });
   expect(report.violations).toEqual([]);
   expect(report.kills).toBeGreaterThanOrEqual(KILLS);
   expect(report.outcomes.lists.ok).toBeGreaterThan(KILLS);

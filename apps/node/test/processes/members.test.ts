@@ -4,13 +4,13 @@
  */
 import { expect, test } from "vitest";
 import { isLong } from "../../../../tools/properties/src/how-many.ts";
-import { PATIENT } from "../node/calm.ts";
+import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";
 
 test.runIf(isLong)("a node joins, one loses its disk, one is removed: clients see one history", async () => {
   const report = await runUnderLoad(
-    { seed: "members", clients: 2, betweenMs: 40, settings: PATIENT },
+    { seed: "members", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
     async (cluster) => {
       await cluster.join();
       const joined = await cluster.untilSettled();

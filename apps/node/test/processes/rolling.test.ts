@@ -7,7 +7,7 @@ import { connectCluster, type ProtocolRange } from "@khonsu/transport-connect";
 import { afterEach, expect, test } from "vitest";
 import { howMany, isLong, someOf } from "../../../../tools/properties/src/how-many.ts";
 import type { MemberStatus, NodeStatus } from "../../src/node/node-status.ts";
-import { PATIENT } from "../node/calm.ts";
+import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { probe } from "./clients.ts";
 import { restart, SERVICE_LIMIT_MS } from "./faults.ts";
 import { type LoadReport, runUnderLoad } from "./load-run.ts";
@@ -55,7 +55,7 @@ function expectWhole({ outcomes, violations }: LoadReport): void {
 
 test("nodes are restarted one after another: clients see one history", async () => {
   const report = await runUnderLoad(
-    { seed: "rolling", clients: 2, betweenMs: 40, settings: PATIENT },
+    { seed: "rolling", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
     async (cluster, probing) => {
       for (const node of restarting(cluster)) await restarted(cluster, probing, node);
     },
@@ -68,7 +68,7 @@ test.runIf(isLong)(
   "an upgrade of one node after another; one that skipped a version says so, and each goes on serving",
   async () => {
     const report = await runUnderLoad(
-      { seed: "upgrade", clients: 2, betweenMs: 40, settings: PATIENT },
+      { seed: "upgrade", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
       async (cluster, probing) => {
         const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
         const upgraded = new Set<number>();

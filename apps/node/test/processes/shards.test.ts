@@ -4,13 +4,18 @@
  */
 import { expect, test } from "vitest";
 import { isLong } from "../../../../tools/properties/src/how-many.ts";
-import { PATIENT } from "../node/calm.ts";
+import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";
 
 test.runIf(isLong)("four shards become one and then two: clients see one history", async () => {
   const report = await runUnderLoad(
-    { seed: "shards", clients: 2, betweenMs: 40, settings: { ...PATIENT, retention: { outcomeMs: 3000 } } },
+    {
+      seed: "shards",
+      clients: 2,
+      betweenMs: 40,
+      settings: { ...LONG_TIMEOUTS, retention: { outcomeMs: 3000 } },
+    },
     async (cluster) => {
       const addresses = cluster.nodes.flatMap(({ address }) => ["--address", address]);
       const shards = async (...args: string[]) => {

@@ -47,16 +47,16 @@ function run(task: Task<null, number>, votes: readonly ModelVote[], participants
   let { state, effects } = begin(task, "recovery");
   let timeouts = 0;
   while (state.phase !== "done" || effects.length > 0) {
-    const answers: ModelStep[] = [];
+    const responses: ModelStep[] = [];
     for (const effect of effects) {
       if (effect.kind !== "send") continue;
       const applied = applyRequest(effect.to, votes[effect.to]!, participants[effect.to]!, effect.request);
       participants[effect.to] = applied.after;
       const next = step(task, state, { kind: "answered", from: effect.to, status: applied.status });
       state = next.state;
-      answers.push(next);
+      responses.push(next);
     }
-    effects = answers.flatMap((answer) => answer.effects);
+    effects = responses.flatMap((response) => response.effects);
     if (effects.length === 0 && state.phase !== "done") {
       timeouts += 1;
       if (timeouts > ROUNDS_MAX) return;

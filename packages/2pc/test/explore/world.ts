@@ -51,7 +51,7 @@ interface Sent {
   readonly request: ModelRequest;
 }
 
-interface Answer {
+interface ClientOutcome {
   readonly from: ParticipantId;
   readonly status: ModelStatus;
 }
@@ -67,7 +67,7 @@ export class World implements Model<WorldState> {
   readonly #coordinators = new Interner<ModelStep["state"]>();
   readonly #inputs = new Interner<ModelInput>();
   readonly #requests = new BitInterner<Sent>();
-  readonly #answers = new BitInterner<Answer>();
+  readonly #responses = new BitInterner<ClientOutcome>();
   readonly #reports = new BitInterner<string>();
 
   constructor(configuration: Configuration) {
@@ -105,7 +105,7 @@ export class World implements Model<WorldState> {
       yield { label: `${sent.to} <- ${describe(sent.request)}`, next: this.#deliver(state, sent) };
     }
     for (const participant of this.#configuration.floors) {
-      const after = this.#afterFloor(participant, state.participants[participant]!);
+      const after = this.#afterThreshold(participant, state.participants[participant]!);
       yield { label: `floor of ${participant}`, next: withParticipant(state, participant, after) };
     }
   }
@@ -149,7 +149,8 @@ export class World implements Model<WorldState> {
     }
     yield { label: `${name} crashes`, next: withCoordinator(state, index, this.initial.coordinators[0]!) };
     const inputs: ModelInput[] = [{ kind: "timedOut" }, { kind: "cancelled" }];
-    for (const answer of this.#answers.members(state.answers)) inputs.push({ kind: "answered", ...answer });
+    for (const response of this.#responses.members(state.answers))
+      inputs.push({ kind: "answered", ...response });
     for (const input of inputs) {
       const next = this.#follow(state, index, this.#stepped(number, this.#inputs.number(input)));
       yield { label: `${name} <- ${JSON.stringify(input)}`, next };
@@ -170,11 +171,11 @@ export class World implements Model<WorldState> {
     const { after, status } = applyRequest(participant, this.#votes[participant]!, before, request);
     return {
       after: this.#participants.number(after),
-      answer: this.#answers.bit({ from: participant, status }),
+      answer: this.#responses.bit({ from: participant, status }),
     };
   });
 
-  readonly #afterFloor = remembered((participant: number, state: number) =>
+  readonly #afterThreshold = remembered((participant: number, state: number) =>
     this.#participants.number(raiseFloor(participant, this.#participants.value(state), ID)),
   );
 

@@ -103,8 +103,8 @@ export async function* backupFrames(
     }
     total.keys += 1;
     total.rows += batch.numRows;
-    const isDivided = tables.has(key) && batch.data.byteLength > PART_BYTES;
-    const parts = isDivided
+    const isSplit = tables.has(key) && batch.data.byteLength > PART_BYTES;
+    const parts = isSplit
       ? encodeParts(batch, PART_BYTES, 2 * PART_BYTES)
       : [{ bytes: encodeBatches([batch]), start: 0 }];
     for (const { bytes: value, start } of parts) {

@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
-import { ChoreTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/chore-timer.ts";
 import { pause } from "../time/pause.ts";
 import { bool, type Fields, nested, optional, presentUint, record, uint, uint32 } from "../wire/codec.ts";
 import { decodeSent, encode } from "../wire/fields.ts";
@@ -68,19 +68,19 @@ const DIGEST_MS = 120_000;
 /** How long a follower waits to apply the commits of a slice, in milliseconds. */
 const CATCH_UP_MS = 1000;
 /** The pause within a digest, in milliseconds. */
-const TURN_PAUSE_MS = 5;
+const SLICE_PAUSE_MS = 5;
 /** The pause after a slice for each unit of its work, in milliseconds. It gives about 1 % of a CPU. */
 const PAUSE_PER_WORK_MS = 0.02;
 
 export class ReplicaComparison {
   readonly #options: ReplicaComparisonOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #shards = new WeakMap<ShardReplica, { slices: number; readonly differing: Set<number> }>();
   #isClosed = false;
 
   constructor(options: ReplicaComparisonOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     void this.#run();
   }
 
@@ -196,7 +196,7 @@ export class ReplicaComparison {
   }
 
   readonly #nextTurn = async (): Promise<void> => {
-    await pause(this.#options.runtime, TURN_PAUSE_MS);
+    await pause(this.#options.runtime, SLICE_PAUSE_MS);
     if (this.#isClosed) throw new Error("The node is closed");
   };
 }

@@ -11,7 +11,7 @@ import { aboutRows, RowError, type ShardValue } from "../shard/shard-value.ts";
 import type { SliceEntry } from "./slice.ts";
 
 /** Work is counted in units of about one cell, which takes some 0.1 µs. */
-const WORK_PER_TURN = 20_000;
+const WORK_PER_SLICE = 20_000;
 const WORK_PER_KEY = 10;
 const WORK_PER_DECODING = 500;
 const CHARACTERS_PER_UNIT = 16;
@@ -22,7 +22,7 @@ const tableHashes = new WeakMap<ShardValue, number>();
 export class SliceDigest {
   readonly #nextTurn: () => Promise<void>;
   #work = 0;
-  #turnEnd = WORK_PER_TURN;
+  #turnEnd = WORK_PER_SLICE;
 
   /** @param nextTurn is awaited every few milliseconds. Its rejection ends the digest. */
   constructor(nextTurn: () => Promise<void>) {
@@ -73,7 +73,7 @@ export class SliceDigest {
       for (const read of columns) hash = this.#add(hash, read(row));
       sum = (sum + hash) | 0;
       if (this.#work < this.#turnEnd) continue;
-      this.#turnEnd = this.#work + WORK_PER_TURN;
+      this.#turnEnd = this.#work + WORK_PER_SLICE;
       await this.#nextTurn();
     }
     return sum;

@@ -19,10 +19,10 @@ export class CommitsHere {
   readonly #ledHere: LedHere;
   readonly #deadlines: Deadlines;
 
-  /** @param patienceMs after this time a coordinator takes over, in milliseconds */
-  constructor(ledHere: LedHere, runtime: Runtime, patienceMs: number) {
+  /** @param timeoutMs after this time a coordinator takes over, in milliseconds */
+  constructor(ledHere: LedHere, runtime: Runtime, timeoutMs: number) {
     this.#ledHere = ledHere;
-    this.#deadlines = new Deadlines(runtime, patienceMs);
+    this.#deadlines = new Deadlines(runtime, timeoutMs);
   }
 
   /** @param otherwise starts a coordinator of the same transaction */

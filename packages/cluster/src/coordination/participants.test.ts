@@ -1,7 +1,7 @@
 /** Tests to which replica a coordinator's request goes: first to the leader, then through the router. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import type { CommitRequest, ShardAnswer } from "../ports/messages.ts";
+import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { Participants } from "./participants.ts";
 
@@ -16,11 +16,11 @@ interface World {
   /** What the replica here does, if it leads. */
   readonly here?: () => Promise<ShardStatus | undefined>;
   readonly leader?: number;
-  readonly answer?: () => Promise<ShardAnswer>;
+  readonly answer?: () => Promise<ShardResponse>;
   readonly route?: () => Promise<ShardStatus>;
 }
 
-const TOLD: ShardAnswer = { kind: "status", status: LEADER, clock: 0 as CommitTimestamp };
+const TOLD: ShardResponse = { kind: "status", status: LEADER, clock: 0 as CommitTimestamp };
 
 /** What is told of one question, and who was asked. */
 async function ask({ answer, here, leader, route }: World, isAgain = false) {
@@ -55,7 +55,7 @@ test("what is asked again goes by the router: the first may never be answered", 
 
 test("what fails, or is answered with anything but a status, goes by the router as well, and is told once", async () => {
   const fails = async () => Promise.reject(new Error("it leads no more"));
-  const unavailable = async (): Promise<ShardAnswer> => ({ kind: "unavailable", message: "not here" });
+  const unavailable = async (): Promise<ShardResponse> => ({ kind: "unavailable", message: "not here" });
   const routed = { told: [ROUTED] };
   expect(await ask({ here: fails })).toMatchObject({ asked: ["here", "router"], ...routed });
   expect(await ask({ here: async () => undefined })).toMatchObject({ asked: ["here", "router"], ...routed });

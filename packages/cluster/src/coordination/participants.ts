@@ -6,7 +6,7 @@
 
 import { ClusterError } from "../errors.ts";
 import type { Router } from "../node/router.ts";
-import type { CommitRequest, ShardAnswer } from "../ports/messages.ts";
+import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
 import type { Transport } from "../ports/transport.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
@@ -48,15 +48,15 @@ export class Participants {
         if (error instanceof ClusterError && error.code === "KHONSU_CLOCK_SKEW") onStatus(TOO_FAR_AHEAD);
       });
     };
-    const answer = isAgain ? undefined : this.#askStraight(shard, request);
-    if (answer === undefined) route();
-    else answer.then((status) => (status === undefined ? route() : onStatus(status)), route);
+    const response = isAgain ? undefined : this.#callDirectly(shard, request);
+    if (response === undefined) route();
+    else response.then((status) => (status === undefined ? route() : onStatus(status)), route);
   }
 
   /**
    * @returns undefined if no leader is known; resolves with undefined if the leader has no status to report
    */
-  #askStraight(shard: number, request: CommitRequest): Promise<ShardStatus | undefined> | undefined {
+  #callDirectly(shard: number, request: CommitRequest): Promise<ShardStatus | undefined> | undefined {
     const { ledHere, leaderOf, transport } = this.#options;
     const here = ledHere(shard);
     if (here !== undefined) return here.participate(request);
@@ -67,6 +67,6 @@ export class Participants {
   }
 }
 
-function statusIn(answer: ShardAnswer): ShardStatus | undefined {
-  return answer.kind === "status" ? answer.status : undefined;
+function statusIn(response: ShardResponse): ShardStatus | undefined {
+  return response.kind === "status" ? response.status : undefined;
 }

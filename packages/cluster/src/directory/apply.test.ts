@@ -1,14 +1,20 @@
 /** Applies random commands to the directory, and checks its rules after each one (PL-3, PL-5, PL-7). */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { admissionOf, commandFor, founded, history, intention } from "../../test/directory-arbitraries.ts";
+import {
+  admissionOf,
+  bootstrapped,
+  commandFor,
+  history,
+  intention,
+} from "../../test/directory-arbitraries.ts";
 import { applyCommand } from "./apply.ts";
 import { decodeDirectoryCommand, decodeState, encodeDirectoryCommand, encodeState } from "./codec.ts";
 import type { DirectoryCommand } from "./command.ts";
 import { DIRECTORY_GROUP, type DirectoryState, hasSoundMajority, isSound, replicasIn } from "./state.ts";
 
 const intentions = fc.array(intention, { minLength: 1, maxLength: 40 });
-const starts = [founded(1, 2), founded(3, 4), founded(5, 4), founded(4, 4, 2)];
+const starts = [bootstrapped(1, 2), bootstrapped(3, 4), bootstrapped(5, 4), bootstrapped(4, 4, 2)];
 const start = fc.constantFrom(...starts);
 
 /** Applies commands that are all done. */
@@ -114,19 +120,19 @@ describe("whatever is asked of the directory", () => {
 });
 
 describe("the directory", () => {
-  const three = founded(3, 4);
+  const three = bootstrapped(3, 4);
 
   test("is founded once", () => {
     expect(refusalOf(undefined, { kind: "remove", node: 1 })).toBe("KHONSU_NOT_FOUNDED");
     const { state } = applyCommand(undefined, { kind: "found", state: three });
     expect(state).toEqual(three);
-    expect(after(three, { kind: "found", state: founded(5, 9) })).toBe(three);
+    expect(after(three, { kind: "found", state: bootstrapped(5, 9) })).toBe(three);
   });
 
   test("keeps its own log on an odd number of nodes, shards on as many as asked for", () => {
-    expect(founded(4, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(3);
-    expect(founded(7, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(5);
-    expect(founded(2, 4).groups.get(0)!.replicas).toHaveLength(2);
+    expect(bootstrapped(4, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(3);
+    expect(bootstrapped(7, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(5);
+    expect(bootstrapped(2, 4).groups.get(0)!.replicas).toHaveLength(2);
   });
 
   test("admits a node with another disk under a higher incarnation, and counts its replicas as lost", () => {
@@ -158,7 +164,7 @@ describe("the directory", () => {
   test("PL-5: does not admit an empty disk while the replica goes that would be needed in its place", () => {
     const gone = { node: 3, incarnation: 1 };
     const leaving = after(
-      founded(3, 1),
+      bootstrapped(3, 1),
       { kind: "setReplicas", replicas: 2 },
       { kind: "beginMove", group: 0, add: undefined, remove: gone },
     );
@@ -180,7 +186,7 @@ describe("the directory", () => {
 
   test("PL-5: does not admit an empty disk that a move in progress needs", () => {
     const moving = after(
-      founded(3, 1),
+      bootstrapped(3, 1),
       { kind: "admit", admission: admissionOf(4) },
       { kind: "beginMove", group: 0, add: 4, remove: { node: 1, incarnation: 1 } },
       { kind: "admit", admission: admissionOf(4, 2) },
@@ -269,7 +275,7 @@ describe("the directory", () => {
 
   test("a member that is gone comes back only with an empty disk", () => {
     const smaller = after(
-      founded(1, 1),
+      bootstrapped(1, 1),
       { kind: "admit", admission: admissionOf(2) },
       { kind: "setReplicas", replicas: 1 },
       { kind: "remove", node: 2 },

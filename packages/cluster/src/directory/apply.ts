@@ -7,7 +7,7 @@ import { type Change, Refused } from "./change.ts";
 import type { DirectoryCommand, DirectoryOutcome } from "./command.ts";
 import { admit, remove, retire, setReplicas, update } from "./membership/member-changes.ts";
 import { beginMove, cancelMove, endMove } from "./rebalance/move-changes.ts";
-import { beginShift, cancelShift, endShift, removeShard, setGrowth } from "./shift-changes.ts";
+import { beginMigration, cancelMigration, endMigration, removeShard, setGrowth } from "./shift-changes.ts";
 import type { DirectoryState } from "./state.ts";
 
 export interface Applied {
@@ -56,11 +56,11 @@ function change(state: DirectoryState, command: DirectoryCommand): Change {
     case "cancelMove":
       return cancelMove(state, command.group, command.add);
     case "beginShift":
-      return beginShift(state, command.giver, command.taker, command.spans, command.founders);
+      return beginMigration(state, command.giver, command.taker, command.spans, command.founders);
     case "cancelShift":
-      return cancelShift(state, command.shift);
+      return cancelMigration(state, command.shift);
     case "endShift":
-      return endShift(state, command.shift, command.isDone);
+      return endMigration(state, command.shift, command.isDone);
     case "removeShard":
       return removeShard(state, command.shard, command.edition, command.idFloor);
     case "setGrowth":

@@ -28,7 +28,7 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly layout?: ClusterLayout | undefined;
   readonly store: RecordStore;
   /** Sends bytes to `memberAsked` of another node and resolves with its answer. */
-  readonly askNode: (node: number, question: Uint8Array) => Promise<Uint8Array>;
+  readonly askNode: (node: number, request: Uint8Array) => Promise<Uint8Array>;
   /**
    * Receives the addresses of all members whenever they change. Addresses from the configuration stay valid.
    */

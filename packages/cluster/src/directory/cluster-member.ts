@@ -12,22 +12,28 @@ import type { StalledMigration } from "../shifts/migration-progress.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Admission, DirectoryCommand } from "./command.ts";
-import { type AskNode, Directory } from "./directory.ts";
+import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
 import { Growth, type GrowthReport } from "./growth/growth.ts";
 import { ShardRemoval } from "./growth/shard-removal.ts";
 import { ensureKnown } from "./known-commands.ts";
 import { enrol } from "./membership/enrolment.ts";
-import { firstNews } from "./membership/first-news.ts";
+import { fetchInitialState } from "./membership/first-news.ts";
 import { handOver } from "./membership/hand-over.ts";
 import { LeaderSurvey } from "./membership/leader-survey.ts";
 import { NodeRecordKeeper } from "./membership/node-record.ts";
-import { planShift, type ShardChange } from "./plan-shift.ts";
-import { type Answer, decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./question.ts";
+import { planMigration, type ShardChange } from "./plan-shift.ts";
+import {
+  type DirectoryResponse,
+  decodeRequest,
+  decodeResponse,
+  encodeRequest,
+  encodeResponse,
+} from "./question.ts";
 import { Mover } from "./rebalance/mover.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
-import { serveQuestion } from "./serve.ts";
-import { ShiftRunner } from "./shift-runner.ts";
+import { serveRequest } from "./serve.ts";
+import { MigrationRunner } from "./shift-runner.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {
@@ -41,7 +47,7 @@ export class ClusterMember {
   readonly #growth: Growth;
   #self: Admission;
   #mover: Mover | undefined = undefined;
-  #shiftRunner: ShiftRunner | undefined = undefined;
+  #migrationRunner: MigrationRunner | undefined = undefined;
   #removal: ShardRemoval | undefined = undefined;
   #isStopping = false;
   #isClosed = false;
@@ -94,7 +100,7 @@ export class ClusterMember {
       restMs: options.restMs,
       processorMs: options.processorMs,
       changeShards: (change) => this.changeShards(change),
-      onProblem: this.#onShiftProblem,
+      onProblem: this.#onMigrationProblem,
     });
   }
 
@@ -116,7 +122,7 @@ export class ClusterMember {
     onCluster?.(clusterId, incarnation);
     if (enrolled !== undefined) this.directory.learn(enrolled);
     await this.#keeper.start();
-    await firstNews({
+    await fetchInitialState({
       self: this.#self.node,
       nodes: [...seeds, ...Object.keys(this.record.current.addresses).map(Number)],
       clusterId,
@@ -131,8 +137,13 @@ export class ClusterMember {
     }
     if (this.#isClosed) return;
     this.#mover = new Mover({ directory: this.directory, runtime, ask: this.#ask, movesMax, roundMs });
-    const shared = { directory: this.directory, node: this.node, runtime, onProblem: this.#onShiftProblem };
-    this.#shiftRunner = new ShiftRunner({
+    const shared = {
+      directory: this.directory,
+      node: this.node,
+      runtime,
+      onProblem: this.#onMigrationProblem,
+    };
+    this.#migrationRunner = new MigrationRunner({
       ...shared,
       roundMs: roundMs ?? 100,
       pieceBytes: this.#options.pieceBytes,
@@ -143,7 +154,7 @@ export class ClusterMember {
       outcomeMs: retention?.outcomeMs ?? DEFAULT_RETENTION.outcomeMs,
       change: (command) => this.#changeIfKnown(command),
     });
-    if (!isNew) void this.#tellAddress();
+    if (!isNew) void this.#announceAddress();
   }
 
   /**
@@ -156,7 +167,7 @@ export class ClusterMember {
   async changeShards(change: ShardChange): Promise<void> {
     const { state } = this.directory;
     if (state === undefined) throw new ClusterError("KHONSU_NOT_FOUNDED", "The cluster is not known yet");
-    const command = planShift(state, change);
+    const command = planMigration(state, change);
     if (command !== undefined) await this.#changeIfKnown(command);
   }
 
@@ -173,7 +184,7 @@ export class ClusterMember {
 
   /** The key migration from a shard that this node leads, if it has made no progress for 20 seconds. */
   get stalledMigration(): StalledMigration | undefined {
-    return this.#shiftRunner?.stalled;
+    return this.#migrationRunner?.stalled;
   }
 
   /** Whether this node has left the cluster. It has no replicas any more and may be stopped for good. */
@@ -187,8 +198,8 @@ export class ClusterMember {
    *
    * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`
    */
-  async memberAsked(from: number, question: Uint8Array): Promise<Uint8Array> {
-    return encodeAnswer(await this.#serve(from, decodeQuestion(question)));
+  async memberAsked(from: number, request: Uint8Array): Promise<Uint8Array> {
+    return encodeResponse(await this.#serve(from, decodeRequest(request)));
   }
 
   /** The log of a group that has a replica on this node. */
@@ -216,29 +227,29 @@ export class ClusterMember {
     this.directory.close();
     this.leaders.close();
     this.#mover?.close();
-    this.#shiftRunner?.close();
+    this.#migrationRunner?.close();
     this.#growth.close();
     this.#removal?.close();
     this.node.close();
     await this.#keeper.close();
   }
 
-  readonly #onShiftProblem = (shard: number, error: unknown): void => {
+  readonly #onMigrationProblem = (shard: number, error: unknown): void => {
     // Another node or an operator has changed the shards first. The next round goes by that.
     if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
     this.#options.onShiftProblem?.(shard, error);
   };
 
-  readonly #ask: AskNode = (node, question) => {
-    if (node === this.#self.node) return this.#serve(node, question);
+  readonly #ask: CallNode = (node, request) => {
+    if (node === this.#self.node) return this.#serve(node, request);
     const { runtime, askNode, answerMs = 2000 } = this.#options;
     const late = () => {
       throw new Error(`node ${node} did not answer in time`);
     };
-    return within(runtime, answerMs, askNode(node, encodeQuestion(question)).then(decodeAnswer), late);
+    return within(runtime, answerMs, askNode(node, encodeRequest(request)).then(decodeResponse), late);
   };
 
-  async #serve(from: number, question: Parameters<typeof serveQuestion>[1]): Promise<Answer> {
+  async #serve(from: number, request: Parameters<typeof serveRequest>[1]): Promise<DirectoryResponse> {
     if (this.#isClosed) throw new Error("The node is closed");
     const { record, directory } = this;
     const consensusOf = (group: number) => this.consensusOf(group);
@@ -251,7 +262,7 @@ export class ClusterMember {
       usage: () => this.growth.usage,
       isStopping: this.#isStopping,
     };
-    return serveQuestion(context, question, from);
+    return serveRequest(context, request, from);
   }
 
   #enrol(): Promise<DirectoryState> {
@@ -284,7 +295,7 @@ export class ClusterMember {
   }
 
   /** Records the current address and configuration of this node in the directory. */
-  async #tellAddress(): Promise<void> {
+  async #announceAddress(): Promise<void> {
     while (!this.#isClosed && !this.isRetired) {
       try {
         return await this.directory.change({ kind: "admit", admission: this.#self });

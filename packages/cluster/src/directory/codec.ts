@@ -15,7 +15,15 @@ import type {
   DirectoryRefusal,
   DirectoryRefusalCode,
 } from "./command.ts";
-import { fromGrowth, fromShifts, fromSpan, toGrowth, toRemoved, toShifts, toSpans } from "./shifts-codec.ts";
+import {
+  fromGrowth,
+  fromMigrations,
+  fromSpan,
+  toGrowth,
+  toMigrations,
+  toRemoved,
+  toSpans,
+} from "./shifts-codec.ts";
 import type {
   DirectoryState,
   GroupMove,
@@ -88,7 +96,7 @@ function toMove(message: pb.Move | undefined): GroupMove {
 export function fromState(state: DirectoryState): pb.State {
   const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, members, groups } = state;
   return create(pb.StateSchema, {
-    ...(state.shifts === undefined ? {} : { shifts: fromShifts(state.shifts) }),
+    ...(state.shifts === undefined ? {} : { shifts: fromMigrations(state.shifts) }),
     ...(state.growth === undefined ? {} : { growth: fromGrowth(state.growth) }),
     version: BigInt(version),
     clusterId,
@@ -116,7 +124,7 @@ export function toState(message: pb.State | undefined): DirectoryState {
     members: new Map(members.map((member) => [member.node, member])),
     groups: new Map(groups.map((group) => [group.group, group])),
     // A state without shifts equals the one that its founders made, also in its properties (PL-3).
-    ...(shifts !== undefined && { shifts: toShifts(shifts) }),
+    ...(shifts !== undefined && { shifts: toMigrations(shifts) }),
     ...(growth !== undefined && { growth: toGrowth(growth) }),
   };
 }

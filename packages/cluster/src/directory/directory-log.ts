@@ -32,8 +32,8 @@ export class DirectoryLog implements LogApplication {
     return this.#state === undefined ? [] : [encodeState(this.#state)];
   }
 
-  restore(image: Uint8Array): void {
-    this.#become(image.length === 0 ? undefined : decodeState(image));
+  restore(checkpointData: Uint8Array): void {
+    this.#become(checkpointData.length === 0 ? undefined : decodeState(checkpointData));
   }
 
   #become(state: DirectoryState | undefined): void {

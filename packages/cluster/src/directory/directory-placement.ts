@@ -8,7 +8,7 @@ import { isNewer } from "../placement/live-key-map.ts";
 import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Directory } from "./directory.ts";
-import { keysOf, shardsEverIn, shiftsOf } from "./shift-changes.ts";
+import { keysOf, migrationsOf, shardsEverIn } from "./shift-changes.ts";
 import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 
 export class DirectoryPlacement implements Placement {
@@ -69,7 +69,7 @@ export class DirectoryPlacement implements Placement {
       throw new Error("Invariant PL-1: keys are placed only once the cluster is known");
     if (this.#keys !== undefined && this.#learned === state.shifts) return this.#keys;
     this.#learned = state.shifts;
-    const shifts = shiftsOf(state).done;
+    const shifts = migrationsOf(state).done;
     if (this.#keys === undefined || isNewer({ shifts }, this.#keys)) {
       this.#keys = keysOf(state);
     }

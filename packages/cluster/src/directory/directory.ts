@@ -8,20 +8,20 @@
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { ChoreTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { decodeDirectoryCommand, encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
-import type { Answer, Question } from "./question.ts";
+import type { DirectoryRequest, DirectoryResponse } from "./question.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 /** Asks another node. Rejects if the node cannot be reached or does not answer in time. */
-export type AskNode = (node: number, question: Question) => Promise<Answer>;
+export type CallNode = (node: number, request: DirectoryRequest) => Promise<DirectoryResponse>;
 
 export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   /** The time between two questions for news to other nodes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** How long the node tries to make a change, in milliseconds. Default 10,000. */
@@ -33,7 +33,7 @@ const TOLD_FACTOR = 5;
 
 export class Directory {
   readonly #options: DirectoryOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #listeners = new Set<(state: DirectoryState) => void>();
   #state: DirectoryState | undefined = undefined;
   #consensus: Consensus | undefined = undefined;
@@ -41,7 +41,7 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     this.#schedulePoll();
   }
 
@@ -121,9 +121,9 @@ export class Directory {
     for (const node of this.keepers()) {
       if (node === this.#options.self) continue;
       try {
-        const answer = await this.#options.ask(node, { kind: "change", command });
-        if (answer.kind === "outcome") return answer.outcome;
-        last = answer.kind === "refused" ? new Error(answer.refusal.message) : undefined;
+        const response = await this.#options.ask(node, { kind: "change", command });
+        if (response.kind === "outcome") return response.outcome;
+        last = response.kind === "refused" ? new Error(response.refusal.message) : undefined;
       } catch (error) {
         last = error;
       }
@@ -158,8 +158,8 @@ export class Directory {
     const { runtime, pollMs = 200 } = this.#options;
     // A node that follows the log of the directory hears of changes at once. It only asks in case that it was
     // removed from the group and is not told.
-    const isTold = this.#consensus?.status().leader !== undefined;
-    this.#timer.set(jittered(runtime, 2 * (isTold ? TOLD_FACTOR * pollMs : pollMs)), () => {
+    const isReported = this.#consensus?.status().leader !== undefined;
+    this.#timer.set(jittered(runtime, 2 * (isReported ? TOLD_FACTOR * pollMs : pollMs)), () => {
       this.#poll().finally(() => this.#schedulePoll());
     });
   }
@@ -176,8 +176,8 @@ export class Directory {
     const node = candidates[Math.floor(runtime.random() * candidates.length)];
     if (node === undefined) return;
     try {
-      const answer = await ask(node, { kind: "fetch", after: state.version });
-      if (answer.kind === "state") this.learn(answer.state);
+      const response = await ask(node, { kind: "fetch", after: state.version });
+      if (response.kind === "state") this.learn(response.state);
     } catch {
       // The next round asks another node.
     }

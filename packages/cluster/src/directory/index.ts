@@ -13,9 +13,9 @@ export { Directory } from "./directory.ts";
 export { DirectoryPlacement } from "./directory-placement.ts";
 export {
   type ClusterLayout,
+  COOLDOWN_MS_DEFAULT,
   REPLICAS_DEFAULT,
   REPLICAS_MAX,
-  REST_MS_DEFAULT,
   SHARD_BYTES_DEFAULT,
   SHARDS_DEFAULT,
   SHARDS_MAX,
@@ -23,7 +23,7 @@ export {
 export type { RecordStore } from "./membership/node-record.ts";
 export { relationOf, type SeenStart, type Starts } from "./membership/starts.ts";
 export type { ShardChange } from "./plan-shift.ts";
-export { shardsOf, shiftsOf, spareShards } from "./shift-changes.ts";
+export { migrationsOf, shardsOf, spareShards } from "./shift-changes.ts";
 export {
   DIRECTORY_GROUP,
   type DirectoryState,
@@ -32,6 +32,6 @@ export {
   type GrowthPolicy,
   type Member,
   type MemberState,
+  type MigrationRecord,
   type ReplicaIdentity,
-  type ShiftRecord,
 } from "./state.ts";

@@ -1,14 +1,14 @@
 /** Tests that no command reaches the directory's log while a member would stop at it. */
 import { expect, test } from "vitest";
-import { done, founded, shifted } from "../../test/directory-arbitraries.ts";
+import { bootstrapped, done, migrated } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
-import type { AskNode } from "./directory.ts";
+import type { CallNode } from "./directory.ts";
 import { ensureKnown } from "./known-commands.ts";
-import { planShift } from "./plan-shift.ts";
+import { planMigration } from "./plan-shift.ts";
 
-const fresh = founded(3, 2);
-const merged = shifted(fresh, { kind: "merge", shard: 1, into: 0 });
-const split = planShift(fresh, { kind: "split", shard: 0 })!;
+const fresh = bootstrapped(3, 2);
+const merged = migrated(fresh, { kind: "merge", shard: 1, into: 0 });
+const split = planMigration(fresh, { kind: "split", shard: 0 })!;
 const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 0 } as const;
 const off = { kind: "setGrowth", isAutomatic: false } as const;
 
@@ -22,7 +22,7 @@ test.each([
   ["a setting after a removal", off, done(merged, removal), [], true],
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();
-  const ask: AskNode = async (node, { kind }) => {
+  const ask: CallNode = async (node, { kind }) => {
     if (node === 3 && !answered.includes(kind)) throw new Error("a question has unknown fields");
     return { kind: "nothingNew" };
   };

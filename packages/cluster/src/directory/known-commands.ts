@@ -6,14 +6,14 @@ import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { DirectoryCommand } from "./command.ts";
-import type { AskNode } from "./directory.ts";
-import type { Question } from "./question.ts";
-import { shiftsOf } from "./shift-changes.ts";
+import type { CallNode } from "./directory.ts";
+import type { DirectoryRequest } from "./question.ts";
+import { migrationsOf } from "./shift-changes.ts";
 import { activeMembers, type DirectoryState } from "./state.ts";
 
-interface Asker {
+interface NodeCaller {
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   readonly isClosed: () => boolean;
 }
 
@@ -24,30 +24,30 @@ const STARTING_MS = 8000;
 export async function ensureKnown(
   command: DirectoryCommand,
   state: DirectoryState,
-  asker: Asker,
+  asker: NodeCaller,
 ): Promise<void> {
-  const question = questionFor(command, state);
-  if (question === undefined) return;
-  await Promise.all(activeMembers(state).map(({ node }) => askPatiently(node, question, asker)));
+  const request = requestFor(command, state);
+  if (request === undefined) return;
+  await Promise.all(activeMembers(state).map(({ node }) => requestWithRetries(node, request, asker)));
 }
 
 /** A question that versions without the command refuse; undefined if the log has such commands already. */
-function questionFor({ kind }: DirectoryCommand, state: DirectoryState): Question | undefined {
-  const { last, removed } = shiftsOf(state);
+function requestFor({ kind }: DirectoryCommand, state: DirectoryState): DirectoryRequest | undefined {
+  const { last, removed } = migrationsOf(state);
   if (removed.length > 0 || state.growth !== undefined) return undefined;
   if (kind === "removeShard" || kind === "setGrowth") return { kind: "usage" };
   return kind === "beginShift" && last === 0 ? { kind: "knowsShifts" } : undefined;
 }
 
-async function askPatiently(
+async function requestWithRetries(
   node: number,
-  question: Question,
-  { ask, isClosed, runtime }: Asker,
+  request: DirectoryRequest,
+  { ask, isClosed, runtime }: NodeCaller,
 ): Promise<void> {
   const deadline = runtime.now() + STARTING_MS;
   for (;;) {
     try {
-      await ask(node, question);
+      await ask(node, request);
       return;
     } catch (cause) {
       if (runtime.now() >= deadline || isClosed()) {

@@ -5,10 +5,10 @@ import { KeyMap } from "../placement/key-map.ts";
 import { ShardMapPlacement } from "../placement/shard-map-placement.ts";
 import { applyCommand } from "./apply.ts";
 import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "./layout.ts";
-import { foundingState } from "./membership/found.ts";
+import { bootstrapState } from "./membership/found.ts";
 
 const nodes = [1, 2, 3, 4, 5];
-const state = foundingState(
+const state = bootstrapState(
   "cluster",
   nodes.map((node) => admissionOf(node)),
   {},

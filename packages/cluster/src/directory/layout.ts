@@ -20,4 +20,4 @@ export const SHARDS_DEFAULT = 1;
 export const REPLICAS_MAX = 32;
 export const REPLICAS_DEFAULT = 3;
 export const SHARD_BYTES_DEFAULT = 2 ** 30;
-export const REST_MS_DEFAULT = 600_000;
+export const COOLDOWN_MS_DEFAULT = 600_000;

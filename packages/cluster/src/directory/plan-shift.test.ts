@@ -1,18 +1,18 @@
 /** Tests which keys a division or a merge shifts, and what the directory refuses. */
 
 import { describe, expect, test } from "vitest";
-import { done, founded, shifted } from "../../test/directory-arbitraries.ts";
+import { bootstrapped, done, migrated } from "../../test/directory-arbitraries.ts";
 import { applyCommand } from "./apply.ts";
 import { decodeState, encodeState } from "./codec.ts";
-import { planShift } from "./plan-shift.ts";
-import { keysOf, shardsOf, shiftsOf } from "./shift-changes.ts";
+import { planMigration } from "./plan-shift.ts";
+import { keysOf, migrationsOf, shardsOf } from "./shift-changes.ts";
 
 const END = 2 ** 32;
 
 describe("dividing", () => {
   test("gives the upper half of the hashes to a new shard, on nodes of its own", () => {
-    const state = done(founded(5, 1), planShift(founded(5, 1), { kind: "split", shard: 0 })!);
-    expect(shiftsOf(state).underWay).toEqual({
+    const state = done(bootstrapped(5, 1), planMigration(bootstrapped(5, 1), { kind: "split", shard: 0 })!);
+    expect(migrationsOf(state).underWay).toEqual({
       number: 1,
       giver: 0,
       taker: 1,
@@ -22,16 +22,16 @@ describe("dividing", () => {
   });
 
   test("uses a shard that has no keys before it adds one", () => {
-    const two = shifted(founded(3, 1), { kind: "split", shard: 0 });
-    const merged = shifted(two, { kind: "merge", shard: 0, into: 1 });
-    const again = shifted(merged, { kind: "split", shard: 1 });
+    const two = migrated(bootstrapped(3, 1), { kind: "split", shard: 0 });
+    const merged = migrated(two, { kind: "merge", shard: 0, into: 1 });
+    const again = migrated(merged, { kind: "split", shard: 1 });
     expect(shardsOf(again)).toEqual([0, 1]);
-    expect(shiftsOf(again).done.at(-1)).toMatchObject({ giver: 1, taker: 0 });
+    expect(migrationsOf(again).done.at(-1)).toMatchObject({ giver: 1, taker: 0 });
   });
 
   test("makes equal parts", () => {
-    let state = founded(3, 1);
-    for (const parts of [4, 3, 2]) state = shifted(state, { kind: "split", shard: 0, parts });
+    let state = bootstrapped(3, 1);
+    for (const parts of [4, 3, 2]) state = migrated(state, { kind: "split", shard: 0, parts });
     const sizes = shardsOf(state).flatMap((shard) =>
       keysOf(state)
         .spansOf(shard)
@@ -42,20 +42,20 @@ describe("dividing", () => {
 
   test("happens once, however often and late it is asked for", () => {
     const change = { kind: "split", shard: 0, edition: 0 } as const;
-    const command = planShift(founded(3, 1), change)!;
-    const begun = done(founded(3, 1), command);
-    expect(done(begun, planShift(begun, change)!)).toBe(begun);
+    const command = planMigration(bootstrapped(3, 1), change)!;
+    const begun = done(bootstrapped(3, 1), command);
+    expect(done(begun, planMigration(begun, change)!)).toBe(begun);
     const ended = done(begun, { kind: "endShift", shift: 1, isDone: true });
     expect(done(ended, command)).toBe(ended);
-    expect(planShift(ended, change)).toBeUndefined();
-    expect(() => planShift(begun, { ...change, edition: 1 })).toThrow(/does not know yet/);
+    expect(planMigration(ended, change)).toBeUndefined();
+    expect(() => planMigration(begun, { ...change, edition: 1 })).toThrow(/does not know yet/);
   });
 
   test("refuses a shard without keys, and a second shift at a time", () => {
-    const merged = shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 });
-    expect(() => planShift(merged, { kind: "split", shard: 0 })).toThrow(/Shard 0 .* has no keys/);
-    const begun = done(merged, planShift(merged, { kind: "split", shard: 1 })!);
-    const second = planShift(begun, { kind: "split", shard: 1, parts: 3 })!;
+    const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 });
+    expect(() => planMigration(merged, { kind: "split", shard: 0 })).toThrow(/Shard 0 .* has no keys/);
+    const begun = done(merged, planMigration(merged, { kind: "split", shard: 1 })!);
+    const second = planMigration(begun, { kind: "split", shard: 1, parts: 3 })!;
     expect(applyCommand(begun, second).outcome).toMatchObject({
       kind: "refused",
       refusal: { code: "KHONSU_SHIFT_REFUSED" },
@@ -64,13 +64,13 @@ describe("dividing", () => {
 });
 
 test("merging a shard without keys, or cancelling nothing, is nothing to do", () => {
-  const merged = shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 });
-  expect(planShift(merged, { kind: "merge", shard: 0, into: 1 })).toBeUndefined();
-  expect(planShift(merged, { kind: "cancel" })).toBeUndefined();
+  const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 });
+  expect(planMigration(merged, { kind: "merge", shard: 0, into: 1 })).toBeUndefined();
+  expect(planMigration(merged, { kind: "cancel" })).toBeUndefined();
 });
 
 describe("SH-15: removing", () => {
-  const merged = shifted(founded(3, 2), { kind: "merge", shard: 1, into: 0 });
+  const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 1, into: 0 });
   const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 2 ** 52 } as const;
   const split = { kind: "split", shard: 0 } as const;
 
@@ -78,23 +78,23 @@ describe("SH-15: removing", () => {
     const state = decodeState(encodeState(done(merged, removal)));
     expect(shardsOf(state)).toEqual([0]);
     expect(done(state, { ...removal, idFloor: 1 })).toBe(state);
-    const again = shifted(state, split);
+    const again = migrated(state, split);
     expect(shardsOf(again)).toEqual([0, 2]);
-    expect(shiftsOf(again).removed).toEqual([{ shard: 1, idFloor: 2 ** 52 }]);
+    expect(migrationsOf(again).removed).toEqual([{ shard: 1, idFloor: 2 ** 52 }]);
   });
 
   test.each([
-    ["has keys", founded(3, 2), { edition: 0 }],
-    ["is to get keys", done(merged, planShift(merged, split)!), {}],
-    ["has had keys again", shifted(shifted(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
-    ["gives turns", shifted(founded(3, 2), { kind: "merge", shard: 0, into: 1 }), { shard: 0 }],
+    ["has keys", bootstrapped(3, 2), { edition: 0 }],
+    ["is to get keys", done(merged, planMigration(merged, split)!), {}],
+    ["has had keys again", migrated(migrated(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
+    ["gives turns", migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 }), { shard: 0 }],
   ])("is refused for a shard that %s", (_, state, other) => {
     expect(() => done(state, { ...removal, ...other })).toThrow(/cannot be removed/);
   });
 });
 
 test("a setting of growth leaves the other one as it is", () => {
-  const off = done(founded(3, 1), { kind: "setGrowth", isAutomatic: false });
+  const off = done(bootstrapped(3, 1), { kind: "setGrowth", isAutomatic: false });
   const limited = decodeState(encodeState(done(off, { kind: "setGrowth", bytesMax: 2 ** 33 })));
   expect(limited.growth).toEqual({ isAutomatic: false, bytesMax: 2 ** 33 });
 });

@@ -3,7 +3,7 @@ import { HashRing, placeShards } from "@khonsu/hash-ring";
 import { ClusterError } from "../errors.ts";
 import type { Span } from "../ports/key-layout.ts";
 import type { DirectoryCommand } from "./command.ts";
-import { keysOf, shardsOf, shiftsOf } from "./shift-changes.ts";
+import { keysOf, migrationsOf, shardsOf } from "./shift-changes.ts";
 import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "./state.ts";
 
 export type ShardChange =
@@ -26,9 +26,9 @@ export type ShardChange =
   | ({ readonly kind: "setGrowth" } & GrowthPolicy);
 
 /** @returns the command for the directory; undefined if there is nothing to do */
-export function planShift(state: DirectoryState, change: ShardChange): DirectoryCommand | undefined {
+export function planMigration(state: DirectoryState, change: ShardChange): DirectoryCommand | undefined {
   if (change.kind === "setGrowth") return change;
-  const { underWay } = shiftsOf(state);
+  const { underWay } = migrationsOf(state);
   if (change.kind === "cancel") {
     return underWay === undefined ? undefined : { kind: "cancelShift", shift: underWay.number };
   }

@@ -1,14 +1,14 @@
 /** Tests the encoding of questions and answers about membership, with damaged bytes too. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../test/directory-arbitraries.ts";
 import {
-  type Answer,
-  decodeAnswer,
-  decodeQuestion,
-  encodeAnswer,
-  encodeQuestion,
-  type Question,
+  type DirectoryRequest,
+  type DirectoryResponse,
+  decodeRequest,
+  decodeResponse,
+  encodeRequest,
+  encodeResponse,
 } from "./question.ts";
 
 const node = fc.integer({ min: 1, max: 2 ** 21 - 1 });
@@ -18,7 +18,7 @@ const version = fc.nat(Number.MAX_SAFE_INTEGER);
 const admission = fc
   .tuple(node, fc.option(fc.string(), { nil: undefined }))
   .map(([id, zone]) => ({ ...admissionOf(id), zone }));
-const state = fc.constantFrom(founded(1, 1), founded(3, 2), founded(5, 4));
+const state = fc.constantFrom(bootstrapped(1, 1), bootstrapped(3, 2), bootstrapped(5, 4));
 const refusal = fc.record({
   code: fc.constantFrom("KHONSU_MEMBER_UNKNOWN" as const, "KHONSU_UNAVAILABLE" as const),
   message: fc.string(),
@@ -37,13 +37,13 @@ const command = fc.oneof(
   fc.record({ kind: fc.constant("cancelMove" as const), group, add: replica }),
 );
 
-const question: fc.Arbitrary<Question> = fc.oneof(
-  fc.constantFrom<Question>({ kind: "knowsShifts" }, { kind: "usage" }),
+const request: fc.Arbitrary<DirectoryRequest> = fc.oneof(
+  fc.constantFrom<DirectoryRequest>({ kind: "knowsShifts" }, { kind: "usage" }),
   fc.record({ kind: fc.constant("hello" as const), node, nonce: fc.string() }),
-  admission.map((each): Question => ({ kind: "join", admission: each })),
-  version.map((after): Question => ({ kind: "fetch", after })),
-  command.map((each): Question => ({ kind: "change", command: each })),
-  group.map((each): Question => ({ kind: "inspect", group: each })),
+  admission.map((each): DirectoryRequest => ({ kind: "join", admission: each })),
+  version.map((after): DirectoryRequest => ({ kind: "fetch", after })),
+  command.map((each): DirectoryRequest => ({ kind: "change", command: each })),
+  group.map((each): DirectoryRequest => ({ kind: "inspect", group: each })),
   fc.record({
     kind: fc.constant("changeGroup" as const),
     group,
@@ -55,7 +55,7 @@ const question: fc.Arbitrary<Question> = fc.oneof(
 );
 
 const load = fc.double({ min: 0, max: 4, noNaN: true });
-const answer: fc.Arbitrary<Answer> = fc.oneof(
+const response: fc.Arbitrary<DirectoryResponse> = fc.oneof(
   fc.record({
     kind: fc.constant("usage" as const),
     load,
@@ -67,11 +67,13 @@ const answer: fc.Arbitrary<Answer> = fc.oneof(
     clusterId: fc.option(fc.string(), { nil: undefined }),
     founding: fc.option(state, { nil: undefined }),
   }),
-  state.map((each): Answer => ({ kind: "state", state: each })),
-  fc.constantFrom<Answer>({ kind: "nothingNew" }, { kind: "groupChanged" }),
-  version.map((each): Answer => ({ kind: "outcome", outcome: { kind: "done", version: each } })),
-  refusal.map((each): Answer => ({ kind: "outcome", outcome: { kind: "refused", refusal: each } })),
-  refusal.map((each): Answer => ({ kind: "refused", refusal: each })),
+  state.map((each): DirectoryResponse => ({ kind: "state", state: each })),
+  fc.constantFrom<DirectoryResponse>({ kind: "nothingNew" }, { kind: "groupChanged" }),
+  version.map((each): DirectoryResponse => ({ kind: "outcome", outcome: { kind: "done", version: each } })),
+  refusal.map(
+    (each): DirectoryResponse => ({ kind: "outcome", outcome: { kind: "refused", refusal: each } }),
+  ),
+  refusal.map((each): DirectoryResponse => ({ kind: "refused", refusal: each })),
   fc.record({
     kind: fc.constant("group" as const),
     isLeader: fc.boolean(),
@@ -83,13 +85,13 @@ const answer: fc.Arbitrary<Answer> = fc.oneof(
 
 test("questions and replies come back as they were", () => {
   fc.assert(
-    fc.property(question, (each) => {
-      expect(decodeQuestion(encodeQuestion(each))).toEqual(each);
+    fc.property(request, (each) => {
+      expect(decodeRequest(encodeRequest(each))).toEqual(each);
     }),
   );
   fc.assert(
-    fc.property(answer, (each) => {
-      expect(decodeAnswer(encodeAnswer(each))).toEqual(each);
+    fc.property(response, (each) => {
+      expect(decodeResponse(encodeResponse(each))).toEqual(each);
     }),
   );
 });
@@ -97,7 +99,7 @@ test("questions and replies come back as they were", () => {
 test("damaged and random bytes give one error, or something that can be asked", () => {
   const malformed = expect.objectContaining({ code: "KHONSU_DIRECTORY_MALFORMED" });
   const holds = (bytes: Uint8Array) => {
-    for (const decode of [decodeQuestion, decodeAnswer]) {
+    for (const decode of [decodeRequest, decodeResponse]) {
       try {
         decode(bytes);
       } catch (error) {
@@ -107,7 +109,7 @@ test("damaged and random bytes give one error, or something that can be asked", 
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), holds));
   const damaged = fc.tuple(
-    fc.oneof(question.map(encodeQuestion), answer.map(encodeAnswer)),
+    fc.oneof(request.map(encodeRequest), response.map(encodeResponse)),
     fc.nat(),
     fc.nat(255),
   );
@@ -119,5 +121,5 @@ test("damaged and random bytes give one error, or something that can be asked", 
       holds(copy.subarray(0, at % (copy.length + 1)));
     }),
   );
-  expect(() => decodeQuestion(new Uint8Array())).toThrow(malformed);
+  expect(() => decodeRequest(new Uint8Array())).toThrow(malformed);
 });

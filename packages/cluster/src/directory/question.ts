@@ -40,7 +40,7 @@ export interface GroupView {
   readonly isStopping: boolean;
 }
 
-export type Question =
+export type DirectoryRequest =
   /** Asks a node for its identity. */
   | { readonly kind: "hello"; readonly node: number; readonly nonce: string }
   /** Asks for admission to the cluster. */
@@ -56,7 +56,7 @@ export type Question =
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
 
-export type Answer =
+export type DirectoryResponse =
   | {
       readonly kind: "greeting";
       readonly self: Admission;
@@ -80,89 +80,89 @@ const CHANGE: Readonly<Record<GroupChange["kind"], pb.GroupChangeKind>> = {
   transfer: pb.GroupChangeKind.TRANSFER,
 };
 
-export function encodeQuestion(question: Question): Uint8Array {
-  return toBinary(pb.QuestionSchema, create(pb.QuestionSchema, { question: fromQuestion(question) }));
+export function encodeRequest(request: DirectoryRequest): Uint8Array {
+  return toBinary(pb.QuestionSchema, create(pb.QuestionSchema, { question: fromRequest(request) }));
 }
 
 /** @throws ClusterError `KHONSU_DIRECTORY_MALFORMED` */
-export function decodeQuestion(bytes: Uint8Array): Question {
+export function decodeRequest(bytes: Uint8Array): DirectoryRequest {
   return decoding("question", bytes, () =>
-    toQuestion(known(fromBinary(pb.QuestionSchema, bytes), "a question").question),
+    toRequest(known(fromBinary(pb.QuestionSchema, bytes), "a question").question),
   );
 }
 
-export function encodeAnswer(answer: Answer): Uint8Array {
-  return toBinary(pb.AnswerSchema, create(pb.AnswerSchema, { answer: fromAnswer(answer) }));
+export function encodeResponse(response: DirectoryResponse): Uint8Array {
+  return toBinary(pb.AnswerSchema, create(pb.AnswerSchema, { answer: fromResponse(response) }));
 }
 
 /** @throws ClusterError `KHONSU_DIRECTORY_MALFORMED` */
-export function decodeAnswer(bytes: Uint8Array): Answer {
+export function decodeResponse(bytes: Uint8Array): DirectoryResponse {
   return decoding("answer", bytes, () =>
-    toAnswer(known(fromBinary(pb.AnswerSchema, bytes), "an answer").answer),
+    toResponse(known(fromBinary(pb.AnswerSchema, bytes), "an answer").answer),
   );
 }
 
-function fromQuestion(question: Question): pb.Question["question"] {
-  switch (question.kind) {
+function fromRequest(request: DirectoryRequest): pb.Question["question"] {
+  switch (request.kind) {
     case "hello": {
-      const { node, nonce } = question;
+      const { node, nonce } = request;
       return { case: "hello", value: create(pb.HelloSchema, { node, nonce }) };
     }
     case "join":
-      return { case: "join", value: fromAdmission(question.admission) };
+      return { case: "join", value: fromAdmission(request.admission) };
     case "fetch":
-      return { case: "fetch", value: create(pb.FetchSchema, { after: BigInt(question.after) }) };
+      return { case: "fetch", value: create(pb.FetchSchema, { after: BigInt(request.after) }) };
     case "change":
-      return { case: "change", value: fromCommand(question.command) };
+      return { case: "change", value: fromCommand(request.command) };
     case "inspect":
-      return { case: "inspect", value: create(pb.InspectGroupSchema, { group: question.group }) };
+      return { case: "inspect", value: create(pb.InspectGroupSchema, { group: request.group }) };
     case "knowsShifts":
       return { case: "knowsShifts", value: create(pb.KnowsShiftsSchema) };
     case "usage":
       return { case: "usage", value: create(pb.AskUsageSchema) };
     case "changeGroup": {
-      const { group, change } = question;
+      const { group, change } = request;
       const fields = { group, kind: CHANGE[change.kind], replica: fromReplica(change.replica) };
       return { case: "changeGroup", value: create(pb.ChangeGroupSchema, fields) };
     }
   }
 }
 
-function toQuestion(question: pb.Question["question"]): Question {
-  switch (question.case) {
+function toRequest(request: pb.Question["question"]): DirectoryRequest {
+  switch (request.case) {
     case "hello": {
-      const { node, nonce } = known(question.value, "a hello");
+      const { node, nonce } = known(request.value, "a hello");
       return { kind: "hello", node, nonce };
     }
     case "join":
-      return { kind: "join", admission: toAdmission(question.value) };
+      return { kind: "join", admission: toAdmission(request.value) };
     case "fetch":
-      return { kind: "fetch", after: toInteger(known(question.value, "a fetch").after, "a version") };
+      return { kind: "fetch", after: toInteger(known(request.value, "a fetch").after, "a version") };
     case "change":
-      return { kind: "change", command: toCommand(question.value) };
+      return { kind: "change", command: toCommand(request.value) };
     case "inspect":
-      return { kind: "inspect", group: known(question.value, "an inspection").group };
+      return { kind: "inspect", group: known(request.value, "an inspection").group };
     case "changeGroup": {
-      const { group, kind, replica } = known(question.value, "a change of a group");
+      const { group, kind, replica } = known(request.value, "a change of a group");
       const named = (Object.keys(CHANGE) as GroupChange["kind"][]).find((name) => CHANGE[name] === kind);
       if (named === undefined) throw malformed(`a change of a group is of kind ${kind}`);
       return { kind: "changeGroup", group, change: { kind: named, replica: toReplica(replica) } };
     }
     case "knowsShifts":
-      known(question.value, "a question for shifts");
+      known(request.value, "a question for shifts");
       return { kind: "knowsShifts" };
     case "usage":
-      known(question.value, "a question for the usage");
+      known(request.value, "a question for the usage");
       return { kind: "usage" };
     case undefined:
       throw malformed("a question is empty");
   }
 }
 
-function fromAnswer(answer: Answer): pb.Answer["answer"] {
-  switch (answer.kind) {
+function fromResponse(response: DirectoryResponse): pb.Answer["answer"] {
+  switch (response.kind) {
     case "greeting": {
-      const { self, clusterId, founding } = answer;
+      const { self, clusterId, founding } = response;
       const cluster = clusterId === undefined ? {} : { clusterId };
       const found = founding === undefined ? {} : { founding: fromState(founding) };
       return {
@@ -171,13 +171,13 @@ function fromAnswer(answer: Answer): pb.Answer["answer"] {
       };
     }
     case "state":
-      return { case: "state", value: fromState(answer.state) };
+      return { case: "state", value: fromState(response.state) };
     case "nothingNew":
       return { case: "nothingNew", value: create(pb.NothingNewSchema) };
     case "outcome":
-      return { case: "outcome", value: fromOutcome(answer.outcome) };
+      return { case: "outcome", value: fromOutcome(response.outcome) };
     case "group": {
-      const { isLeader, isStopping, voters, learners } = answer;
+      const { isLeader, isStopping, voters, learners } = response;
       const fields = {
         isLeader,
         isStopping,
@@ -189,18 +189,18 @@ function fromAnswer(answer: Answer): pb.Answer["answer"] {
     case "groupChanged":
       return { case: "groupChanged", value: create(pb.GroupChangedSchema) };
     case "usage": {
-      const replicas = answer.replicas.map((each) => ({ ...each, bytes: BigInt(each.bytes) }));
-      return { case: "usage", value: create(pb.NodeUsageSchema, { load: answer.load, replicas }) };
+      const replicas = response.replicas.map((each) => ({ ...each, bytes: BigInt(each.bytes) }));
+      return { case: "usage", value: create(pb.NodeUsageSchema, { load: response.load, replicas }) };
     }
     case "refused":
-      return { case: "refused", value: fromRefusal(answer.refusal) };
+      return { case: "refused", value: fromRefusal(response.refusal) };
   }
 }
 
-function toAnswer(answer: pb.Answer["answer"]): Answer {
-  switch (answer.case) {
+function toResponse(response: pb.Answer["answer"]): DirectoryResponse {
+  switch (response.case) {
     case "greeting": {
-      const { self, clusterId, founding } = known(answer.value, "a greeting");
+      const { self, clusterId, founding } = known(response.value, "a greeting");
       const found = founding === undefined ? undefined : toState(founding);
       return {
         kind: "greeting",
@@ -210,13 +210,13 @@ function toAnswer(answer: pb.Answer["answer"]): Answer {
       };
     }
     case "state":
-      return { kind: "state", state: toState(answer.value) };
+      return { kind: "state", state: toState(response.value) };
     case "nothingNew":
       return { kind: "nothingNew" };
     case "outcome":
-      return { kind: "outcome", outcome: toOutcome(answer.value) };
+      return { kind: "outcome", outcome: toOutcome(response.value) };
     case "group": {
-      const { isLeader, isStopping, voters, learners } = known(answer.value, "a group");
+      const { isLeader, isStopping, voters, learners } = known(response.value, "a group");
       return {
         kind: "group",
         isLeader,
@@ -228,11 +228,11 @@ function toAnswer(answer: pb.Answer["answer"]): Answer {
     case "groupChanged":
       return { kind: "groupChanged" };
     case "usage": {
-      const { load, replicas } = known(answer.value, "the usage of a node");
+      const { load, replicas } = known(response.value, "the usage of a node");
       return { kind: "usage", load, replicas: replicas.map(toReplicaUsage) };
     }
     case "refused":
-      return { kind: "refused", refusal: toRefusal(answer.value) };
+      return { kind: "refused", refusal: toRefusal(response.value) };
     case undefined:
       throw malformed("an answer is empty");
   }

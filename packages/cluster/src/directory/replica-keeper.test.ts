@@ -1,6 +1,6 @@
 /** Tests the order in which a node records, opens and deletes its replicas (PL-9, PL-10). */
 import { expect, test } from "vitest";
-import { founded } from "../../test/directory-arbitraries.ts";
+import { bootstrapped } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import type { Consensus, ReplicaStart } from "../ports/consensus.ts";
@@ -91,7 +91,7 @@ async function keeperOf(state: DirectoryState, { failing = new Set<string>() } =
   return { did, learn, problems, record, failing };
 }
 
-const four = after(founded(3, 1), {
+const four = after(bootstrapped(3, 1), {
   kind: "admit",
   admission: { node: 4, nonce: "disk-4-1", address: "host-4:1", zone: undefined, weight: 1 },
 });
@@ -104,7 +104,7 @@ const moved = after(
 const back = after(moved, { kind: "beginMove", group: 0, add: 1, remove: { node: 4, incarnation: 3 } });
 
 test("PL-9, PL-10: founds once, deletes what has left before it forgets it, and records what is to come before it opens it", async () => {
-  const { did, learn } = await keeperOf(founded(3, 1));
+  const { did, learn } = await keeperOf(bootstrapped(3, 1));
   const directory = `${DIRECTORY_GROUP}#1`;
   expect(did).toEqual(["open 0#1 found", `open ${directory} found`, `save 0#1,${directory}`]);
   expect(await learn(four)).toEqual([]);
@@ -115,7 +115,7 @@ test("PL-9, PL-10: founds once, deletes what has left before it forgets it, and 
 });
 
 test("a deletion that fails is told of and tried again, and nothing is forgotten before it is done", async () => {
-  const { learn, problems, record, failing } = await keeperOf(founded(3, 1));
+  const { learn, problems, record, failing } = await keeperOf(bootstrapped(3, 1));
   failing.add("drop 0");
   await learn(moved);
   expect(problems.length).toBeGreaterThan(1);
@@ -127,7 +127,7 @@ test("a deletion that fails is told of and tried again, and nothing is forgotten
 });
 
 test("PL-9: a node that was admitted again with an empty disk does not open replicas of its earlier disk", async () => {
-  const { learn, record } = await keeperOf(founded(3, 1));
+  const { learn, record } = await keeperOf(bootstrapped(3, 1));
   await learn(moved);
   const cluster = { clusterId: "cluster", incarnation: 5 };
   await record.change((current) => ({ ...current, cluster, replicas: [] }));
@@ -135,7 +135,7 @@ test("PL-9: a node that was admitted again with an empty disk does not open repl
 });
 
 test("PL-9: a founder whose record lacks its first replicas does not open them with an empty disk", async () => {
-  const { learn, record } = await keeperOf(founded(3, 1));
+  const { learn, record } = await keeperOf(bootstrapped(3, 1));
   await record.change((current) => ({ ...current, replicas: [] }));
   expect(await learn(four)).toEqual([]);
 });

@@ -11,7 +11,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
-import { ChoreTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/chore-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Directory } from "./directory.ts";
@@ -45,7 +45,7 @@ const AGAIN_MS = 1000;
 
 export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   /** The incarnation of each open replica, by group. */
   readonly #open = new Map<number, number>();
   #log: DirectoryLog | undefined = undefined;
@@ -55,7 +55,7 @@ export class ReplicaKeeper {
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
   }
 
   /**

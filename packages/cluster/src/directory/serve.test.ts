@@ -1,22 +1,22 @@
 /** Tests how a node answers questions of other nodes about membership (PL-8, PL-9). */
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { type AskNode, Directory } from "./directory.ts";
+import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { type NodeRecord, NodeRecordKeeper } from "./membership/node-record.ts";
-import type { Answer } from "./question.ts";
-import { type ServeContext, serveQuestion } from "./serve.ts";
+import type { DirectoryResponse } from "./question.ts";
+import { type ServeContext, serveRequest } from "./serve.ts";
 
-const unreachable: AskNode = async () => {
+const unreachable: CallNode = async () => {
   throw new Error("unreachable");
 };
 
 /** Node 1 of three, which decides by itself what the directory is to be. */
 async function nodeOne(
-  ask: AskNode = unreachable,
-  state = founded(3, 2),
+  ask: CallNode = unreachable,
+  state = bootstrapped(3, 2),
 ): Promise<ServeContext & { log: DirectoryLog }> {
   const directory = new Directory({ self: 1, runtime: new ManualRuntime(), ask });
   const log = new DirectoryLog((each) => directory.learn(each));
@@ -46,24 +46,24 @@ async function nodeOne(
   };
 }
 
-const codeOf = (reply: Answer) => (reply.kind === "refused" ? reply.refusal.code : reply.kind);
+const codeOf = (reply: DirectoryResponse) => (reply.kind === "refused" ? reply.refusal.code : reply.kind);
 
 test("PL-9: an empty disk under the number of a member that is alive is refused, and admitted once it is not", async () => {
-  const alive: AskNode = async () => ({
+  const alive: CallNode = async () => ({
     kind: "greeting",
     self: admissionOf(3),
     clusterId: "cluster",
     founding: undefined,
   });
-  const taken = await serveQuestion(await nodeOne(alive), { kind: "join", admission: admissionOf(3, 2) }, 3);
+  const taken = await serveRequest(await nodeOne(alive), { kind: "join", admission: admissionOf(3, 2) }, 3);
   expect(codeOf(taken)).toBe("KHONSU_NODE_ID_TAKEN");
   const context = await nodeOne();
-  expect(codeOf(await serveQuestion(context, { kind: "join", admission: admissionOf(3, 2) }, 3))).toBe(
+  expect(codeOf(await serveRequest(context, { kind: "join", admission: admissionOf(3, 2) }, 3))).toBe(
     "outcome",
   );
   expect(context.log.state!.members.get(3)).toMatchObject({ incarnation: 2, nonce: "disk-3-2" });
   // A second one would leave no majority.
-  expect(codeOf(await serveQuestion(context, { kind: "join", admission: admissionOf(2, 2) }, 2))).toBe(
+  expect(codeOf(await serveRequest(context, { kind: "join", admission: admissionOf(2, 2) }, 2))).toBe(
     "KHONSU_MAJORITY_LOST",
   );
 });
@@ -71,7 +71,7 @@ test("PL-9: an empty disk under the number of a member that is alive is refused,
 test("PL-8: the founding is given to a founder on the disk that was counted on, and to nobody else", async () => {
   const context = await nodeOne();
   const founding = async (node: number, nonce: string) => {
-    const reply = await serveQuestion(context, { kind: "hello", node, nonce }, node);
+    const reply = await serveRequest(context, { kind: "hello", node, nonce }, node);
     return reply.kind === "greeting" ? [reply.clusterId, reply.founding?.version] : undefined;
   };
   expect(await founding(2, "disk-2-1")).toEqual(["cluster", 1]);
@@ -90,22 +90,22 @@ test("who is asked for a change and cannot make it asks nobody in turn", async (
     readBarrier: async () => {},
     status: () => ({ isLeader: false, leader: 2, applied: 0 }),
   });
-  const change = { kind: "change", command: { kind: "found", state: founded(3, 2) } } as const;
-  expect(codeOf(await serveQuestion(context, change, 2))).toBe("KHONSU_UNAVAILABLE");
+  const change = { kind: "change", command: { kind: "found", state: bootstrapped(3, 2) } } as const;
+  expect(codeOf(await serveRequest(context, change, 2))).toBe("KHONSU_UNAVAILABLE");
   expect(asked).toEqual([]);
 });
 
 test("what cannot be done here is refused, and can be asked of another", async () => {
   const context = await nodeOne();
-  for (const question of [
+  for (const request of [
     { kind: "inspect", group: 0 } as const,
     { kind: "changeGroup", group: 0, change: { kind: "add", replica: { node: 2, incarnation: 1 } } } as const,
   ]) {
-    expect(await serveQuestion(context, question, 2)).toMatchObject({
+    expect(await serveRequest(context, request, 2)).toMatchObject({
       kind: "refused",
       refusal: { code: "KHONSU_UNAVAILABLE", retryable: true },
     });
   }
-  expect(codeOf(await serveQuestion(context, { kind: "fetch", after: 1 }, 2))).toBe("nothingNew");
-  expect(codeOf(await serveQuestion(context, { kind: "fetch", after: 0 }, 2))).toBe("state");
+  expect(codeOf(await serveRequest(context, { kind: "fetch", after: 1 }, 2))).toBe("nothingNew");
+  expect(codeOf(await serveRequest(context, { kind: "fetch", after: 0 }, 2))).toBe("state");
 });

@@ -3,52 +3,52 @@
 import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Admission, DirectoryRefusal, DirectoryRefusalCode } from "./command.ts";
-import type { AskNode, Directory } from "./directory.ts";
+import type { CallNode, Directory } from "./directory.ts";
 import type { NodeUsage } from "./growth/usage.ts";
 import type { NodeRecordKeeper } from "./membership/node-record.ts";
-import type { Answer, GroupChange, Question } from "./question.ts";
+import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./question.ts";
 
 export interface ServeContext {
   readonly self: Admission;
   readonly record: NodeRecordKeeper;
   readonly directory: Directory;
   readonly consensusOf: (group: number) => Consensus | undefined;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   readonly usage: () => NodeUsage;
   readonly isStopping: boolean;
 }
 
-export async function serveQuestion(
+export async function serveRequest(
   context: ServeContext,
-  question: Question,
+  request: DirectoryRequest,
   from: number,
-): Promise<Answer> {
-  switch (question.kind) {
+): Promise<DirectoryResponse> {
+  switch (request.kind) {
     case "hello":
-      return greeting(context, from, question.nonce);
+      return greeting(context, from, request.nonce);
     case "join":
-      return join(context, question.admission);
+      return join(context, request.admission);
     case "fetch": {
       const { state } = context.directory;
-      return state === undefined || state.version <= question.after
+      return state === undefined || state.version <= request.after
         ? { kind: "nothingNew" }
         : { kind: "state", state };
     }
     case "change":
       return attempt(async () => {
-        const outcome = await context.directory.proposeHere(question.command);
+        const outcome = await context.directory.proposeHere(request.command);
         return outcome === undefined
           ? unavailable("what came of the change is not known")
           : { kind: "outcome", outcome };
       });
     case "inspect":
-      return inspect(context, question.group);
+      return inspect(context, request.group);
     case "knowsShifts":
       return { kind: "nothingNew" };
     case "usage":
       return { kind: "usage", ...context.usage() };
     case "changeGroup":
-      return changeGroup(context, question.group, question.change);
+      return changeGroup(context, request.group, request.change);
   }
 }
 
@@ -57,7 +57,7 @@ export async function serveQuestion(
  * state names. It has not voted yet, so it may begin. If it was removed meanwhile, its groups ignore it, and
  * the directory tells it so.
  */
-function greeting({ self, record }: ServeContext, from: number, nonce: string): Answer {
+function greeting({ self, record }: ServeContext, from: number, nonce: string): DirectoryResponse {
   const { cluster, founding } = record.durable;
   const isAwaited = founding?.members.get(from)?.nonce === nonce;
   return {
@@ -68,7 +68,7 @@ function greeting({ self, record }: ServeContext, from: number, nonce: string): 
   };
 }
 
-async function join({ directory, ask }: ServeContext, admission: Admission): Promise<Answer> {
+async function join({ directory, ask }: ServeContext, admission: Admission): Promise<DirectoryResponse> {
   const { node, nonce } = admission;
   const before = directory.state?.members.get(node);
   if (directory.state === undefined) return unavailable("this node does not know its cluster yet");
@@ -88,7 +88,7 @@ async function join({ directory, ask }: ServeContext, admission: Admission): Pro
   });
 }
 
-function inspect({ consensusOf, isStopping }: ServeContext, group: number): Answer {
+function inspect({ consensusOf, isStopping }: ServeContext, group: number): DirectoryResponse {
   const consensus = consensusOf(group);
   const membership = consensus?.admin?.membership();
   if (consensus === undefined || membership === undefined)
@@ -100,7 +100,7 @@ async function changeGroup(
   { consensusOf }: ServeContext,
   group: number,
   { kind, replica }: GroupChange,
-): Promise<Answer> {
+): Promise<DirectoryResponse> {
   const admin = consensusOf(group)?.admin;
   if (admin === undefined) return unavailable(`there is no replica of group ${group} here`);
   return attempt(async () => {
@@ -110,7 +110,7 @@ async function changeGroup(
   });
 }
 
-async function attempt(work: () => Promise<Answer>): Promise<Answer> {
+async function attempt(work: () => Promise<DirectoryResponse>): Promise<DirectoryResponse> {
   try {
     return await work();
   } catch (error) {
@@ -127,11 +127,11 @@ async function attempt(work: () => Promise<Answer>): Promise<Answer> {
   }
 }
 
-function unavailable(message: string): Answer {
+function unavailable(message: string): DirectoryResponse {
   return refused("KHONSU_UNAVAILABLE", `Not done: ${message}`, true);
 }
 
-function refused(code: DirectoryRefusalCode, message: string, retryable: boolean): Answer {
+function refused(code: DirectoryRefusalCode, message: string, retryable: boolean): DirectoryResponse {
   const refusal: DirectoryRefusal = { code, message, retryable };
   return { kind: "refused", refusal };
 }

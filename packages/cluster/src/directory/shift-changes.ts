@@ -5,8 +5,8 @@
  * (docs/internals/spec/key-migration.md).
  */
 import { KeyMap } from "../placement/key-map.ts";
-import type { Shift, Span } from "../ports/key-layout.ts";
-import { TURNS_SHARD } from "../turns/turn-taking.ts";
+import type { KeyMigration, Span } from "../ports/key-layout.ts";
+import { LOCK_SHARD } from "../turns/turn-taking.ts";
 import { type Change, Refused } from "./change.ts";
 import { SHARDS_MAX } from "./layout.ts";
 import {
@@ -14,12 +14,18 @@ import {
   type DirectoryState,
   type GroupRecord,
   type GrowthPolicy,
-  type ShiftRecord,
+  type MigrationRecord,
 } from "./state.ts";
 
-const NO_SHIFTS: ShiftRecord = { last: 0, done: [], underWay: undefined, isCancelled: false, removed: [] };
+const NO_MIGRATIONS: MigrationRecord = {
+  last: 0,
+  done: [],
+  underWay: undefined,
+  isCancelled: false,
+  removed: [],
+};
 
-export function shiftsOf({ shifts = NO_SHIFTS }: Pick<DirectoryState, "shifts">): ShiftRecord {
+export function migrationsOf({ shifts = NO_MIGRATIONS }: Pick<DirectoryState, "shifts">): MigrationRecord {
   return shifts;
 }
 
@@ -30,18 +36,18 @@ export function shardsOf({ groups }: Pick<DirectoryState, "groups">): readonly n
 
 /** One more than the highest number that a shard has had. */
 export function shardsEverIn(state: DirectoryState): number {
-  return Math.max(...shardsOf(state), shiftsOf(state).removed.at(-1)?.shard ?? 0) + 1;
+  return Math.max(...shardsOf(state), migrationsOf(state).removed.at(-1)?.shard ?? 0) + 1;
 }
 
 /** The map of keys after the shifts that are complete. */
 export function keysOf(state: DirectoryState): KeyMap {
   const { delimiter, shardCount } = state;
-  return new KeyMap({ shardCount, delimiter, shifts: shiftsOf(state).done });
+  return new KeyMap({ shardCount, delimiter, shifts: migrationsOf(state).done });
 }
 
 /** The shards that have no keys and are to get none, except the one that gives turns. */
 export function spareShards(state: DirectoryState): readonly number[] {
-  const needed = new Set([TURNS_SHARD, shiftsOf(state).underWay?.taker, ...keysOf(state).shards]);
+  const needed = new Set([LOCK_SHARD, migrationsOf(state).underWay?.taker, ...keysOf(state).shards]);
   return shardsOf(state).filter((shard) => !needed.has(shard));
 }
 
@@ -49,74 +55,89 @@ export function spareShards(state: DirectoryState): readonly number[] {
  * @param taker undefined: a new shard
  * @param founders the nodes that found the new shard
  */
-export function beginShift(
+export function beginMigration(
   state: DirectoryState,
   giver: number,
-  taker: number | undefined,
+  target: number | undefined,
   spans: readonly Span[],
   founders: readonly number[],
 ): Change {
-  const shifts = shiftsOf(state);
-  const latest = shifts.underWay ?? shifts.done.at(-1);
+  const migrations = migrationsOf(state);
+  const latest = migrations.underWay ?? migrations.done.at(-1);
   // A node proposes a command again if it has not heard the outcome.
-  if (latest !== undefined && !shifts.isCancelled && isSame(latest, giver, taker, spans)) return state;
-  if (shifts.underWay !== undefined) {
-    return misfit(`shift ${shifts.underWay.number} is in progress, from shard ${shifts.underWay.giver}`);
+  if (latest !== undefined && !migrations.isCancelled && isSame(latest, giver, target, spans)) return state;
+  if (migrations.underWay !== undefined) {
+    return misfit(
+      `shift ${migrations.underWay.number} is in progress, from shard ${migrations.underWay.giver}`,
+    );
   }
   const owners = keysOf(state).ownersOf(spans);
   const isOwned = owners.size === 1 && owners.has(giver);
   if (!isOwned) return misfit(`shard ${giver} does not have these keys`);
-  const to = taker ?? shardsEverIn(state);
-  const shift: Shift = { number: shifts.last + 1, giver, taker: to, spans };
-  const next = { ...state, shifts: { ...shifts, last: shift.number, underWay: shift, isCancelled: false } };
-  if (taker !== undefined) {
-    const isPossible = taker !== giver && shardsOf(state).includes(taker);
-    return isPossible ? next : misfit(`shard ${taker} cannot take them`);
+  const to = target ?? shardsEverIn(state);
+  const migration: KeyMigration = { number: migrations.last + 1, giver, taker: to, spans };
+  const next = {
+    ...state,
+    shifts: { ...migrations, last: migration.number, underWay: migration, isCancelled: false },
+  };
+  if (target !== undefined) {
+    const isPossible = target !== giver && shardsOf(state).includes(target);
+    return isPossible ? next : misfit(`shard ${target} cannot take them`);
   }
   return to < SHARDS_MAX
     ? withShard(next, to, founders)
     : misfit(`all ${SHARDS_MAX} numbers of shards are used`);
 }
 
-function isSame(shift: Shift, giver: number, taker: number | undefined, spans: readonly Span[]): boolean {
+function isSame(
+  migration: KeyMigration,
+  source: number,
+  target: number | undefined,
+  spans: readonly Span[],
+): boolean {
   return (
-    shift.giver === giver &&
-    shift.taker === (taker ?? shift.taker) &&
-    shift.spans.length === spans.length &&
-    shift.spans.every(({ from, to }, index) => from === spans[index]!.from && to === spans[index]!.to)
+    migration.giver === source &&
+    migration.taker === (target ?? migration.taker) &&
+    migration.spans.length === spans.length &&
+    migration.spans.every(({ from, to }, index) => from === spans[index]!.from && to === spans[index]!.to)
   );
 }
 
 /** The shift is given up unless the source shard has given the keys already. */
-export function cancelShift(state: DirectoryState, number: number): Change {
-  const shifts = shiftsOf(state);
-  if (shifts.underWay?.number !== number) return misfit(`shift ${number} is not in progress`);
-  return shifts.isCancelled ? state : { ...state, shifts: { ...shifts, isCancelled: true } };
+export function cancelMigration(state: DirectoryState, number: number): Change {
+  const migrations = migrationsOf(state);
+  if (migrations.underWay?.number !== number) return misfit(`shift ${number} is not in progress`);
+  return migrations.isCancelled ? state : { ...state, shifts: { ...migrations, isCancelled: true } };
 }
 
 /** @param isDone whether the target shard owns the keys. Otherwise the source shard has them as before. */
-export function endShift(state: DirectoryState, number: number, isDone: boolean): Change {
-  const shifts = shiftsOf(state);
-  const { done, last, underWay } = shifts;
+export function endMigration(state: DirectoryState, number: number, isDone: boolean): Change {
+  const migrations = migrationsOf(state);
+  const { done, last, underWay } = migrations;
   if (underWay?.number !== number) {
     return number <= last ? state : misfit(`shift ${number} is not in progress`);
   }
   return {
     ...state,
-    shifts: { ...shifts, done: isDone ? [...done, underWay] : done, underWay: undefined, isCancelled: false },
+    shifts: {
+      ...migrations,
+      done: isDone ? [...done, underWay] : done,
+      underWay: undefined,
+      isCancelled: false,
+    },
   };
 }
 
-/** SH-15: a shard that has had keys again since `edition` may have commits above `idFloor`, so it stays. */
-export function removeShard(state: DirectoryState, shard: number, edition: number, idFloor: number): Change {
-  const shifts = shiftsOf(state);
-  if (shifts.removed.some((each) => each.shard === shard)) return state;
-  if (!spareShards(state).includes(shard) || keysOf(state).editionOf(shard) !== edition) {
+/** SH-15: a shard that has had keys again since `epoch` may have commits above `idFloor`, so it stays. */
+export function removeShard(state: DirectoryState, shard: number, epoch: number, idFloor: number): Change {
+  const migrations = migrationsOf(state);
+  if (migrations.removed.some((each) => each.shard === shard)) return state;
+  if (!spareShards(state).includes(shard) || keysOf(state).editionOf(shard) !== epoch) {
     return new Refused("KHONSU_SHIFT_REFUSED", `Shard ${shard} cannot be removed: it is in use`);
   }
   const groups = new Map([...state.groups].filter(([group]) => group !== shard));
-  const removed = [...shifts.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
-  return { ...state, groups, shifts: { ...shifts, removed } };
+  const removed = [...migrations.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
+  return { ...state, groups, shifts: { ...migrations, removed } };
 }
 
 export function setGrowth(state: DirectoryState, policy: GrowthPolicy): Change {

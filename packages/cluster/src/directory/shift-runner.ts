@@ -5,16 +5,16 @@
 
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import type { KeyLayout, Shift } from "../ports/key-layout.ts";
+import type { KeyLayout, KeyMigration } from "../ports/key-layout.ts";
 import { LAST_ROUND } from "../shard/shifting.ts";
 import { copyKeys } from "../shifts/copy-keys.ts";
 import { MigrationProgress, STALLED_MS, type StalledMigration } from "../shifts/migration-progress.ts";
-import { ChoreTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/chore-timer.ts";
 import { jittered } from "../time/pause.ts";
 import type { Directory } from "./directory.ts";
-import { shiftsOf } from "./shift-changes.ts";
+import { migrationsOf } from "./shift-changes.ts";
 
-export interface ShiftRunnerOptions {
+export interface MigrationRunnerOptions {
   readonly directory: Directory;
   readonly node: ClusterNode;
   readonly runtime: Runtime;
@@ -28,19 +28,19 @@ export interface ShiftRunnerOptions {
   readonly pieceBytes?: number | undefined;
 }
 
-export class ShiftRunner {
-  readonly #options: ShiftRunnerOptions;
-  readonly #timer: ChoreTimer;
-  readonly #stallTimer: ChoreTimer;
+export class MigrationRunner {
+  readonly #options: MigrationRunnerOptions;
+  readonly #timer: BackgroundTimer;
+  readonly #stallTimer: BackgroundTimer;
   /** Undefined unless this node has led the source shard since its last round. */
   #progress: MigrationProgress | undefined;
   #isRunning = false;
   #isClosed = false;
 
-  constructor(options: ShiftRunnerOptions) {
+  constructor(options: MigrationRunnerOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
-    this.#stallTimer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
+    this.#stallTimer = new BackgroundTimer(options.runtime);
     options.directory.listen(() => this.#look());
     this.#look();
   }
@@ -54,13 +54,13 @@ export class ShiftRunner {
   /** The migration that this node carries out, if it makes no progress. */
   get stalled(): StalledMigration | undefined {
     const progress = this.#progress;
-    if (progress === undefined || progress.shift.number !== this.#underWay()?.number) return undefined;
+    if (progress === undefined || progress.shift.number !== this.#inProgress()?.number) return undefined;
     return this.#isLeading(progress.shift) ? progress.stalled : undefined;
   }
 
-  #progressOf(shift: Shift): MigrationProgress {
-    if (this.#progress?.shift.number !== shift.number) {
-      this.#progress = new MigrationProgress(shift, this.#options.runtime);
+  #progressOf(migration: KeyMigration): MigrationProgress {
+    if (this.#progress?.shift.number !== migration.number) {
+      this.#progress = new MigrationProgress(migration, this.#options.runtime);
       this.#reportStalls();
     }
     return this.#progress;
@@ -69,7 +69,7 @@ export class ShiftRunner {
   /** It has its own timer, because a step may wait for a long time. */
   #reportStalls(): void {
     const { onStalled } = this.#options;
-    if (onStalled === undefined || this.#underWay() === undefined) return;
+    if (onStalled === undefined || this.#inProgress() === undefined) return;
     this.#stallTimer.set(STALLED_MS / 2, () => {
       const { stalled } = this;
       if (stalled !== undefined) onStalled(stalled);
@@ -82,7 +82,7 @@ export class ShiftRunner {
    */
   #look(): void {
     const { roundMs, runtime } = this.#options;
-    if (this.#isRunning || this.#isClosed || this.#underWay() === undefined) return;
+    if (this.#isRunning || this.#isClosed || this.#inProgress() === undefined) return;
     this.#isRunning = true;
     this.#timer.set(jittered(runtime, 2 * roundMs), () => {
       void this.#run().finally(() => {
@@ -93,53 +93,53 @@ export class ShiftRunner {
   }
 
   async #run(): Promise<void> {
-    const shift = this.#underWay();
-    if (this.#isClosed || shift === undefined) return;
+    const migration = this.#inProgress();
+    if (this.#isClosed || migration === undefined) return;
     try {
-      await this.#advance(shift);
+      await this.#advance(migration);
     } catch (error) {
       this.#progress?.fail(error);
       // Another leader may have ended the shift meanwhile, and its target shard may be removed.
-      const isOpen = !this.#isClosed && this.#underWay()?.number === shift.number;
-      if (isOpen && this.#isLeading(shift)) this.#options.onProblem(shift.giver, error);
+      const isOpen = !this.#isClosed && this.#inProgress()?.number === migration.number;
+      if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.giver, error);
     }
   }
 
-  #underWay(): Shift | undefined {
+  #inProgress(): KeyMigration | undefined {
     const { state } = this.#options.directory;
-    return state === undefined ? undefined : shiftsOf(state).underWay;
+    return state === undefined ? undefined : migrationsOf(state).underWay;
   }
 
-  async #advance(shift: Shift): Promise<void> {
+  async #advance(migration: KeyMigration): Promise<void> {
     const { directory, node, runtime } = this.#options;
-    const { giver, number } = shift;
+    const { giver, number } = migration;
     const { delimiter, shardCount } = directory.state!;
-    const { done } = shiftsOf(directory.state!);
+    const { done } = migrationsOf(directory.state!);
     const replica = node.replicaOf(giver);
-    if (replica === undefined || !this.#isLeading(shift)) {
+    if (replica === undefined || !this.#isLeading(migration)) {
       this.#progress = undefined;
       return;
     }
-    const progress = this.#progressOf(shift);
+    const progress = this.#progressOf(migration);
     const onProgress = progress.reach.bind(progress);
-    const layout: KeyLayout = { shardCount, delimiter, shifts: [...done, shift] };
+    const layout: KeyLayout = { shardCount, delimiter, shifts: [...done, migration] };
     const isGiven = () => replica.log.machine.shifting.edition >= number;
     const isCancelled = () => {
-      const { isCancelled: is, underWay } = shiftsOf(directory.state!);
+      const { isCancelled: is, underWay } = migrationsOf(directory.state!);
       return underWay?.number !== number || (is && !isGiven());
     };
-    const isOver = () => this.#isClosed || !this.#isLeading(shift) || isCancelled();
+    const isOver = () => this.#isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
     const options = { giver: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
     if (await copyKeys(options)) {
       await directory.change({ kind: "endShift", shift: number, isDone: true });
-    } else if (isCancelled() && this.#isLeading(shift)) await this.#withdraw(shift, isGiven);
+    } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
   }
 
   /** SH-11: the source shard's log says whether the cancellation came in time. */
-  async #withdraw({ giver, number, taker }: Shift, isGiven: () => boolean): Promise<void> {
+  async #withdraw({ giver, number, taker }: KeyMigration, isGiven: () => boolean): Promise<void> {
     const { directory, node } = this.#options;
-    if (shiftsOf(directory.state!).underWay?.number !== number) return;
+    if (migrationsOf(directory.state!).underWay?.number !== number) return;
     const command = { kind: "withdraw", shift: number, round: LAST_ROUND } as const;
     await node.replicaOf(giver)!.shift(command);
     if (isGiven()) return;
@@ -147,7 +147,7 @@ export class ShiftRunner {
     await directory.change({ kind: "endShift", shift: number, isDone: false });
   }
 
-  #isLeading({ giver }: Shift): boolean {
+  #isLeading({ giver }: KeyMigration): boolean {
     return this.#options.node.replicaOf(giver)?.consensus.status().isLeader === true;
   }
 }

@@ -1,27 +1,27 @@
 /** Encodes and decodes what the directory says about shifts, removed shards and growth. */
 import { create } from "@bufbuild/protobuf";
 import * as pb from "../gen/khonsu/directory/v1/directory_pb.ts";
-import type { RemovedShard, Shift, Span } from "../ports/key-layout.ts";
+import type { KeyMigration, RemovedShard, Span } from "../ports/key-layout.ts";
 import { malformed, rising } from "../wire/fields.ts";
 import { known, toInteger } from "../wire/generated-messages.ts";
-import type { GrowthPolicy, ShiftRecord } from "./state.ts";
+import type { GrowthPolicy, MigrationRecord } from "./state.ts";
 
-export function fromShifts({ done, isCancelled, last, removed, underWay }: ShiftRecord): pb.Shifts {
+export function fromMigrations({ done, isCancelled, last, removed, underWay }: MigrationRecord): pb.Shifts {
   return create(pb.ShiftsSchema, {
     last,
-    done: done.map(fromShift),
-    ...(underWay === undefined ? {} : { underWay: fromShift(underWay) }),
+    done: done.map(fromMigration),
+    ...(underWay === undefined ? {} : { underWay: fromMigration(underWay) }),
     cancelled: isCancelled,
     removed: removed.map(({ idFloor, shard }) => ({ shard, idFloor: BigInt(idFloor) })),
   });
 }
 
-export function toShifts(message: pb.Shifts): ShiftRecord {
+export function toMigrations(message: pb.Shifts): MigrationRecord {
   const { cancelled, done, last, removed, underWay } = known(message, "the shifts");
   return {
     last,
-    done: rising(done.map(toShift), ({ number }) => number, "shifts"),
-    underWay: underWay && toShift(underWay),
+    done: rising(done.map(toMigration), ({ number }) => number, "shifts"),
+    underWay: underWay && toMigration(underWay),
     isCancelled: cancelled,
     removed: rising(removed.map(toRemoved), ({ shard }) => shard, "removed shards"),
   };
@@ -47,11 +47,11 @@ export function toGrowth(message: pb.GrowthPolicy): GrowthPolicy {
   };
 }
 
-function fromShift({ spans, ...rest }: Shift): pb.Shift {
+function fromMigration({ spans, ...rest }: KeyMigration): pb.Shift {
   return create(pb.ShiftSchema, { ...rest, spans: spans.map(fromSpan) });
 }
 
-function toShift(message: pb.Shift): Shift {
+function toMigration(message: pb.Shift): KeyMigration {
   const { giver, number, spans, taker } = known(message, "a shift");
   return { number, giver, taker, spans: toSpans(spans) };
 }

@@ -6,7 +6,7 @@
  * One counter gives each member and each replica its incarnation. A replica with a lower incarnation than its
  * member was on a disk that was emptied since. It is lost and does not count.
  */
-import type { RemovedShard, Shift } from "../ports/key-layout.ts";
+import type { KeyMigration, RemovedShard } from "../ports/key-layout.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. */
 export const DIRECTORY_GROUP = 2 ** 20;
@@ -60,12 +60,12 @@ export interface GroupRecord {
 }
 
 /** Shifts of keys between shards. */
-export interface ShiftRecord {
+export interface MigrationRecord {
   /** The highest number given so far. */
   readonly last: number;
   /** Those that are complete, rising by number. */
-  readonly done: readonly Shift[];
-  readonly underWay: Shift | undefined;
+  readonly done: readonly KeyMigration[];
+  readonly underWay: KeyMigration | undefined;
   /** Whether the shift in progress is to be given up if it can be. */
   readonly isCancelled: boolean;
   /** Rising by shard. */
@@ -94,7 +94,7 @@ export interface DirectoryState {
   readonly members: ReadonlyMap<number, Member>;
   readonly groups: ReadonlyMap<number, GroupRecord>;
   /** Undefined before the first shift. */
-  readonly shifts?: ShiftRecord | undefined;
+  readonly shifts?: MigrationRecord | undefined;
   /** Undefined until an operator sets it. */
   readonly growth?: GrowthPolicy | undefined;
 }

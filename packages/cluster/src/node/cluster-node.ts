@@ -10,27 +10,27 @@ import { CoordinatorDriver } from "../coordination/coordinator-driver.ts";
 import { ClusterError } from "../errors.ts";
 import type { OpenConsensus, ReplicaStart } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
 import {
+  advanceThresholds,
   DEFAULT_RETENTION,
   keepClock,
-  keepFloors,
   purgeSome,
   type Retention,
   Tenure,
 } from "../replica/floor-keeper.ts";
 import { ShardLog } from "../replica/shard-log.ts";
-import { DEFAULT_PATIENCE, type Patience, ShardReplica } from "../replica/shard-replica.ts";
+import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
 import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
-import { TurnBoard } from "../turns/turn-board.ts";
-import { answerOfRemoved } from "./removed-shard.ts";
+import { AdvisoryLockTable } from "../turns/turn-board.ts";
+import { responseOfRemovedShard } from "./removed-shard.ts";
 import { Router } from "./router.ts";
 
 export interface ClusterNodeOptions {
@@ -41,7 +41,7 @@ export interface ClusterNodeOptions {
   readonly runtime: Runtime;
   /** Milliseconds since 1970 by this node's clock. */
   readonly wallClock: () => number;
-  readonly patience?: Partial<Patience>;
+  readonly patience?: Partial<SessionTimeouts>;
   readonly retention?: Partial<Retention>;
   /** The default of `timeoutMs` is `retention.snapshotMs`. */
   readonly uploads?: Partial<UploadLimits>;
@@ -73,13 +73,13 @@ export class ClusterNode {
   readonly router: Router;
   readonly coordinators: CoordinatorDriver;
   readonly clock: HybridClock;
-  readonly turnBoard = new TurnBoard();
+  readonly turnBoard = new AdvisoryLockTable();
   readonly #options: ClusterNodeOptions;
   readonly #retention: Retention;
   readonly #hosted = new Map<number, Hosted>();
   #cancelRecovery: () => void = () => {};
   #cancelPurge: () => void = () => {};
-  #cancelFloors: () => void = () => {};
+  #cancelThresholds: () => void = () => {};
   #isClosed = false;
 
   private constructor(options: ClusterNodeOptions) {
@@ -134,12 +134,12 @@ export class ClusterNode {
     const node = new ClusterNode(options);
     node.#scheduleRecovery();
     node.#schedulePurge();
-    node.#scheduleFloors();
+    node.#scheduleThresholds();
     return node;
   }
 
   /** Answers a request of another node, or of a client through it, to a shard on this node. */
-  serve(shard: number, request: ShardRequest): Promise<ShardAnswer> {
+  serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
     const { placement, rules = LATEST_VERSION } = this.#options;
     const isUnknown =
       request.kind === "rules" &&
@@ -155,7 +155,8 @@ export class ClusterNode {
     const hosted = this.#isClosed ? undefined : this.#hosted.get(shard);
     if (hosted !== undefined) return hosted.replica.serve(request);
     const removed = placement.removed?.(shard);
-    if (removed !== undefined) return Promise.resolve(answerOfRemoved(removed, placement.keys!, request));
+    if (removed !== undefined)
+      return Promise.resolve(responseOfRemovedShard(removed, placement.keys!, request));
     const message = `node ${this.#options.self} does not serve shard ${shard}`;
     return Promise.resolve({ kind: "unavailable", message });
   }
@@ -186,7 +187,7 @@ export class ClusterNode {
     this.#isClosed = true;
     this.#cancelRecovery();
     this.#cancelPurge();
-    this.#cancelFloors();
+    this.#cancelThresholds();
   }
 
   /**
@@ -209,7 +210,7 @@ export class ClusterNode {
       clock: this.clock,
       askHome: (id, request) => this.router.askHome(id, request),
       commonVersion: () => this.#commonVersion(shard),
-      patience: { ...DEFAULT_PATIENCE, ...patience },
+      patience: { ...DEFAULT_TIMEOUTS, ...patience },
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
@@ -227,8 +228,8 @@ export class ClusterNode {
       for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
     }
     const asked = Array.from(nodes, async (node) => {
-      const answer = await transport.ask(node, shard, { kind: "rules", isOfNode: true });
-      return answer.kind === "rules" ? answer.version : MERGE_VERSION;
+      const response = await transport.ask(node, shard, { kind: "rules", isOfNode: true });
+      return response.kind === "rules" ? response.version : MERGE_VERSION;
     });
     return Math.min(rules, ...(await Promise.all(asked)));
   }
@@ -271,21 +272,21 @@ export class ClusterNode {
     });
   }
 
-  #scheduleFloors(): void {
+  #scheduleThresholds(): void {
     const { runtime } = this.#options;
     const retention = this.#retention;
-    this.#cancelFloors = runtime.schedule(jittered(runtime, retention.everyMs), () => {
+    this.#cancelThresholds = runtime.schedule(jittered(runtime, retention.everyMs), () => {
       const now = runtime.now();
       const clocks = this.replicas.map(({ log }) => log.machine.clock);
       const latest = Math.max(0, ...clocks) as CommitTimestamp;
       for (const { history, replica, tenure } of this.#hosted.values()) {
         history.note(replica.log.machine.clock, now);
         const ledMs = tenure.ledMs(now);
-        keepFloors(replica, history, retention, ledMs, now);
+        advanceThresholds(replica, history, retention, ledMs, now);
         keepClock(replica, latest, ledMs);
         replica.uploads.dropAbandoned();
       }
-      this.#scheduleFloors();
+      this.#scheduleThresholds();
     });
   }
 

@@ -2,14 +2,14 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 
-export function answerOfRemoved(
+export function responseOfRemovedShard(
   removed: RemovedShard,
   { delimiter, shardCount, shifts }: KeyLayout,
   request: ShardRequest,
-): ShardAnswer {
+): ShardResponse {
   switch (request.kind) {
     case "commit":
       return { kind: "status", status: statusAt(removed, request.request.id), clock: BEFORE_ANY };

@@ -1,11 +1,11 @@
 /** Tests in which order the router asks the replicas of a shard. */
 import { type CommitTimestamp, systemRuntime } from "@khonsu/core";
 import { expect, test } from "vitest";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { Router } from "./router.ts";
 
 const REQUEST: ShardRequest = { kind: "identities", keys: [] };
-const ANSWER: ShardAnswer = { kind: "identities", identities: [] };
+const RESPONSE: ShardResponse = { kind: "identities", identities: [] };
 
 /** A router on node 1 of three, each with a replica of shard 0; keeps who was asked. */
 function routerOn({
@@ -34,7 +34,7 @@ function routerOn({
         asked.push(node);
         if (down.has(node)) throw new Error("unreachable");
         if (silent.has(node)) await new Promise(() => {});
-        return ANSWER;
+        return RESPONSE;
       },
     },
   });
@@ -78,9 +78,9 @@ test("a leader that did not answer does not come first for a while, unless anoth
 
 test("a leader that is silent is waited for until another leads, and no longer", async () => {
   const { asked, router, world, silent } = routerOn({ leader: 3, silent: new Set([3]) });
-  const answer = router.ask(0, REQUEST, 600_000);
+  const response = router.ask(0, REQUEST, 600_000);
   world.leader = 2;
-  expect(await answer).toEqual(ANSWER);
+  expect(await response).toEqual(RESPONSE);
   expect(asked.splice(0)).toEqual([3, 2]);
   silent.clear();
   await router.ask(0, REQUEST);

@@ -6,7 +6,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
-import type { Answer, CommitRequest, ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { CommitRequest, ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { Transport } from "../ports/transport.ts";
@@ -46,14 +46,14 @@ const PAUSE_MIN_MS = 10;
 const PAUSE_MAX_MS = 200;
 
 /** A question that the node has not answered yet. */
-interface OpenAsk {
+interface PendingCall {
   readonly node: number;
   readonly shard: number;
   /** Whether the node was asked because it led. */
   readonly isLeader: boolean;
   /** By the clock of the runtime. Later with each part of the answer. */
   until: number;
-  readonly resolve: (answer: ShardAnswer) => void;
+  readonly resolve: (response: ShardResponse) => void;
 }
 
 export class Router implements ShardAccess {
@@ -62,7 +62,7 @@ export class Router implements ShardAccess {
   readonly #totalMs: number;
   /** The node that answered last, by shard. */
   readonly #preferred = new Map<number, number>();
-  readonly #open = new Set<OpenAsk>();
+  readonly #open = new Set<PendingCall>();
   readonly #timer: EarliestTimer;
   /** A leader that did not answer. It is not asked first before `until`, by the clock of the runtime. */
   readonly #avoided = new Map<number, { readonly node: number; readonly until: number }>();
@@ -81,30 +81,30 @@ export class Router implements ShardAccess {
   /**
    * Asks a shard.
    *
-   * @param patienceMs how long one question may take, in milliseconds. Default: `askMs`
+   * @param timeoutMs how long one question may take, in milliseconds. Default: `askMs`
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
-  async ask(shard: number, request: ShardRequest, patienceMs = this.#askMs): Promise<Answer> {
+  async ask(shard: number, request: ShardRequest, timeoutMs = this.#askMs): Promise<ServedResponse> {
     const { runtime } = this.#options;
     // A question for the reach is asked when others may be gone, and one for the rules while others may not
     // know it. Both go to each replica once.
     const isOnce = request.kind === "reach" || request.kind === "rules";
-    const askMs = request.kind === "reach" ? Math.min(patienceMs, REACH_MS) : patienceMs;
-    const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, patienceMs);
+    const askMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
+    const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, timeoutMs);
     /** Why the nodes have not answered, by node. */
     const reasons = new Map<number, string>();
     for (let round = 0; ; round++) {
       for (const node of this.#candidates(shard, request)) {
-        const answer = await this.#askNode(node, shard, request, askMs);
-        if (answer.kind === "clock-skew") {
+        const response = await this.#askNode(node, shard, request, askMs);
+        if (response.kind === "clock-skew") {
           this.#options.onClockSkew?.();
-          throw skewed(answer.clock);
+          throw skewed(response.clock);
         }
-        if (answer.kind !== "unavailable") {
+        if (response.kind !== "unavailable") {
           this.#preferred.set(shard, node);
-          return answer;
+          return response;
         }
-        reasons.set(node, answer.message);
+        reasons.set(node, response.message);
         this.#preferred.delete(shard);
         this.#avoided.set(shard, { node, until: runtime.now() + this.#askMs });
         if (!isOnce && runtime.now() > deadline) throw unavailable(shard, reasons);
@@ -117,10 +117,10 @@ export class Router implements ShardAccess {
 
   /** Asks a participant of a transaction. */
   async askParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
-    const answer = await this.ask(shard, { kind: "commit", request });
-    if (answer.kind !== "status")
-      throw new Error(`Invariant: a commit request is answered with a status, not ${answer.kind}`);
-    return answer.status;
+    const response = await this.ask(shard, { kind: "commit", request });
+    if (response.kind !== "status")
+      throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
+    return response.status;
   }
 
   askHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
@@ -131,18 +131,18 @@ export class Router implements ShardAccess {
    * Asks one node. If another node becomes the leader meanwhile, the router stops waiting, because the old
    * leader may have stopped. Every request may be sent again, so a late answer does no harm.
    */
-  #askNode(node: number, shard: number, request: ShardRequest, patienceMs: number): Promise<ShardAnswer> {
+  #askNode(node: number, shard: number, request: ShardRequest, timeoutMs: number): Promise<ShardResponse> {
     const { leaderOf, runtime, self, transport } = this.#options;
     const isLeader = node !== self && leaderOf?.(shard) === node;
     return new Promise((resolve) => {
-      const open: OpenAsk = { node, shard, isLeader, until: runtime.now() + patienceMs, resolve };
+      const open: PendingCall = { node, shard, isLeader, until: runtime.now() + timeoutMs, resolve };
       this.#open.add(open);
       this.#timer.setFor(runtime.now() + LEADER_POLL_MS);
-      const settle = (answer: ShardAnswer): void => {
-        if (this.#open.delete(open)) resolve(answer);
+      const settle = (response: ShardResponse): void => {
+        if (this.#open.delete(open)) resolve(response);
       };
       const goOn = (): void => {
-        open.until = runtime.now() + patienceMs;
+        open.until = runtime.now() + timeoutMs;
       };
       transport.ask(node, shard, request, goOn).then(settle, (error) => settle(toUnavailable(error)));
     });
@@ -157,7 +157,7 @@ export class Router implements ShardAccess {
     return this.#open.size === 0 ? Number.POSITIVE_INFINITY : now + LEADER_POLL_MS;
   }
 
-  #reasonToGiveUp({ node, shard, isLeader, until }: OpenAsk, now: number): string | undefined {
+  #reasonToGiveUp({ node, shard, isLeader, until }: PendingCall, now: number): string | undefined {
     const leader = isLeader ? this.#options.leaderOf?.(shard) : undefined;
     if (leader !== undefined && leader !== node) return `node ${node} leads shard ${shard} no more`;
     return now >= until ? `node ${node} did not answer in time` : undefined;
@@ -194,11 +194,11 @@ export class Router implements ShardAccess {
   }
 }
 
-function toUnavailable(error: unknown): ShardAnswer {
+function toUnavailable(error: unknown): ShardResponse {
   return without(error instanceof Error ? error.message : String(error));
 }
 
-function without(message: string): ShardAnswer {
+function without(message: string): ShardResponse {
   return { kind: "unavailable", message };
 }
 

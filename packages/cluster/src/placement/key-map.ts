@@ -6,7 +6,7 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
-import { editionIn, type Shift, type Span } from "../ports/key-layout.ts";
+import { epochIn, type KeyMigration, type Span } from "../ports/key-layout.ts";
 import type { KeyPlacement } from "../ports/placement.ts";
 import { SpanTable } from "./span-table.ts";
 
@@ -19,14 +19,14 @@ export interface KeyMapOptions {
    */
   readonly delimiter?: string | undefined;
   /** The shifts since the foundation. Default: none. */
-  readonly shifts?: readonly Shift[] | undefined;
+  readonly shifts?: readonly KeyMigration[] | undefined;
 }
 
 const EVERYTHING: readonly Span[] = [{ from: 0, to: TOKEN_COUNT }];
 
 export class KeyMap implements KeyPlacement {
   readonly delimiter: string | undefined;
-  readonly shifts: readonly Shift[];
+  readonly shifts: readonly KeyMigration[];
   readonly #map: ShardMap;
   /** Undefined without shifts. Then `#map` alone knows the shard of a key. */
   readonly #table: SpanTable | undefined;
@@ -79,7 +79,7 @@ export class KeyMap implements KeyPlacement {
   }
 
   editionOf(shard: number): number {
-    return editionIn(this.shifts, shard);
+    return epochIn(this.shifts, shard);
   }
 
   spansOf(shard: number): readonly Span[] {

@@ -1,7 +1,7 @@
 /** Tests which shard owns a key after shifts, against a list of every boundary. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Shift, Span } from "../ports/key-layout.ts";
+import type { KeyMigration, Span } from "../ports/key-layout.ts";
 import { KeyMap } from "./key-map.ts";
 import { isWithin, SpanTable } from "./span-table.ts";
 
@@ -16,18 +16,18 @@ const spans: fc.Arbitrary<Span[]> = fc
     cuts.flatMap((cut, at) => (at % 2 === 0 ? [{ from: ENDS[cut]!, to: ENDS[cuts[at + 1]!]! }] : [])),
   );
 
-const shifts: fc.Arbitrary<Shift[]> = fc
+const migrations: fc.Arbitrary<KeyMigration[]> = fc
   .array(fc.record({ spans, taker: fc.nat({ max: 5 }) }), { maxLength: 6 })
   .map((items) => items.map((item, index) => ({ ...item, number: index + 1, giver: 9 })));
 
 test("the last shift of a hash decides about its owner, and spans tell the same as single hashes", () => {
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 5 }), shifts, spans, (shardCount, all, asked) => {
+    fc.property(fc.integer({ min: 1, max: 5 }), migrations, spans, (shardCount, all, asked) => {
       const table = new SpanTable({ shardCount, shifts: all });
       const owners = table.ownersOf(asked);
       for (const end of ENDS) {
         for (const hash of [end - 1, end, end + 1].filter((each) => each >= 0 && each < 2 ** 32)) {
-          const last = all.findLast((shift) => isWithin(shift.spans, hash));
+          const last = all.findLast((migration) => isWithin(migration.spans, hash));
           const expected = last?.taker ?? Math.floor((hash * shardCount) / 2 ** 32);
           expect(table.ownerOf(hash)).toBe(expected);
           const named = [...owners].filter(([, parts]) => isWithin(parts, hash)).map(([owner]) => owner);
@@ -40,9 +40,9 @@ test("the last shift of a hash decides about its owner, and spans tell the same 
 });
 
 test("a map with a shift gives moved keys to the target shard and leaves the others", () => {
-  const shift = { number: 1, giver: 0, taker: 1, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
+  const migration = { number: 1, giver: 0, taker: 1, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
   const before = new KeyMap({ shardCount: 1 });
-  const after = new KeyMap({ shardCount: 1, shifts: [shift] });
+  const after = new KeyMap({ shardCount: 1, shifts: [migration] });
   const keys = Array.from({ length: 100 }, (_, index) => `key/${index}`);
   expect(keys.map((key) => after.shardOf(key))).toEqual(
     keys.map((key) => (before.hashOf(key) < 2 ** 31 ? 0 : 1)),
@@ -53,6 +53,6 @@ test("a map with a shift gives moved keys to the target shard and leaves the oth
     1,
     0,
   ]);
-  expect(after.spansOf(1)).toEqual(shift.spans);
+  expect(after.spansOf(1)).toEqual(migration.spans);
   expect(before.spansOf(0)).toEqual([{ from: 0, to: 2 ** 32 }]);
 });

@@ -1,6 +1,6 @@
 /** Finds the owner of a hash after shifts (`ports/key-layout.ts`). */
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
-import type { KeyLayout, Shift, Span } from "../ports/key-layout.ts";
+import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
 
 export class SpanTable {
   /** The first hash of each span, rising, and its owner. A span ends where the next one begins. */
@@ -13,7 +13,7 @@ export class SpanTable {
       this.#starts.push(Math.ceil((shard * TOKEN_COUNT) / shardCount));
       this.#owners.push(shard);
     }
-    for (const shift of shifts) this.#apply(shift);
+    for (const migration of shifts) this.#apply(migration);
   }
 
   ownerOf(hash: number): number {
@@ -42,7 +42,7 @@ export class SpanTable {
     return found;
   }
 
-  #apply({ spans, taker }: Shift): void {
+  #apply({ spans, taker }: KeyMigration): void {
     const starts: number[] = [];
     const owners: number[] = [];
     const add = (start: number, owner: number): void => {

@@ -25,7 +25,7 @@ export interface LogApplication {
    * Replaces the state by an image: the joined pieces of `save`. The commands that followed that `save` are
    * applied next.
    */
-  restore(image: Uint8Array): void;
+  restore(checkpointData: Uint8Array): void;
   /**
    * As `restore`, from pieces that come over time, so that a large image does not block the event loop. They
    * are cut anywhere, and do not change afterwards. The state changes only after the last piece, so `pieces`

@@ -17,16 +17,16 @@ export type {
   ReplicaStart,
   StartMode,
 } from "./consensus.ts";
-export type { KeyLayout, RemovedShard, Shift, Span } from "./key-layout.ts";
+export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
 export {
-  type Answer,
   type CommitRequest,
   type DigestRequest,
-  type Edition,
   type ReadTime,
-  type ShardAnswer,
+  type ServedResponse,
+  type ShardEpoch,
   type ShardRequest,
-  WATCH_PATIENCE_MS,
+  type ShardResponse,
+  WATCH_TIMEOUT_MS,
 } from "./messages.ts";
 export type { KeyPlacement, KeyTable, Placement } from "./placement.ts";
 export type { CommitCoordinator, CommitResult, ShardAccess } from "./shard-access.ts";

@@ -10,7 +10,7 @@ export interface Span {
 }
 
 /** A move of keys from one shard to another. The directory numbers shifts, from 1. */
-export interface Shift {
+export interface KeyMigration {
   readonly number: number;
   readonly giver: number;
   readonly taker: number;
@@ -30,13 +30,13 @@ export interface KeyLayout {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
   /** All shifts so far, in order. */
-  readonly shifts: readonly Shift[];
+  readonly shifts: readonly KeyMigration[];
 }
 
 /**
  * The edition of a shard: the number of the last shift that has changed its keys, or 0 without one. Two
  * layouts with the same edition of a shard agree on the keys of that shard.
  */
-export function editionIn(shifts: readonly Shift[], shard: number): number {
-  return shifts.findLast(({ giver, taker }) => giver === shard || taker === shard)?.number ?? 0;
+export function epochIn(migrations: readonly KeyMigration[], shard: number): number {
+  return migrations.findLast(({ giver, taker }) => giver === shard || taker === shard)?.number ?? 0;
 }

@@ -2,14 +2,14 @@
 import type { Request } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ChangesResult } from "../shard/changes.ts";
-import type { ShiftCommand } from "../shard/command.ts";
+import type { MigrationCommand } from "../shard/command.ts";
 import type { ReadRequest, ReadResult } from "../shard/read.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import type { Moved, ShiftingState } from "../shard/shifting.ts";
+import type { Moved, ShardMigrationState } from "../shard/shifting.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
-import type { TurnRequest } from "../turns/turns.ts";
+import type { AdvisoryLockRequest } from "../turns/turns.ts";
 
 export type CommitRequest = Request<ShardTransaction, Commitment, Refusal>;
 
@@ -29,7 +29,7 @@ export type ReadTime =
  * The edition of the shard in the asker's map of keys (SH-1), or undefined for 0. A read without keys and
  * ranges needs none.
  */
-export type Edition = number | undefined;
+export type ShardEpoch = number | undefined;
 
 export type ShardRequest =
   /** A step of two-phase commit. All but an inquiry go through the shard's log. */
@@ -40,7 +40,7 @@ export type ShardRequest =
       /** Whether the replica first applies everything that was decided before the request. */
       readonly isFresh: boolean;
       readonly request: ReadRequest;
-      readonly edition?: Edition;
+      readonly edition?: ShardEpoch;
     }
   /**
    * Asks up to which time the replica can be read without others, so that a read that shows a part of a
@@ -52,10 +52,10 @@ export type ShardRequest =
       readonly since: CommitTimestamp;
       /** The times at which the shards are read, by shard. Empty in the first question. */
       readonly cut: readonly CommitTimestamp[];
-      readonly edition?: Edition;
+      readonly edition?: ShardEpoch;
     }
   /** Asks for the newest versions of keys that a transaction writes and has not read. */
-  | { readonly kind: "identities"; readonly keys: readonly string[]; readonly edition?: Edition }
+  | { readonly kind: "identities"; readonly keys: readonly string[]; readonly edition?: ShardEpoch }
   /** Asks whether everything that a transaction has read is still the newest, behind a read index. */
   | { readonly kind: "validate"; readonly validation: Validation }
   /**
@@ -66,7 +66,7 @@ export type ShardRequest =
       readonly kind: "changes";
       readonly after: CommitTimestamp | undefined;
       readonly range: KeyRange;
-      readonly edition?: Edition;
+      readonly edition?: ShardEpoch;
       /** The time from which the watch was told of changes, if it takes changes of single rows. */
       readonly toldFrom?: CommitTimestamp | undefined;
       /** Whether the watch can apply every change of rows. Only from `TABLES_VERSION` on. */
@@ -78,7 +78,7 @@ export type ShardRequest =
    * Asks for a turn (TX-33). The answer comes once the turn is granted or denied. A request without keys
    * gives the turn back.
    */
-  | { readonly kind: "turn"; readonly request: TurnRequest }
+  | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
   /**
    * Asks for the feature version of the shard, or the highest one that the node itself knows. Nodes
    * of earlier releases refuse the question.
@@ -110,7 +110,7 @@ export type ShardRequest =
    */
   | {
       readonly kind: "shift";
-      readonly command: ShiftCommand | undefined;
+      readonly command: MigrationCommand | undefined;
       readonly digest?: DigestRequest | undefined;
     };
 
@@ -126,9 +126,9 @@ export interface DigestRequest {
  * How long an answer to `changes` or `awaitChange` may take, in milliseconds. It is longer than a shard waits
  * for a change.
  */
-export const WATCH_PATIENCE_MS = 15_000;
+export const WATCH_TIMEOUT_MS = 15_000;
 
-export type ShardAnswer =
+export type ShardResponse =
   | { readonly kind: "status"; readonly status: ShardStatus; readonly clock: CommitTimestamp }
   | (Extract<ReadResult, { kind: "read" }> & {
       /** Whether the read ran behind a read index and met no prepared transaction (TX-22). */
@@ -153,7 +153,7 @@ export type ShardAnswer =
   | {
       readonly kind: "shifting";
       readonly edition: number;
-      readonly state: ShiftingState;
+      readonly state: ShardMigrationState;
       /**
        * The digest that was asked for, unless the versions of that time are purged. After a `receive`, the
        * hash of the last piece that counted, if the replica knows it.
@@ -181,4 +181,4 @@ export type ShardAnswer =
   | { readonly kind: "clock-skew"; readonly clock: CommitTimestamp };
 
 /** The answers that `ShardAccess` returns. It throws an error for the others. */
-export type Answer = Exclude<ShardAnswer, { kind: "unavailable" | "clock-skew" }>;
+export type ServedResponse = Exclude<ShardResponse, { kind: "unavailable" | "clock-skew" }>;

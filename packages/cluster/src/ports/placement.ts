@@ -1,12 +1,12 @@
 /** The interface that tells which shard a key belongs to, and which nodes have replicas of a shard. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { KeyLayout, RemovedShard, Shift, Span } from "./key-layout.ts";
+import type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
 
 /** Tells the shards of keys as of one moment. */
 export interface KeyTable {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
-  readonly shifts: readonly Shift[];
+  readonly shifts: readonly KeyMigration[];
   /** The shards that own keys, rising. */
   readonly shards: readonly number[];
   shardOf(key: string): number;

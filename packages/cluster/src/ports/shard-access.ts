@@ -6,7 +6,7 @@
 import type { Result, TransactionId } from "@khonsu/2pc";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
-import type { Answer, ShardRequest } from "./messages.ts";
+import type { ServedResponse, ShardRequest } from "./messages.ts";
 import type { KeyPlacement } from "./placement.ts";
 
 export interface ShardAccess {
@@ -14,10 +14,10 @@ export interface ShardAccess {
   /**
    * Asks a shard, whichever replica answers.
    *
-   * @param patienceMs how long one question may take, in milliseconds. Default: chosen by the implementation
+   * @param timeoutMs how long one question may take, in milliseconds. Default: chosen by the implementation
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
-  ask(shard: number, request: ShardRequest, patienceMs?: number): Promise<Answer>;
+  ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
 }
 
 export type CommitResult = Result<Commitment, Refusal>;

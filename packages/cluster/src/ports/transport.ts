@@ -2,7 +2,7 @@
  * The interface through which a node sends a request to a replica on another node, and answers those of
  * others.
  */
-import type { ShardAnswer, ShardRequest } from "./messages.ts";
+import type { ShardRequest, ShardResponse } from "./messages.ts";
 
 export interface Transport {
   /**
@@ -11,8 +11,8 @@ export interface Transport {
    *
    * @param onProgress may be called when a part of a large answer has arrived, so that the caller waits on
    */
-  ask(node: number, shard: number, request: ShardRequest, onProgress?: () => void): Promise<ShardAnswer>;
+  ask(node: number, shard: number, request: ShardRequest, onProgress?: () => void): Promise<ShardResponse>;
 }
 
 /** Answers the requests of other nodes. Never rejects: a failure is an answer too. */
-export type Serve = (shard: number, request: ShardRequest) => Promise<ShardAnswer>;
+export type Serve = (shard: number, request: ShardRequest) => Promise<ShardResponse>;

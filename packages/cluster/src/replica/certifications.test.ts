@@ -103,37 +103,37 @@ test.each([
   const { certifications, proposed, runtime, apply, flush, abort } = setUp();
   const holder = preparing(1);
   apply(holder);
-  const answer = certifications.submit(waiting);
+  const response = certifications.submit(waiting);
   await runtime.pass(LOCK_MS - 1);
   expect(proposed).toEqual([]);
   abort(holder);
   await flush();
-  expect((await answer).kind).toBe(waiting.kind === "commit" ? "committed" : "prepared");
+  expect((await response).kind).toBe(waiting.kind === "commit" ? "committed" : "prepared");
 });
 
 // TX-7: the bounded wait changes when a transaction is certified and not how.
 test("a prepare does not wait for a younger holder, which may wait for it elsewhere", async () => {
   const { certifications, apply, flush } = setUp();
   apply(preparing(2));
-  const answer = certifications.submit(preparing(1));
+  const response = certifications.submit(preparing(1));
   await flush();
-  expect(await answer).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
+  expect(await response).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
 });
 
 test("whoever has waited long enough is refused as ever", async () => {
   const { certifications, proposed, runtime, apply, flush } = setUp();
   apply(preparing(1));
-  const answer = certifications.submit(committing(2));
+  const response = certifications.submit(committing(2));
   await runtime.pass(LOCK_MS);
   expect(proposed).toHaveLength(1);
   await flush();
-  expect(await answer).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
+  expect(await response).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
 });
 
 test("what is known already is not kept waiting", async () => {
   const { certifications, apply, flush } = setUp();
   apply(preparing(1));
-  const answer = certifications.submit(preparing(1));
+  const response = certifications.submit(preparing(1));
   await flush();
-  expect((await answer).kind).toBe("prepared");
+  expect((await response).kind).toBe("prepared");
 });

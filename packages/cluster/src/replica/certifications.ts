@@ -37,7 +37,7 @@ export interface CertificationsOptions {
  */
 const JOINED_MS = 5000;
 
-interface UnderWay {
+interface PendingCertification {
   readonly since: number;
   /** Undefined before the request is proposed, and once it has ended. */
   status: Promise<ShardStatus> | undefined;
@@ -45,7 +45,7 @@ interface UnderWay {
 
 export class Certifications {
   readonly #options: CertificationsOptions;
-  #underWay = new TransactionMap<UnderWay>();
+  #inProgress = new TransactionMap<PendingCertification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
@@ -55,16 +55,16 @@ export class Certifications {
   submit(request: Certification): Promise<ShardStatus> {
     const { id } = request;
     const now = this.#options.runtime.now();
-    const known = this.#underWay.get(id);
+    const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
     const proposed = this.#propose(request);
-    const entry: UnderWay = { since: now, status: undefined };
-    this.#underWay.set(id, entry);
+    const entry: PendingCertification = { since: now, status: undefined };
+    this.#inProgress.set(id, entry);
     const end = () => {
       // V8 keeps the former tables of a long-lived map, with their entries, until its next full collection.
       entry.status = undefined;
-      if (this.#underWay.get(id) === entry) this.#underWay.delete(id);
-      if (this.#underWay.size === 0) this.#underWay = new TransactionMap();
+      if (this.#inProgress.get(id) === entry) this.#inProgress.delete(id);
+      if (this.#inProgress.size === 0) this.#inProgress = new TransactionMap();
     };
     entry.status = proposed.then(
       (applied) => {

@@ -97,7 +97,7 @@ export class Tenure {
  * @param ledMs for how long this replica has led, in milliseconds; undefined if it does not lead
  * @param now by the clock of the runtime
  */
-export function keepFloors(
+export function advanceThresholds(
   replica: ShardReplica,
   clock: Pick<ClockHistory, "ago">,
   { snapshotMs, snapshotMaxMs, outcomeMs }: Retention,

@@ -7,4 +7,4 @@
  * (`floor-keeper.ts`).
  */
 export { DEFAULT_RETENTION, type Retention } from "./floor-keeper.ts";
-export { DEFAULT_PATIENCE, type Patience } from "./shard-replica.ts";
+export { DEFAULT_TIMEOUTS, type SessionTimeouts } from "./shard-replica.ts";

@@ -2,7 +2,7 @@
 import type { KeyRange } from "@khonsu/core/isolation";
 
 /** What a replica was asked since the last time. */
-export interface Asked {
+export interface SampledRequest {
   /** Reads that it served and entries that it applied. */
   readonly count: number;
   /** What some of the requests touch. A key stands as a range of one. */
@@ -39,7 +39,7 @@ export class LoadSampler {
   }
 
   /** Returns what was noted, and begins again. */
-  take(): Asked {
+  take(): SampledRequest {
     const asked = { count: this.#count, sample: this.#sample.filter((ranges) => ranges.length > 0) };
     this.#count = 0;
     this.#offered = 0;

@@ -5,7 +5,7 @@ import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
-import { NearbyReads } from "./nearby-reads.ts";
+import { StaleReads } from "./nearby-reads.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const EPOCH_MS = 1_000_000;
@@ -29,7 +29,7 @@ function openReplica() {
   const advance = async (timestamp: CommitTimestamp) => {
     log.apply(1, encodeCommand({ kind: "advance", timestamp }));
   };
-  const reads = new NearbyReads({ log, consensus, runtime, clock, advance });
+  const reads = new StaleReads({ log, consensus, runtime, clock, advance });
   /** The answer, and how long it took. */
   const reach = async (since = 0, cut: readonly CommitTimestamp[] = []) => {
     const began = runtime.now();

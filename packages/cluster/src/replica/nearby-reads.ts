@@ -8,11 +8,11 @@
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Consensus } from "../ports/consensus.ts";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import type { ShardLog } from "./shard-log.ts";
 
-export interface NearbyReadsOptions {
+export interface StaleReadsOptions {
   readonly log: ShardLog;
   readonly consensus: Consensus;
   readonly runtime: Runtime;
@@ -28,19 +28,19 @@ const WAIT_ALONE_MS = 20;
 /** A replica that had everything so recently does not ask again, in milliseconds. */
 const RECENT_MS = 100;
 
-export class NearbyReads {
-  readonly #options: NearbyReadsOptions;
+export class StaleReads {
+  readonly #options: StaleReadsOptions;
   /** When the last barrier that succeeded began, by the clock of the runtime. */
   #completeAt: number | undefined = undefined;
   #confirming: Promise<void> | undefined = undefined;
   /** Whether the last barrier failed, or is late. */
   #isAlone = false;
 
-  constructor(options: NearbyReadsOptions) {
+  constructor(options: StaleReadsOptions) {
     this.#options = options;
   }
 
-  async reach({ since, cut, edition = 0 }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardAnswer> {
+  async reach({ since, cut, edition = 0 }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardResponse> {
     // Later questions of a transaction only fit the times to each other.
     if (cut.length === 0) await this.#meetOthers(since, edition);
     const { log, clock } = this.#options;
@@ -60,10 +60,10 @@ export class NearbyReads {
   }
 
   /** Lets the replica catch up, and come to `since`, if that takes no longer than `WAIT_MS`. */
-  async #meetOthers(since: CommitTimestamp, edition: number): Promise<void> {
+  async #meetOthers(since: CommitTimestamp, epoch: number): Promise<void> {
     const { runtime } = this.#options;
     const isRecent = this.#completeAt !== undefined && runtime.now() - this.#completeAt <= RECENT_MS;
-    if (isRecent && this.#hasReached(since, edition)) return;
+    if (isRecent && this.#hasReached(since, epoch)) return;
     this.#confirming ??= this.#confirm();
     const confirming = this.#confirming;
     let cancel = () => {};
@@ -73,7 +73,7 @@ export class NearbyReads {
         resolve();
       });
     });
-    await Promise.race([confirming.then(() => this.#comeTo(since, edition)), late]);
+    await Promise.race([confirming.then(() => this.#comeTo(since, epoch)), late]);
     cancel();
   }
 
@@ -93,17 +93,17 @@ export class NearbyReads {
   }
 
   /** An idle shard has an old clock, which only an entry of its log raises. Never rejects. */
-  async #comeTo(since: CommitTimestamp, edition: number): Promise<void> {
+  async #comeTo(since: CommitTimestamp, epoch: number): Promise<void> {
     const { advance, clock, log, runtime } = this.#options;
     const { machine } = log;
     if (this.#isAlone || !clock.admits(since, machine.clock)) return;
     if (machine.clock < since) await advance(since).catch(() => {});
-    await log.until(() => this.#hasReached(since, edition), runtime, WAIT_MS);
+    await log.until(() => this.#hasReached(since, epoch), runtime, WAIT_MS);
   }
 
-  #hasReached(since: CommitTimestamp, edition: number): boolean {
+  #hasReached(since: CommitTimestamp, epoch: number): boolean {
     const { shifting, watermark } = this.#options.log.machine;
-    return watermark >= since && shifting.edition >= edition;
+    return watermark >= since && shifting.edition >= epoch;
   }
 
   /**

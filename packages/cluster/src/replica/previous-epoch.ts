@@ -7,21 +7,21 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { RecentCommits } from "../shard/recent-changes.ts";
 
 export class PreviousEpoch {
-  readonly #edition: number;
+  readonly #epoch: number;
   readonly #commits: RecentCommits;
   readonly #end: CommitTimestamp;
 
   /** @param end the watermark after the change. Later commits of these keys are above it in any shard. */
-  constructor(edition: number, commits: RecentCommits, end: CommitTimestamp) {
-    this.#edition = edition;
+  constructor(epoch: number, commits: RecentCommits, end: CommitTimestamp) {
+    this.#epoch = epoch;
     this.#commits = commits;
     this.#end = end;
   }
 
   /** The timestamp up to which the keys of that epoch have no commit after `after`; `after` if unknown. */
-  idleUntil(after: CommitTimestamp, edition = 0): CommitTimestamp {
+  idleUntil(after: CommitTimestamp, epoch = 0): CommitTimestamp {
     const { since, timestamps } = this.#commits;
-    if (edition !== this.#edition || after < since) return after;
+    if (epoch !== this.#epoch || after < since) return after;
     const next = timestamps.find((timestamp) => timestamp > after) ?? Number.POSITIVE_INFINITY;
     return Math.max(after, Math.min(next - 1, this.#end)) as CommitTimestamp;
   }

@@ -40,12 +40,12 @@ test("from pieces, the state is replaced after the last one, and not at all if t
   for (let i = 0; i < 50; i++) driver.commit({ puts: { [`key/${i}`]: "x".repeat(100 * i) } });
   const source = new ShardLog(0, () => {});
   source.restore(Buffer.concat([...encodeCheckpoint(driver.machine.checkpoint(), 1000)]));
-  const image = Buffer.concat([...source.save()]);
+  const checkpointData = Buffer.concat([...source.save()]);
   const log = new ShardLog(0, () => {});
   const before = log.machine;
   const pieces = async function* (damage?: Error) {
-    for (let at = 0; at < image.length; at += 999) {
-      yield image.subarray(at, at + 999);
+    for (let at = 0; at < checkpointData.length; at += 999) {
+      yield checkpointData.subarray(at, at + 999);
       expect(log.machine).toBe(before);
     }
     if (damage !== undefined) throw damage;
@@ -71,13 +71,13 @@ test("nothing is purged while an image is taken, and again once its iteration ha
   };
   expect(overwrite()).toBe(false);
   for (const isClosed of [false, true]) {
-    const image = log.save()[Symbol.iterator]();
-    image.next();
+    const checkpointData = log.save()[Symbol.iterator]();
+    checkpointData.next();
     if (isClosed) {
       expect(overwrite()).toBe(true);
-      image.return?.();
+      checkpointData.return?.();
     } else {
-      while (!image.next().done);
+      while (!checkpointData.next().done);
     }
     expect(overwrite()).toBe(false);
   }

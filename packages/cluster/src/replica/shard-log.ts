@@ -26,7 +26,7 @@ export class ShardLog implements LogApplication {
   readonly demand = new LoadSampler();
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
-  #edition = 0;
+  #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
   #previousEpoch: PreviousEpoch | undefined = undefined;
@@ -114,9 +114,9 @@ export class ShardLog implements LogApplication {
     );
   }
 
-  restore(image: Uint8Array): void {
+  restore(checkpointData: Uint8Array): void {
     const restoring = new Restoring();
-    restoring.push(image);
+    restoring.push(checkpointData);
     this.#restored(restoring.end(this.shard));
   }
 
@@ -159,8 +159,8 @@ export class ShardLog implements LogApplication {
   #changed(): void {
     const { clock, idFloor, shifting } = this.#machine;
     const { edition } = shifting;
-    if (edition !== this.#edition) {
-      this.#edition = edition;
+    if (edition !== this.#epoch) {
+      this.#epoch = edition;
       if (shifting.state.taken !== undefined) this.#takenUpTo = clock;
       this.#onLayout(shifting.state.layout!);
     }

@@ -11,7 +11,7 @@ import type { ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock, MAX_AHEAD_DEFAULT_MS } from "../time/hybrid-clock.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
-import { DEFAULT_PATIENCE, ShardReplica } from "./shard-replica.ts";
+import { DEFAULT_TIMEOUTS, ShardReplica } from "./shard-replica.ts";
 
 /** A replica whose log takes what it is given, and what was given to it. */
 function replicaAt(wallClock: number, isLeader = true) {
@@ -29,7 +29,7 @@ function replicaAt(wallClock: number, isLeader = true) {
     runtime: { now: () => 0, random: () => 0, schedule: () => () => {} },
     clock: new HybridClock(() => wallClock),
     askHome: async () => ({ kind: "unknown" }),
-    patience: DEFAULT_PATIENCE,
+    patience: DEFAULT_TIMEOUTS,
   });
   return { replica, proposed, barriers };
 }
@@ -72,8 +72,8 @@ test.each<readonly [string, CommitRequest]>([
 
 test("what the clock admits is proposed", async () => {
   const { replica, proposed } = replicaAt(NOW_MS);
-  const answer = await replica.serve({ kind: "commit", request: { ...alone, request: empty } });
-  expect(answer).toMatchObject({ kind: "status", status: { kind: "committed" } });
+  const response = await replica.serve({ kind: "commit", request: { ...alone, request: empty } });
+  expect(response).toMatchObject({ kind: "status", status: { kind: "committed" } });
   expect(proposed).toHaveLength(1);
 });
 
@@ -83,8 +83,8 @@ test.each<readonly [string, CommitRequest]>([
   ["acknowledgement", { kind: "acknowledge", id: { ...id, home: 1 }, participants: [0] }],
 ])("a %s for another shard is not proposed: in the log it would stop every replica", async (_, request) => {
   const { replica, proposed } = replicaAt(NOW_MS);
-  const answer = await replica.serve({ kind: "commit", request });
-  expect(answer).toMatchObject({ kind: "unavailable", message: expect.stringContaining("another shard") });
+  const response = await replica.serve({ kind: "commit", request });
+  expect(response).toMatchObject({ kind: "unavailable", message: expect.stringContaining("another shard") });
   expect(proposed).toEqual([]);
 });
 
@@ -127,9 +127,9 @@ test("TX-22: what was committed above a read while it waited makes the read none
     runtime,
     clock: new HybridClock(() => NOW_MS),
     askHome: async () => ({ kind: "prepared", value: { timestamp: 1 as CommitTimestamp, ignored: [] } }),
-    patience: DEFAULT_PATIENCE,
+    patience: DEFAULT_TIMEOUTS,
   });
-  const answering = replica.serve({
+  const responding = replica.serve({
     kind: "read",
     time: { kind: "at-least", timestamp: NONE },
     isFresh: true,
@@ -139,5 +139,5 @@ test("TX-22: what was committed above a read while it waited makes the read none
   const value = { timestamp: 9 as CommitTimestamp, ignored: [] };
   apply({ kind: "decide", id: elsewhere, outcome: { kind: "committed", value } });
   await runtime.pass(100);
-  expect(await answering).toMatchObject({ kind: "read", at: 1, isNewest: false, entries: [{ version: 0 }] });
+  expect(await responding).toMatchObject({ kind: "read", at: 1, isNewest: false, entries: [{ version: 0 }] });
 });

@@ -8,9 +8,9 @@ import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Consensus } from "../ports/consensus.ts";
-import type { CommitRequest, ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { changesAfter } from "../shard/changes.ts";
-import type { Command, ShiftCommand } from "../shard/command.ts";
+import type { Command, MigrationCommand } from "../shard/command.ts";
 import {
   mayBeLate,
   newestIdentities,
@@ -25,12 +25,12 @@ import { validate } from "../shard/validate.ts";
 import { TakenDigest } from "../shifts/taken-digest.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered } from "../time/pause.ts";
-import { type TurnRequest, Turns } from "../turns/turns.ts";
+import { type AdvisoryLockRequest, AdvisoryLocks } from "../turns/turns.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
-import { NearbyReads } from "./nearby-reads.ts";
+import { StaleReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { type UploadLimits, UploadService } from "./uploads/upload-service.ts";
@@ -47,12 +47,12 @@ export interface ShardReplicaOptions {
   readonly commonVersion?: () => Promise<number>;
   /** Whether all nodes know transactions with single rows. It counts only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
-  readonly patience: Patience;
+  readonly patience: SessionTimeouts;
   readonly uploads?: Partial<UploadLimits> | undefined;
 }
 
 /** How long a replica waits, in milliseconds. */
-export interface Patience {
+export interface SessionTimeouts {
   /** For prepared transactions that block a read. Default 5,000. */
   readonly readMs: number;
   /** Between two questions about an undecided transaction. Default 10. */
@@ -70,7 +70,7 @@ export interface Patience {
   readonly changeMs: number;
 }
 
-export const DEFAULT_PATIENCE: Patience = {
+export const DEFAULT_TIMEOUTS: SessionTimeouts = {
   readMs: 5000,
   askAgainMs: 10,
   inDoubtMs: 1000,
@@ -79,21 +79,21 @@ export const DEFAULT_PATIENCE: Patience = {
 };
 
 /** What the homes of blocking transactions have answered, for one request. */
-class Answers {
-  #answers: TransactionMap<ShardStatus> | undefined = undefined;
+class PendingResponses {
+  #responses: TransactionMap<ShardStatus> | undefined = undefined;
 
   note(id: TransactionId, status: ShardStatus): void {
-    this.#answers ??= new TransactionMap();
-    this.#answers.set(id, status);
+    this.#responses ??= new TransactionMap();
+    this.#responses.set(id, status);
   }
 
-  readonly of = (id: TransactionId): ShardStatus | undefined => this.#answers?.get(id);
+  readonly of = (id: TransactionId): ShardStatus | undefined => this.#responses?.get(id);
 }
 
 export class ShardReplica {
   /** Leases of snapshots that long transactions read at. */
   readonly leases = new SnapshotLeases();
-  readonly turns: Turns;
+  readonly turns: AdvisoryLocks;
   readonly brake: WriteThrottle;
   /** @internal */
   readonly uploads: UploadService;
@@ -101,7 +101,7 @@ export class ShardReplica {
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
   readonly #features: FeatureSwitch;
-  readonly #nearby: NearbyReads;
+  readonly #nearby: StaleReads;
   readonly #digest: TakenDigest;
   #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
 
@@ -110,7 +110,7 @@ export class ShardReplica {
     this.#digest = new TakenDigest(options.runtime);
     this.brake = new WriteThrottle(options.runtime);
     this.uploads = new UploadService(options);
-    this.turns = new Turns(options.runtime);
+    this.turns = new AdvisoryLocks(options.runtime);
     const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =
       options;
     this.#features = new FeatureSwitch({ ...options, commonVersion });
@@ -120,7 +120,7 @@ export class ShardReplica {
       brake: this.brake,
       lockMs: options.patience.lockMs,
     });
-    this.#nearby = new NearbyReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
+    this.#nearby = new StaleReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
   }
 
   get log(): ShardLog {
@@ -132,11 +132,11 @@ export class ShardReplica {
   }
 
   /** Answers a request. Never rejects. */
-  async serve(request: ShardRequest): Promise<ShardAnswer> {
+  async serve(request: ShardRequest): Promise<ShardResponse> {
     try {
       switch (request.kind) {
         case "commit":
-          return this.#toAnswer(await this.participate(request.request));
+          return this.#toResponse(await this.participate(request.request));
         case "read":
           return await this.#read(request);
         case "reach":
@@ -152,7 +152,7 @@ export class ShardReplica {
         case "turn":
           return await this.#turn(request.request);
         case "shift":
-          return await this.#shift(request);
+          return await this.#migration(request);
         case "rules":
           return await this.#rules(request);
         case "upload":
@@ -214,7 +214,7 @@ export class ShardReplica {
     });
   }
 
-  #toAnswer(status: ShardStatus | undefined): ShardAnswer {
+  #toResponse(status: ShardStatus | undefined): ShardResponse {
     const { clock } = this.#options.log.machine;
     return status === undefined ? { kind: "clock-skew", clock } : { kind: "status", status, clock };
   }
@@ -223,14 +223,17 @@ export class ShardReplica {
     return this.#options.consensus.propose(encodeCommand(command));
   }
 
-  async #identities({ keys, edition }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardAnswer> {
+  async #identities({
+    keys,
+    edition,
+  }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardResponse> {
     await this.#options.consensus.readBarrier();
     const deadline = this.#deadline();
     for (;;) {
       const identities = newestIdentities(this.#options.log.machine, keys, edition);
       if (!("kind" in identities)) return { kind: "identities", identities };
       if (identities.kind === "moved") return identities;
-      await this.#awaitEdition(edition, deadline);
+      await this.#awaitEpoch(edition, deadline);
     }
   }
 
@@ -239,7 +242,7 @@ export class ShardReplica {
     atLeast,
     edition,
     isPassive,
-  }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardAnswer> {
+  }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (atLeast !== undefined) {
       await this.#features.raiseTo(atLeast);
@@ -264,14 +267,14 @@ export class ShardReplica {
   }
 
   /** Takes a step of a shift. */
-  async shift(command: ShiftCommand): Promise<void> {
+  async shift(command: MigrationCommand): Promise<void> {
     const encoded = encodeCommand(command);
     // An entry that replicas cannot decode would stop all of them.
     decodeCommand(encoded);
     await this.#options.consensus.propose(encoded);
   }
 
-  async #shift({ command, digest }: Extract<ShardRequest, { kind: "shift" }>): Promise<ShardAnswer> {
+  async #migration({ command, digest }: Extract<ShardRequest, { kind: "shift" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (command === undefined) await consensus.readBarrier();
     else await this.shift(command);
@@ -291,9 +294,9 @@ export class ShardReplica {
   }
 
   /** SH-1: waits until this replica has applied the shift that the asker knows of. */
-  async #awaitEdition(edition = 0, deadline: number): Promise<void> {
+  async #awaitEpoch(epoch = 0, deadline: number): Promise<void> {
     const { consensus, log, runtime } = this.#options;
-    const isReached = () => log.machine.shifting.edition >= edition;
+    const isReached = () => log.machine.shifting.edition >= epoch;
     if (isReached()) return;
     await consensus.readBarrier();
     await log.until(isReached, runtime, Math.max(0, deadline - runtime.now()));
@@ -305,7 +308,7 @@ export class ShardReplica {
     isFresh,
     request,
     edition,
-  }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardAnswer> {
+  }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, patience } = this.#options;
     log.demand.note(request);
     let isBehindIndex = isFresh || time.kind === "newest";
@@ -316,19 +319,19 @@ export class ShardReplica {
     if (isFresh && time.kind === "exact" && at >= log.machine.versions.floor)
       this.leases.renew(at, runtime.now());
     const deadline = runtime.now() + patience.readMs;
-    const answers = new Answers();
+    const responses = new PendingResponses();
     for (;;) {
       const { machine } = log;
       const isAtClock = time.kind === "newest" && machine.clock >= at;
       const result = isAtClock
-        ? readNewest(machine, request, answers.of, edition)
-        : readAt(machine, at, request, answers.of, edition);
+        ? readNewest(machine, request, responses.of, edition)
+        : readAt(machine, at, request, responses.of, edition);
       if (result.kind === "read")
         return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, edition) };
       if (result.kind === "snapshot-too-old" || result.kind === "moved") return result;
       if (runtime.now() > deadline) throw new Error("The read waited too long for others");
       if (result.kind === "early") {
-        await this.#awaitEdition(edition, deadline);
+        await this.#awaitEpoch(edition, deadline);
         // SH-9: the floor has risen to that of the source shard, which can be above the former clock.
         if (time.kind !== "exact") at = maximum(at, log.machine.clock);
       } else if (result.kind === "behind" && !isBehindIndex && !consensus.status().isLeader) {
@@ -341,7 +344,7 @@ export class ShardReplica {
         for (const id of result.holders) {
           const prepared = machine.preparedAs(id);
           const isNewest = time.kind === "newest" && !(prepared !== undefined && mayBeLate(prepared));
-          await this.#clear(id, at, isNewest, answers, deadline);
+          await this.#clear(id, at, isNewest, responses, deadline);
         }
     }
   }
@@ -356,7 +359,7 @@ export class ShardReplica {
     id: TransactionId,
     at: CommitTimestamp,
     isNewest: boolean,
-    answers: Answers,
+    responses: PendingResponses,
     deadline: number,
   ): Promise<void> {
     const { log, runtime, patience, askHome } = this.#options;
@@ -364,14 +367,14 @@ export class ShardReplica {
     for (;;) {
       let status = await askHome(id, { kind: "inquire", id });
       const isOpen = status.kind === "prepared" || status.kind === "unknown";
-      if (isOpen && isNewest) return answers.note(id, status);
+      if (isOpen && isNewest) return responses.note(id, status);
       if (isOpen && runtime.now() - doubtedFrom > patience.inDoubtMs) {
         const outcome = { kind: "aborted", reason: { kind: "recovery" } } as const;
         status = await askHome(id, { kind: "decide", id, outcome });
       }
       if (status.kind === "aborted") this.#tell(id, status);
       if (status.kind === "aborted" || (status.kind === "committed" && status.value.timestamp > at)) {
-        return answers.note(id, status);
+        return responses.note(id, status);
       }
       if (status.kind === "committed" || status.kind === "expired") {
         await this.#propose({ kind: "decide", id, outcome: status });
@@ -409,16 +412,16 @@ export class ShardReplica {
     }
   }
 
-  async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardAnswer> {
+  async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, patience } = this.#options;
     log.demand.note(validation);
     await consensus.readBarrier();
     const deadline = runtime.now() + patience.readMs;
-    const answers = new Answers();
+    const responses = new PendingResponses();
     for (;;) {
-      const result = validate(log.machine, validation, answers.of);
+      const result = validate(log.machine, validation, responses.of);
       if (result.kind === "early") {
-        await this.#awaitEdition(validation.edition, deadline);
+        await this.#awaitEpoch(validation.edition, deadline);
         continue;
       }
       if (result.kind !== "blocked") return result;
@@ -427,7 +430,7 @@ export class ShardReplica {
         // The home is asked after the validation began. If it has not committed the transaction by then, the
         // reader can be ordered before it.
         const status = await this.#options.askHome(id, { kind: "inquire", id });
-        answers.note(id, status);
+        responses.note(id, status);
         if (status.kind === "committed") {
           return { kind: "outdated", clock: maximum(log.machine.clock, status.value.timestamp) };
         }
@@ -436,7 +439,7 @@ export class ShardReplica {
         if (status.kind === "expired") await this.#propose({ kind: "decide", id, outcome: status });
         const preparedAt = log.machine.preparedAs(id)?.timestamp ?? Number.POSITIVE_INFINITY;
         if (preparedAt <= validation.snapshot) {
-          await this.#clear(id, validation.snapshot, false, answers, deadline);
+          await this.#clear(id, validation.snapshot, false, responses, deadline);
         }
       }
     }
@@ -458,18 +461,18 @@ export class ShardReplica {
     edition,
     toldFrom,
     knowsTables,
-  }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardAnswer> {
+  }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, patience } = this.#options;
     if (after === undefined) {
       // The watch reports no commit that was acknowledged before now, and every commit that begins later.
       await consensus.readBarrier();
-      await this.#awaitEdition(edition, this.#deadline());
+      await this.#awaitEpoch(edition, this.#deadline());
       const refusal = log.machine.shifting.refuse(edition);
       return refusal?.kind === "moved"
         ? refusal
         : { kind: "changes", commits: [], upTo: log.machine.watermark };
     }
-    await this.#awaitEdition(edition, this.#deadline());
+    await this.#awaitEpoch(edition, this.#deadline());
     let result = changesAfter(log.machine, after, range, edition, toldFrom, knowsTables);
     let checked = after;
     const isTelling = () => {
@@ -488,7 +491,7 @@ export class ShardReplica {
     return upTo > after ? { kind: "changes", commits: [], upTo } : result;
   }
 
-  async #awaitChange({ validation }: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardAnswer> {
+  async #awaitChange({ validation }: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardResponse> {
     const { log, runtime, patience } = this.#options;
     const isOutdated = () => ["moved", "outdated"].includes(validate(log.machine, validation).kind);
     await log.until(isOutdated, runtime, patience.changeMs);
@@ -501,7 +504,7 @@ export class ShardReplica {
   }
 
   /** A replica that does not lead gives no turn, because other transactions would not wait for it. */
-  async #turn(request: TurnRequest): Promise<ShardAnswer> {
+  async #turn(request: AdvisoryLockRequest): Promise<ShardResponse> {
     const { consensus } = this.#options;
     let isGranted = false;
     if (request.written.length + request.read.length === 0) this.turns.end(request.token);

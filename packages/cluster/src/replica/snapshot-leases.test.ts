@@ -12,7 +12,7 @@ import { ShardMapPlacement } from "../placement/shard-map-placement.ts";
 import type { OpenConsensus } from "../ports/consensus.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { keepFloors } from "./floor-keeper.ts";
+import { advanceThresholds } from "./floor-keeper.ts";
 import { LEASE_MS, SnapshotLeases } from "./snapshot-leases.ts";
 
 const EPOCH_MS = 1_700_000_000_000;
@@ -137,7 +137,7 @@ test("one that reads nothing any more may have been forgotten, and is not kept f
   for (let minutes = 0; minutes < 12; minutes++) await runtime.pass(MINUTE_MS);
   const replica = node.replicaOf(0)!;
   expect(replica.leases.lowest(runtime.now())).toBeUndefined();
-  keepFloors(replica, node.clock, options, MINUTE_MS, runtime.now());
+  advanceThresholds(replica, node.clock, options, MINUTE_MS, runtime.now());
   await runtime.pass(1000);
   expect(replica.log.machine.versions.floor).toBeGreaterThan(reader.snapshot!);
 });
@@ -150,12 +150,12 @@ test("a leader that is new lets no version go before whoever keeps a snapshot ca
   const later = { ago: () => (reader.snapshot! + 1000) as CommitTimestamp };
   const before = replica.log.machine.versions.floor;
   for (const ledMs of [undefined, 0, LEASE_MS - 1]) {
-    keepFloors(replica, later, options, ledMs, runtime.now() + LEASE_MS);
+    advanceThresholds(replica, later, options, ledMs, runtime.now() + LEASE_MS);
     await runtime.pass(1);
     expect(replica.log.machine.versions.floor, `${ledMs}`).toBe(before);
     expect(replica.log.machine.idFloor >= reader.snapshot!).toBe(ledMs !== undefined);
   }
-  keepFloors(replica, later, options, LEASE_MS, runtime.now() + LEASE_MS);
+  advanceThresholds(replica, later, options, LEASE_MS, runtime.now() + LEASE_MS);
   await runtime.pass(1);
   expect(replica.log.machine.versions.floor).toBe(reader.snapshot! + 1000);
 });

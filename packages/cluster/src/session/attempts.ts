@@ -7,9 +7,9 @@ import { KhonsuError, type TransactOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { AbortScope, Conflict, TransactHost } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
-import { WATCH_PATIENCE_MS } from "../ports/messages.ts";
+import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
-import { footprintOf, TurnTaking } from "../turns/turn-taking.ts";
+import { AdvisoryLockClient, footprintOf } from "../turns/turn-taking.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
@@ -21,7 +21,7 @@ export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOp
 const BACKOFF_CAP_MS = 200;
 const MAX_RETRIES_DEFAULT = 100;
 /** This many attempts with a turn follow each other without a pause. One is usually enough. */
-const UNPAUSED_TURNS = 4;
+const UNPAUSED_SLICES = 4;
 /**
  * A transaction that may retry this often yields to others that have a turn. Yielding counts as an attempt.
  */
@@ -33,7 +33,9 @@ const YIELDING_RETRIES_MIN = 10;
 const OUTAGE_MAX_MS = 30_000;
 const YIELDED = "Cannot commit: others have their turn at the same keys";
 
-export class Attempts implements TransactHost<ClusterState, ClusterTransaction, ClusterTransactOptions> {
+export class ClusterAttempts
+  implements TransactHost<ClusterState, ClusterTransaction, ClusterTransactOptions>
+{
   readonly maxRetries = MAX_RETRIES_DEFAULT;
   readonly #host: SessionHost;
   #isStrict = true;
@@ -46,7 +48,7 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
   /** When the first of the latest attempts began that were not answered. */
   #unansweredSince: number | undefined = undefined;
   #last: ClusterState | undefined = undefined;
-  #turn: TurnTaking | undefined = undefined;
+  #turn: AdvisoryLockClient | undefined = undefined;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -66,7 +68,7 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     const { hasConflicted = false } = this.#last ?? {};
-    return hasConflicted ? this.#beginInTurn(options, abort) : this.#begin(options);
+    return hasConflicted ? this.#beginWithLock(options, abort) : this.#begin(options);
   }
 
   #begin(options: ClusterTransactOptions): ClusterState {
@@ -75,9 +77,12 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
   }
 
   /** Reads the keys of the last attempt in advance, all at once. */
-  async #beginInTurn(options: ClusterTransactOptions, abort: AbortScope | undefined): Promise<ClusterState> {
+  async #beginWithLock(
+    options: ClusterTransactOptions,
+    abort: AbortScope | undefined,
+  ): Promise<ClusterState> {
     const former = this.#last!;
-    const waiting = this.#awaitTurn(former);
+    const waiting = this.#awaitLock(former);
     try {
       await (abort === undefined ? waiting : abort.race(waiting));
     } catch (error) {
@@ -89,8 +94,8 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
     return state;
   }
 
-  async #awaitTurn(former: ClusterState): Promise<void> {
-    this.#turn ??= new TurnTaking(this.#host);
+  async #awaitLock(former: ClusterState): Promise<void> {
+    this.#turn ??= new AdvisoryLockClient(this.#host);
     if (!(await this.#turn.take(footprintOf(former))))
       await pause(this.runtime, this.#backoff(this.#restarts));
   }
@@ -100,21 +105,21 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
   }
 
   commit(state: ClusterState, abort: AbortScope | undefined): Promise<CommitTimestamp> {
-    if (this.#turn !== undefined) return this.#commitInTurn(state, this.#turn, abort);
-    if (!this.#mayYield || this.#host.turnBoard.isEmpty || !this.#isInTheWay(state))
+    if (this.#turn !== undefined) return this.#commitWithLock(state, this.#turn, abort);
+    if (!this.#mayYield || this.#host.turnBoard.isEmpty || !this.#isBlocking(state))
       return this.#host.commit(state, abort);
     state.hasConflicted = true;
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
   }
 
   /** Whether other transactions of this client have a turn at the keys to commit, or wait for one. */
-  #isInTheWay(state: ClusterState): boolean {
+  #isBlocking(state: ClusterState): boolean {
     return state.writes.size > 0 && this.#host.turnBoard.meets(footprintOf(state));
   }
 
-  async #commitInTurn(
+  async #commitWithLock(
     state: ClusterState,
-    turn: TurnTaking,
+    turn: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
     const timestamp = await this.#host.commit(state, abort);
@@ -172,9 +177,9 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
 
   pauseBefore(retry: number): number {
     const isTurnNext = this.#last?.hasConflicted === true;
-    if (isTurnNext && retry <= UNPAUSED_TURNS) return 0;
+    if (isTurnNext && retry <= UNPAUSED_SLICES) return 0;
     this.#turn?.end();
-    return this.#backoff(isTurnNext ? retry - UNPAUSED_TURNS : retry);
+    return this.#backoff(isTurnNext ? retry - UNPAUSED_SLICES : retry);
   }
 
   #backoff(retry: number): number {
@@ -203,13 +208,13 @@ export class Attempts implements TransactHost<ClusterState, ClusterTransaction, 
   async #change(state: ClusterState): Promise<void> {
     const { shards, runtime } = this.#host;
     const asked = Array.from(state.validations(), async ([shard, validation]) => {
-      return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_PATIENCE_MS);
+      return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
     });
     // Later answers are ignored.
-    for (const answer of asked) answer.catch(() => {});
+    for (const response of asked) response.catch(() => {});
     try {
-      const answer = await Promise.race(asked);
-      if (answer.kind === "outdated") this.#host.observe(answer.clock);
+      const response = await Promise.race(asked);
+      if (response.kind === "outdated") this.#host.observe(response.clock);
     } catch {
       await pause(runtime, jittered(runtime, BACKOFF_CAP_MS));
     }

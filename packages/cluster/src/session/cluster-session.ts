@@ -6,7 +6,7 @@ import type { BatchInput, LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { live, transact } from "@khonsu/core/transactions";
 import { ClusterWatch, type ClusterWatchOptions } from "../watch/cluster-watch.ts";
-import { Attempts, type ClusterTransactOptions } from "./attempts.ts";
+import { ClusterAttempts, type ClusterTransactOptions } from "./attempts.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { LiveAttempts } from "./live/live-attempts.ts";
 import type { SessionPosition } from "./seen-times.ts";
@@ -108,7 +108,7 @@ export class ClusterSession {
     body: (tx: ClusterTransaction) => R | Promise<R>,
     options: ClusterTransactOptions = {},
   ): Promise<R> {
-    const attempts = new Attempts(this.#host);
+    const attempts = new ClusterAttempts(this.#host);
     const outcome = transact(attempts, body, options);
     // A signal or a timeout can end the transaction at any time without telling the attempts.
     const isBounded = options.signal !== undefined || options.timeout !== undefined;

@@ -9,7 +9,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { type ConflictPolicy, type RowChange, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
 import { type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
-import type { Answer, ReadTime } from "../ports/messages.ts";
+import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
@@ -19,9 +19,9 @@ import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { FirstReads, type ReadAnswer, standsAt } from "./first-reads.ts";
+import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
-import { type NearbyCut, takeCut, timeIn } from "./nearby-cut.ts";
+import { type StaleSnapshot, takeCut, timeIn } from "./nearby-cut.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
@@ -101,8 +101,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** Where an "available" transaction reads. Its first read takes the cut. */
-  #taking: Promise<NearbyCut> | undefined = undefined;
-  cut: NearbyCut | undefined = undefined;
+  #taking: Promise<StaleSnapshot> | undefined = undefined;
+  cut: StaleSnapshot | undefined = undefined;
   readonly #maxAgeMs: number | undefined;
   /** The times of the first and the last read, by the clock of the runtime. */
   #firstReadAt: number | undefined = undefined;
@@ -201,17 +201,17 @@ export class ClusterState extends ScopedState<ClusterHost> {
    *
    * @throws KeysMoved if the part has to be divided by the map of keys, which is newer then
    */
-  async fetch(part: Part, request: ReadRequest): Promise<ReadAnswer> {
+  async fetch(part: Part, request: ReadRequest): Promise<ReadResponse> {
     this.#checkAlive();
-    if (this.consistency === "available") return this.#fetchNearby(part, request);
+    if (this.consistency === "available") return this.#fetchStale(part, request);
     this.#noteRead();
     if (this.snapshot !== undefined || this.isolation === "read-committed") return this.#ask(part, request);
     this.#firstReads ??= new FirstReads();
     const first = this.#firstReads;
-    const answer = await first.join(this.#ask(part, request));
+    const response = await first.join(this.#ask(part, request));
     // If all first reads failed before this one, it takes a snapshot of its own.
-    this.snapshot ??= (await first.snapshot) ?? answer.at;
-    return standsAt(answer, this.snapshot) ? answer : this.#ask(part, request);
+    this.snapshot ??= (await first.snapshot) ?? response.at;
+    return standsAt(response, this.snapshot) ? response : this.#ask(part, request);
   }
 
   /** Sorts the reads by the present map of keys, which it returns. */
@@ -225,14 +225,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async refreshKeys(shards: Iterable<number>): Promise<void> {
     const { keys } = this.host.shards.placement;
     const asked = Array.from(shards, (shard) =>
-      this.#askIdentities(partOf(keys, shard, undefined), []).catch((error: unknown) => {
+      this.#fetchIdentities(partOf(keys, shard, undefined), []).catch((error: unknown) => {
         if (!(error instanceof KeysMoved)) throw error;
       }),
     );
     await Promise.all(asked);
   }
 
-  async #fetchNearby(part: Part, request: ReadRequest): Promise<ReadAnswer> {
+  async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
     this.#taking ??= takeCut(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
     // The client may have learned of a shift while it took the cut.
@@ -330,22 +330,22 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if ((!isNewest && this.reads.get(table) !== undefined) || !(await this.takesRows(table)))
       return undefined;
     const query = this.knowsTables(table) ? "" : undefined;
-    const answer = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
-    const { found, version } = answer;
+    const response = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
+    const { found, version } = response;
     // The table has no such column, or a key stands twice. The whole table tells.
     if (found === undefined && version > 0) return undefined;
     const seen = { version, found: found && toBatch(decodeRows(found)) };
     this.followKeys();
-    if (query !== undefined && seen.found !== undefined) this.tables.note(answer, seen.found);
+    if (query !== undefined && seen.found !== undefined) this.tables.note(response, seen.found);
     this.reads.rows.add(table, keyColumn, row, seen);
     return seen;
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
-    const answer = await this.#atOwner(read.key, (part) =>
+    const response = await this.#atOwner(read.key, (part) =>
       this.fetch(part, { keys: [], ranges: [], rows: [read] }),
     );
-    return answer.rows![0]!;
+    return response.rows![0]!;
   }
 
   /** Whether the shard of `key` takes changes of single rows. */
@@ -377,28 +377,28 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const request = { keys: [key], ranges: [] };
     return this.#atOwner(key, async ({ edition, shard }) => {
       const asked = { kind: "read", time, isFresh: true, request, edition } as const;
-      const answer = this.#settled(await this.host.shards.ask(shard, asked));
-      if (answer.kind !== "read") throw unexpected("a read", answer.kind);
-      return toSeen(shard, answer.entries[0]!);
+      const response = this.#settled(await this.host.shards.ask(shard, asked));
+      if (response.kind !== "read") throw unexpected("a read", response.kind);
+      return toSeen(shard, response.entries[0]!);
     });
   }
 
   /** The newest version of a key that was not read, for the baseline of its write. */
   async newestIdentity(key: string): Promise<CommitTimestamp> {
-    const [found] = await this.#atOwner(key, (part) => this.#askIdentities(part, [key]));
+    const [found] = await this.#atOwner(key, (part) => this.#fetchIdentities(part, [key]));
     return found!.version;
   }
 
-  async #askIdentities({ edition, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const answer = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, edition }));
-    if (answer.kind !== "identities") throw unexpected("a question for identities", answer.kind);
-    return answer.identities;
+  async #fetchIdentities({ edition, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
+    const response = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, edition }));
+    if (response.kind !== "identities") throw unexpected("a question for identities", response.kind);
+    return response.identities;
   }
 
   /** @throws KeysMoved if the answer is that the map of keys is too old. The client then has a newer one. */
-  #settled(answer: Answer): Exclude<Answer, Moved> {
-    if (answer.kind !== "moved") return answer;
-    this.host.shards.placement.learn?.(answer.layout);
+  #settled(response: ServedResponse): Exclude<ServedResponse, Moved> {
+    if (response.kind !== "moved") return response;
+    this.host.shards.placement.learn?.(response.layout);
     throw new KeysMoved();
   }
 
@@ -433,22 +433,22 @@ export class ClusterState extends ScopedState<ClusterHost> {
     renewLease({ shards, runtime, snapshot, lastReadAt: () => (isOver() ? undefined : this.#lastReadAt) });
   }
 
-  async #ask({ edition, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadAnswer> {
+  async #ask({ edition, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadResponse> {
     const isFresh = this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0;
     this.reads.requests++;
     const asked = { kind: "read", time, isFresh, request, edition } as const;
-    const answer = this.#settled(await this.host.shards.ask(shard, asked));
-    if (answer.kind === "snapshot-too-old") {
-      this.observe(answer.floor);
-      const message = `The snapshot is below ${answer.floor}, under which versions are purged`;
+    const response = this.#settled(await this.host.shards.ask(shard, asked));
+    if (response.kind === "snapshot-too-old") {
+      this.observe(response.floor);
+      const message = `The snapshot is below ${response.floor}, under which versions are purged`;
       throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
     }
-    if (answer.kind !== "read") throw unexpected("a read", answer.kind);
-    this.isFresh = answer.isNewest;
-    this.observe(answer.at);
-    this.host.seen.noteAnswer(shard, answer);
-    this.host.clock.merge(answer.at);
-    return answer;
+    if (response.kind !== "read") throw unexpected("a read", response.kind);
+    this.isFresh = response.isNewest;
+    this.observe(response.at);
+    this.host.seen.noteAnswer(shard, response);
+    this.host.clock.merge(response.at);
+    return response;
   }
 
   #time(): ReadTime {
@@ -464,6 +464,6 @@ export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
   return { shard, version, value: value?.decode() };
 }
 
-function unexpected(question: string, kind: string): Error {
-  return new Error(`Invariant: ${question} is not answered with ${kind}`);
+function unexpected(request: string, kind: string): Error {
+  return new Error(`Invariant: ${request} is not answered with ${kind}`);
 }

@@ -15,7 +15,7 @@ import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
-import type { TurnBoard } from "../turns/turn-board.ts";
+import type { AdvisoryLockTable } from "../turns/turn-board.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { shardTransactions } from "./shard-transactions.ts";
@@ -31,7 +31,7 @@ const MOVED_MS = 10_000;
 /** What a commit needs of the session. */
 export interface CommitHost extends UploadHost {
   readonly coordinator: CommitCoordinator;
-  readonly turnBoard: TurnBoard;
+  readonly turnBoard: AdvisoryLockTable;
 }
 
 /** The progress of a commit. */
@@ -58,20 +58,21 @@ export async function validateReads(tx: ClusterState): Promise<void> {
   const { snapshot, reads, host } = tx;
   tx.followKeys();
   if (tx.isolation !== "serializable" || snapshot === undefined) return;
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     reads
       .shards()
       .map((shard) =>
         host.shards.ask(shard, { kind: "validate", validation: reads.validationOf(shard, snapshot) }),
       ),
   );
-  for (const answer of answers) {
-    if (answer.kind !== "outdated") continue;
-    tx.observe(answer.clock);
+  for (const response of responses) {
+    if (response.kind !== "outdated") continue;
+    tx.observe(response.clock);
   }
-  for (const answer of answers) if (answer.kind === "moved") host.shards.placement.learn?.(answer.layout);
-  if (answers.some(({ kind }) => kind === "moved")) return validateReads(tx);
-  if (answers.some(({ kind }) => kind === "outdated")) {
+  for (const response of responses)
+    if (response.kind === "moved") host.shards.placement.learn?.(response.layout);
+  if (responses.some(({ kind }) => kind === "moved")) return validateReads(tx);
+  if (responses.some(({ kind }) => kind === "outdated")) {
     const message = "Cannot commit: something that was read has changed before the last read";
     throw new ClusterError("KHONSU_SERIALIZATION_FAILURE", message, { retryable: true });
   }
@@ -216,11 +217,11 @@ async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<bo
     mine: mine === undefined ? undefined : toBatch(mine),
     operation: write.intent.kind === "put" ? "write" : write.intent.kind === "merge" ? "append" : "delete",
   };
-  const answer = callResolver(write.policy.onConflict, conflict, ClusterError);
-  if (answer === "abort") return false;
-  if (answer === "drop") drop(tx, key);
+  const response = callResolver(write.policy.onConflict, conflict, ClusterError);
+  if (response === "abort") return false;
+  if (response === "drop") drop(tx, key);
   else {
-    tx.writes.set({ ...write, intent: { kind: "put", value: answer }, basis: committed.version });
+    tx.writes.set({ ...write, intent: { kind: "put", value: response }, basis: committed.version });
     tx.reads.addKey(key, committed);
   }
   return true;

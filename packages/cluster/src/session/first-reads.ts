@@ -4,9 +4,9 @@
  * would be different at the snapshot is read again (TX-20).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { Answer } from "../ports/messages.ts";
+import type { ServedResponse } from "../ports/messages.ts";
 
-export type ReadAnswer = Extract<Answer, { kind: "read" }>;
+export type ReadResponse = Extract<ServedResponse, { kind: "read" }>;
 
 /**
  * The largest distance between the clocks of shards at which the lowest one is taken: a second, in
@@ -32,16 +32,16 @@ export class FirstReads {
   }
 
   /** Resolves with the answer. Rejects if `asked` does. */
-  async join(asked: Promise<ReadAnswer>): Promise<ReadAnswer> {
+  async join(asked: Promise<ReadResponse>): Promise<ReadResponse> {
     this.#pending++;
     try {
-      const answer = await asked;
-      this.#times.push(answer.at);
-      for (const { version } of answer.entries) this.#newest = Math.max(this.#newest, version);
-      for (const { since, version } of answer.rows ?? []) {
+      const response = await asked;
+      this.#times.push(response.at);
+      for (const { version } of response.entries) this.#newest = Math.max(this.#newest, version);
+      for (const { since, version } of response.rows ?? []) {
         if (version > 0) this.#newest = Math.max(this.#newest, since);
       }
-      return answer;
+      return response;
     } finally {
       if (--this.#pending === 0) this.#settle(snapshotOf(this.#times, this.#newest));
     }
@@ -63,7 +63,10 @@ function snapshotOf(times: readonly CommitTimestamp[], newest: number): CommitTi
  * Whether the shard would give the same answer at `snapshot`. An absent key may have existed earlier, and the
  * same holds for the keys of a range.
  */
-export function standsAt({ at, entries, ranges, rows = [] }: ReadAnswer, snapshot: CommitTimestamp): boolean {
+export function standsAt(
+  { at, entries, ranges, rows = [] }: ReadResponse,
+  snapshot: CommitTimestamp,
+): boolean {
   if (at === snapshot) return true;
   return (
     at > snapshot &&

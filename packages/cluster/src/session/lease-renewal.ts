@@ -10,7 +10,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { jittered } from "../time/pause.ts";
 import { readNothing } from "./empty-read.ts";
-import { dividedBy, partOf, shardsWithKeys } from "./parts.ts";
+import { partitionedBy, partOf, shardsWithKeys } from "./parts.ts";
 
 /** A transaction that still reads at this age gets a lease, in milliseconds. */
 export const RENEWED_FROM_MS = 5000;
@@ -53,13 +53,13 @@ export function renewLease({ lastReadAt, runtime, shards, snapshot }: RenewalOpt
 async function tell(shards: ShardAccess, shard: number, timestamp: CommitTimestamp): Promise<boolean> {
   const { keys } = shards.placement;
   try {
-    const answer = await readNothing(shards, shard, { kind: "exact", timestamp });
-    if (answer.kind === "moved") {
-      const heirs = dividedBy(shards.placement, partOf(keys, shard, undefined));
+    const response = await readNothing(shards, shard, { kind: "exact", timestamp });
+    if (response.kind === "moved") {
+      const heirs = partitionedBy(shards.placement, partOf(keys, shard, undefined));
       const kept = await Promise.all(heirs.map((heir) => tell(shards, heir.shard, timestamp)));
       return !kept.includes(false);
     }
-    return answer.kind !== "snapshot-too-old";
+    return response.kind !== "snapshot-too-old";
   } catch (error) {
     return (error as { readonly code?: string }).code !== "KHONSU_STORE_CLOSED";
   }

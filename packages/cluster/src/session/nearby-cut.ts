@@ -5,13 +5,13 @@
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
-import type { Answer } from "../ports/messages.ts";
+import type { ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { type Part, shardsWithKeys } from "./parts.ts";
 import type { SeenTimes } from "./seen-times.ts";
 
-export interface NearbyCut {
+export interface StaleSnapshot {
   /** By shard; undefined for a shard without a replica that can be reached. */
   readonly times: readonly (CommitTimestamp | undefined)[];
   /** How long ago the oldest part held everything that was committed, in milliseconds. */
@@ -20,9 +20,9 @@ export interface NearbyCut {
   readonly keys: KeyTable | undefined;
 }
 
-type Reach = Extract<Answer, { kind: "reach" }>;
+type SafeTimestampResponse = Extract<ServedResponse, { kind: "reach" }>;
 /** By shard; undefined for a shard that has no keys or cannot be reached. */
-type Reaches = readonly (Reach | undefined)[];
+type Reaches = readonly (SafeTimestampResponse | undefined)[];
 
 /** After so many rounds all shards are read at the lowest time, which always fits. */
 const ROUNDS_MAX = 8;
@@ -36,66 +36,67 @@ export async function takeCut(
   shards: ShardAccess,
   seen: SeenTimes,
   maxAgeMs = Number.POSITIVE_INFINITY,
-): Promise<NearbyCut> {
+): Promise<StaleSnapshot> {
   const { keys, shardCount } = shards.placement;
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
   const lastSeen = Math.max(...all);
   // The session may have seen keys of a target shard while another shard had them.
-  const isBehind = (answer: Reach | undefined, shard: number) =>
-    answer !== undefined && answer.upTo < Math.max(all[shard]!, Math.min(lastSeen, answer.takenUpTo ?? 0));
-  let answers = await reachTogether(shards, all);
-  if (answers.some(isBehind) || lowestIn(answers) < takenIn(answers)) {
+  const isBehind = (response: SafeTimestampResponse | undefined, shard: number) =>
+    response !== undefined &&
+    response.upTo < Math.max(all[shard]!, Math.min(lastSeen, response.takenUpTo ?? 0));
+  let responses = await commonSafeTimestamp(shards, all);
+  if (responses.some(isBehind) || lowestIn(responses) < takenIn(responses)) {
     // The client cannot read a restarted replica or a target shard later than the shards whose clocks are
     // behind. With a majority these can come to a later time.
-    const latest = Math.max(lastSeen, takenIn(answers)) as CommitTimestamp;
-    answers = await reachTogether(
+    const latest = Math.max(lastSeen, takenIn(responses)) as CommitTimestamp;
+    responses = await commonSafeTimestamp(
       shards,
       all.map(() => latest),
     );
   }
   if (shards.placement.keys !== keys) return takeCut(shards, seen, maxAgeMs);
-  if (answers.every((answer) => answer === undefined)) throw unavailable("any shard");
-  const ageMs = Math.max(...answers.map((answer) => answer?.ageMs ?? 0));
+  if (responses.every((response) => response === undefined)) throw unavailable("any shard");
+  const ageMs = Math.max(...responses.map((response) => response?.ageMs ?? 0));
   if (ageMs > maxAgeMs) {
     throw tooOld(`is ${ageMs} ms old, and ${maxAgeMs} ms are allowed`, { ageMs, maxAgeMs });
   }
-  const shard = answers.findIndex(isBehind);
+  const shard = responses.findIndex(isBehind);
   if (shard !== -1)
     throw tooOld(`is older than what this session has seen of shard ${shard}`, { ageMs, shard });
-  return { times: answers.map((answer) => answer?.upTo), ageMs, keys };
+  return { times: responses.map((response) => response?.upTo), ageMs, keys };
 }
 
 /** The answers of all shards with keys, once their times fit each other. */
-async function reachTogether(shards: ShardAccess, since: readonly CommitTimestamp[]): Promise<Reaches> {
+async function commonSafeTimestamp(shards: ShardAccess, since: readonly CommitTimestamp[]): Promise<Reaches> {
   const owners = new Set(shardsWithKeys(shards.placement));
   let cut: readonly CommitTimestamp[] = [];
-  let answers: Reaches = [];
+  let responses: Reaches = [];
   for (let round = 1; ; round++) {
-    const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : answers[shard] !== undefined);
-    answers = await Promise.all(
-      since.map((each, shard) => (isAsked(shard) ? askReach(shards, shard, each, cut) : undefined)),
+    const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : responses[shard] !== undefined);
+    responses = await Promise.all(
+      since.map((each, shard) => (isAsked(shard) ? fetchSafeTimestamp(shards, shard, each, cut) : undefined)),
     );
-    const next = answers.map((answer) => answer?.upTo ?? TIMESTAMP_MAX);
-    const lowest = lowestIn(answers);
+    const next = responses.map((response) => response?.upTo ?? TIMESTAMP_MAX);
+    const lowest = lowestIn(responses);
     // SH-14: nobody knows which shards share the commits that a shift has brought.
-    const isAtOneTime = round >= ROUNDS_MAX || lowest < takenIn(answers);
-    const fitting = isAtOneTime ? answers.map((answer) => (answer ? lowest : TIMESTAMP_MAX)) : next;
+    const isAtOneTime = round >= ROUNDS_MAX || lowest < takenIn(responses);
+    const fitting = isAtOneTime ? responses.map((response) => (response ? lowest : TIMESTAMP_MAX)) : next;
     const isSettled = next.every((time, shard) => time === cut[shard] && time === fitting[shard]);
-    if (owners.size === 1 || isSettled) return answers;
+    if (owners.size === 1 || isSettled) return responses;
     cut = fitting;
   }
 }
 
-function lowestIn(answers: Reaches): CommitTimestamp {
-  return Math.min(...answers.map((answer) => answer?.upTo ?? TIMESTAMP_MAX)) as CommitTimestamp;
+function lowestIn(responses: Reaches): CommitTimestamp {
+  return Math.min(...responses.map((response) => response?.upTo ?? TIMESTAMP_MAX)) as CommitTimestamp;
 }
 
-function takenIn(answers: Reaches): number {
-  return Math.max(...answers.map((answer) => answer?.takenUpTo ?? 0));
+function takenIn(responses: Reaches): number {
+  return Math.max(...responses.map((response) => response?.takenUpTo ?? 0));
 }
 
 /** The time at which `part` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
-export function timeIn({ keys, times }: NearbyCut, { edition, shard }: Part): CommitTimestamp {
+export function timeIn({ keys, times }: StaleSnapshot, { edition, shard }: Part): CommitTimestamp {
   if ((edition ?? 0) > (keys?.editionOf(shard) ?? 0)) {
     const message = "Cannot read: keys have moved to another shard since the first read";
     throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
@@ -105,21 +106,21 @@ export function timeIn({ keys, times }: NearbyCut, { edition, shard }: Part): Co
   return time;
 }
 
-async function askReach(
+async function fetchSafeTimestamp(
   shards: ShardAccess,
   shard: number,
   since: CommitTimestamp,
   cut: readonly CommitTimestamp[],
-): Promise<Reach | undefined> {
+): Promise<SafeTimestampResponse | undefined> {
   try {
     const edition = shards.placement.keys?.editionOf(shard);
-    const answer = await shards.ask(shard, { kind: "reach", since, cut, edition });
-    if (answer.kind === "reach") return answer;
-    if (answer.kind === "moved") {
-      shards.placement.learn?.(answer.layout);
+    const response = await shards.ask(shard, { kind: "reach", since, cut, edition });
+    if (response.kind === "reach") return response;
+    if (response.kind === "moved") {
+      shards.placement.learn?.(response.layout);
       return undefined;
     }
-    throw new Error(`Invariant: a question for the reach is answered with one, not ${answer.kind}`);
+    throw new Error(`Invariant: a question for the reach is answered with one, not ${response.kind}`);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "KHONSU_UNAVAILABLE") return undefined;

@@ -27,7 +27,7 @@ export function partOf(keys: KeyTable | undefined, shard: number, spans: readonl
 }
 
 /** The parts that replace `part` by the present map of keys. */
-export function dividedBy({ keys }: Pick<KeyPlacement, "keys">, part: Part): Part[] {
+export function partitionedBy({ keys }: Pick<KeyPlacement, "keys">, part: Part): Part[] {
   if (keys === undefined || part.keys === undefined) return [part];
   const owners = keys.ownersOf(part.spans ?? part.keys.spansOf(part.shard));
   return [...owners].map(([shard, spans]) => partOf(keys, shard, spans));

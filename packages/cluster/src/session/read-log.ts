@@ -7,7 +7,7 @@ import type { StoredValue } from "@khonsu/core/values";
 import type { KeyTable } from "../ports/placement.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
-import { dividedBy, type Part, partOf } from "./parts.ts";
+import { type Part, partitionedBy, partOf } from "./parts.ts";
 import { RowReads } from "./row-reads.ts";
 
 export interface SeenKey {
@@ -73,7 +73,7 @@ export class ReadLog {
 
   addRange(part: Part, range: KeyRange): void {
     const keys = this.#table;
-    const parts = keys === part.keys ? [part] : dividedBy({ keys }, part);
+    const parts = keys === part.keys ? [part] : partitionedBy({ keys }, part);
     for (const { shard } of parts) {
       const ranges = this.#ranges.get(shard);
       if (ranges === undefined) this.#ranges.set(shard, [range]);

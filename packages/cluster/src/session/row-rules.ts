@@ -4,7 +4,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
-import type { Answer } from "../ports/messages.ts";
+import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 
@@ -102,11 +102,11 @@ export async function versionOfShard(
   return version;
 }
 
-async function ask(shards: ShardAccess, shard: number, edition: number): Promise<number | undefined> {
+async function ask(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {
   try {
-    const answer = await askWithEpoch(shards, shard, edition);
-    if (answer.kind === "moved") shards.placement.learn?.(answer.layout);
-    return answer.kind === "rules" ? answer.version : MERGE_VERSION;
+    const response = await callWithEpoch(shards, shard, epoch);
+    if (response.kind === "moved") shards.placement.learn?.(response.layout);
+    return response.kind === "rules" ? response.version : MERGE_VERSION;
   } catch (error) {
     return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED"
       ? MERGE_VERSION
@@ -115,7 +115,7 @@ async function ask(shards: ShardAccess, shard: number, edition: number): Promise
 }
 
 /** Earlier releases refuse the shard epoch, and a router reports that like any other failure. */
-function askWithEpoch(shards: ShardAccess, shard: number, edition: number): Promise<Answer> {
+function callWithEpoch(shards: ShardAccess, shard: number, edition: number): Promise<ServedResponse> {
   const request = { kind: "rules", isOfNode: false } as const;
   return shards.ask(shard, { ...request, edition }).catch(() => shards.ask(shard, request));
 }

@@ -1,12 +1,12 @@
 /** Tests what a session remembers of its reads (TX-36). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import type { ReadAnswer } from "./first-reads.ts";
+import type { ReadResponse } from "./first-reads.ts";
 import { SeenTimes } from "./seen-times.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-const answer = (versions: readonly number[], ranges: ReadAnswer["ranges"] = []): ReadAnswer => ({
+const respond = (versions: readonly number[], ranges: ReadResponse["ranges"] = []): ReadResponse => ({
   kind: "read",
   at: at(100),
   isNewest: false,
@@ -17,9 +17,9 @@ const answer = (versions: readonly number[], ranges: ReadAnswer["ranges"] = []):
 const range = { entries: [], covered: { low: "", high: undefined, isHighIncluded: false }, isCut: false };
 
 test.each([
-  ["versions were visible from their timestamps on", answer([7, 9]), 9],
-  ["that a key is absent is known of the time of the read", answer([7, 0]), 100],
-  ["so is what a range holds", answer([7], [range]), 100],
+  ["versions were visible from their timestamps on", respond([7, 9]), 9],
+  ["that a key is absent is known of the time of the read", respond([7, 0]), 100],
+  ["so is what a range holds", respond([7], [range]), 100],
 ])("%s", (_, read, expected) => {
   const seen = new SeenTimes();
   seen.noteAnswer(1, read);

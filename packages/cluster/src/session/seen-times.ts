@@ -3,7 +3,7 @@
  * without a majority (TX-36).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { ReadAnswer } from "./first-reads.ts";
+import type { ReadResponse } from "./first-reads.ts";
 
 /**
  * What a session has seen, by shard. JSON keeps it, and a session that takes it with `observe` continues from
@@ -34,7 +34,7 @@ export class SeenTimes {
    * Notes what an answer shows. Versions that were read are visible from their timestamps on. That a key is
    * absent, what a range holds and which rows there are is known only of the time of the read.
    */
-  noteAnswer(shard: number, { at, entries, ranges, rows = [] }: ReadAnswer): void {
+  noteAnswer(shard: number, { at, entries, ranges, rows = [] }: ReadResponse): void {
     const isVersions = ranges.length + rows.length === 0 && entries.every(({ version }) => version > 0);
     const newest = entries.reduce((latest, { version }) => later(latest, version), BEGINNING);
     this.note(shard, isVersions ? newest : at);

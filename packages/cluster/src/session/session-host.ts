@@ -10,7 +10,7 @@ import { ClusterError } from "../errors.ts";
 import type { ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { TurnBoard } from "../turns/turn-board.ts";
+import { AdvisoryLockTable } from "../turns/turn-board.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, type CommitHost, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
@@ -30,7 +30,7 @@ export interface ClusterSessionOptions {
   readonly clock: HybridClock;
   readonly runtime: Runtime;
   /** Shared by the sessions of a client or of a node. Default: a board for this session alone. */
-  readonly turnBoard?: TurnBoard;
+  readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;
 }
@@ -74,7 +74,7 @@ export class SessionHost implements ClusterHost, CommitHost {
   readonly coordinator: CommitCoordinator;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
-  readonly turnBoard: TurnBoard;
+  readonly turnBoard: AdvisoryLockTable;
   readonly connection: ConnectionState | undefined;
   /** The largest timestamp that this session has seen. */
   observed = BEGINNING;
@@ -88,7 +88,7 @@ export class SessionHost implements ClusterHost, CommitHost {
     this.coordinator = coordinator;
     this.clock = clock;
     this.runtime = runtime;
-    this.turnBoard = turnBoard ?? new TurnBoard();
+    this.turnBoard = turnBoard ?? new AdvisoryLockTable();
     this.#name = this.randomId().toString(36);
   }
 
@@ -123,14 +123,14 @@ export class SessionHost implements ClusterHost, CommitHost {
   async catchUp(): Promise<void> {
     const time: ReadTime = { kind: "at-least", timestamp: this.observed };
     const shards = shardsWithKeys(this.shards.placement);
-    const answers = await Promise.all(shards.map((shard) => readNothing(this.shards, shard, time)));
-    if (answers.some(({ kind }) => kind === "moved")) return this.catchUp();
-    for (const [i, answer] of answers.entries()) {
-      if (answer.kind !== "read")
-        throw new Error(`Invariant: a read is answered with one, not ${answer.kind}`);
-      this.observe(answer.at);
-      this.clock.merge(answer.at);
-      this.seen.note(shards[i]!, answer.at);
+    const responses = await Promise.all(shards.map((shard) => readNothing(this.shards, shard, time)));
+    if (responses.some(({ kind }) => kind === "moved")) return this.catchUp();
+    for (const [i, response] of responses.entries()) {
+      if (response.kind !== "read")
+        throw new Error(`Invariant: a read is answered with one, not ${response.kind}`);
+      this.observe(response.at);
+      this.clock.merge(response.at);
+      this.seen.note(shards[i]!, response.at);
     }
   }
 

@@ -7,7 +7,7 @@
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import { columnsOfKey } from "@khonsu/core/tables";
 import { hasDictionaries } from "@khonsu/core/values";
-import type { EditionRefusal } from "./read.ts";
+import type { EpochRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
@@ -42,7 +42,7 @@ export type ChangesResult =
       readonly upTo: CommitTimestamp;
     }
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
-  | EditionRefusal;
+  | EpochRefusal;
 
 /**
  * No commit is added to an answer whose values have this many bytes. Each append to a key reports all of its
@@ -60,11 +60,11 @@ export function changesAfter(
   shard: ShardStateMachine,
   after: CommitTimestamp,
   range: KeyRange,
-  edition?: number,
+  epoch?: number,
   toldFrom?: CommitTimestamp,
   knowsTables = false,
 ): ChangesResult {
-  const refusal = shard.shifting.refuse(edition);
+  const refusal = shard.shifting.refuse(epoch);
   if (refusal !== undefined) return refusal;
   const { versions, watermark } = shard;
   if (after < versions.floor) return { kind: "snapshot-too-old", floor: versions.floor };
@@ -98,8 +98,8 @@ function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTi
   // The watch has not seen the version of an `ensure`, but maybe the one that it repeats.
   let told = older;
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
-  const isTold = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
-  return { key, value: isTold ? undefined : value, rows };
+  const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
+  return { key, value: isReported ? undefined : value, rows };
 }
 
 /** Earlier releases find rows by one column only, and cannot widen a dictionary when they apply a change. */

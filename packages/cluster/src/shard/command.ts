@@ -34,7 +34,7 @@ export type Command =
   | ({ readonly kind: "piece"; readonly padding?: Uint8Array | undefined } & UploadPiece)
   /** Drops an upload, unless a prepared transaction refers to it. */
   | { readonly kind: "dropUpload"; readonly upload: number }
-  | ShiftCommand;
+  | MigrationCommand;
 
 /** A version of a key that is on its way to another shard. */
 export interface ReceivedVersion {
@@ -53,7 +53,7 @@ export interface ReceivedVersion {
  * The steps of a shift of keys from one shard, the source shard, to another, the target shard
  * (docs/internals/spec/key-migration.md).
  */
-export type ShiftCommand =
+export type MigrationCommand =
   /** To the source shard: no new transaction may touch the keys. They are given once no prepared one does. */
   | { readonly kind: "give"; readonly layout: KeyLayout; readonly round: number }
   /**

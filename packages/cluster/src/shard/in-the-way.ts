@@ -8,19 +8,21 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Prepared, ShardStatus } from "./state-machine.ts";
 
 /** The status of a transaction at its home, read behind a read index; undefined if the home was not asked. */
-export type HomeAnswer = (id: TransactionId) => ShardStatus | undefined;
+export type HomeResponse = (id: TransactionId) => ShardStatus | undefined;
 
 /** TX-18: the transaction has ended, and none of its writes is visible at `timestamp`. */
-export function isHarmlessAt(answer: ShardStatus | undefined, timestamp: CommitTimestamp): boolean {
-  return answer?.kind === "aborted" || (answer?.kind === "committed" && answer.value.timestamp > timestamp);
+export function isHarmlessAt(response: ShardStatus | undefined, timestamp: CommitTimestamp): boolean {
+  return (
+    response?.kind === "aborted" || (response?.kind === "committed" && response.value.timestamp > timestamp)
+  );
 }
 
 /**
  * TX-24: the transaction had not committed when its home was asked. The home was asked after the read began,
  * so the older version was the newest then.
  */
-export function isHarmlessToNewest(answer: ShardStatus | undefined): boolean {
-  return answer?.kind === "aborted" || answer?.kind === "prepared" || answer?.kind === "unknown";
+export function isHarmlessToNewest(response: ShardStatus | undefined): boolean {
+  return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";
 }
 
 /**
@@ -28,9 +30,9 @@ export function isHarmlessToNewest(answer: ShardStatus | undefined): boolean {
  * commit above the snapshot.
  */
 export function isHarmlessToValidation(
-  answer: ShardStatus | undefined,
+  response: ShardStatus | undefined,
   { timestamp }: Prepared,
   snapshot: CommitTimestamp,
 ): boolean {
-  return answer?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(answer));
+  return response?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(response));
 }

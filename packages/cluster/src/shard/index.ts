@@ -7,7 +7,7 @@
  */
 export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";
-export type { HomeAnswer } from "./in-the-way.ts";
+export type { HomeResponse } from "./in-the-way.ts";
 export {
   newestIdentities,
   type RangeRequest,

@@ -8,13 +8,13 @@ import { compareTransactionIds, formatTransactionId, type TransactionId } from "
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import { readFootprint } from "./footprint.ts";
-import { type HomeAnswer, isHarmlessAt, isHarmlessToNewest } from "./in-the-way.ts";
+import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./in-the-way.ts";
 import { unchangedSince } from "./row-conflicts.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
-import type { Shifting } from "./shifting.ts";
+import type { ShardMigration } from "./shifting.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundRows } from "./tables/table-queries.ts";
-import { answerQuery } from "./tables/table-queries.ts";
+import { runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
@@ -27,7 +27,7 @@ export interface ReadRequest {
 }
 
 /** Why a state cannot answer a question about keys (SH-1). */
-export type EditionRefusal = NonNullable<ReturnType<Shifting["refuse"]>>;
+export type EpochRefusal = NonNullable<ReturnType<ShardMigration["refuse"]>>;
 
 export interface RangeRequest {
   readonly range: KeyRange;
@@ -75,29 +75,29 @@ export type ReadResult =
   /** The clock has not reached the timestamp. An `advance` raises it. */
   | { readonly kind: "behind"; readonly clock: CommitTimestamp }
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
-  | EditionRefusal
+  | EpochRefusal
   /** Prepared transactions block the read, in the order of their ids. Their homes know the outcomes. */
   | { readonly kind: "blocked"; readonly holders: readonly TransactionId[] };
 
 /**
  * TX-18: reads what is visible at `timestamp`, on a leader or a follower.
  *
- * @param homeAnswer what the home of a blocking transaction has answered
+ * @param homeResponse what the home of a blocking transaction has answered
  */
 export function readAt(
   shard: ShardStateMachine,
   timestamp: CommitTimestamp,
   request: ReadRequest,
-  homeAnswer: HomeAnswer = () => undefined,
-  edition?: number,
+  homeResponse: HomeResponse = () => undefined,
+  epoch?: number,
 ): ReadResult {
   const { versions, clock } = shard;
   if (timestamp < versions.floor) return { kind: "snapshot-too-old", floor: versions.floor };
   if (clock < timestamp) return { kind: "behind", clock };
-  const refusal = refuseEdition(shard, request, edition);
+  const refusal = refuseEpoch(shard, request, epoch);
   if (refusal !== undefined) return refusal;
   const counts = (prepared: Prepared) =>
-    prepared.timestamp <= timestamp && !isHarmlessAt(homeAnswer(prepared.id), timestamp);
+    prepared.timestamp <= timestamp && !isHarmlessAt(homeResponse(prepared.id), timestamp);
   return readVisible(shard, timestamp, request, counts);
 }
 
@@ -105,20 +105,20 @@ export function readAt(
  * TX-24: reads the newest versions of one state, for read committed. The result's `at` is the clock. Without
  * answers of homes, and behind a read index taken after the transaction began, it is the read of TX-22.
  *
- * @param homeAnswer what the home of a blocking transaction has answered, behind a read index taken after
+ * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after
  *   this read began
  */
 export function readNewest(
   shard: ShardStateMachine,
   request: ReadRequest,
-  homeAnswer: HomeAnswer = () => undefined,
-  edition?: number,
+  homeResponse: HomeResponse = () => undefined,
+  epoch?: number,
 ): ReadResult {
-  const refusal = refuseEdition(shard, request, edition);
+  const refusal = refuseEpoch(shard, request, epoch);
   if (refusal !== undefined) return refusal;
   return readVisible(shard, shard.clock, request, (prepared) => {
-    const answer = homeAnswer(prepared.id);
-    return mayBeLate(prepared) ? answer?.kind !== "aborted" : !isHarmlessToNewest(answer);
+    const response = homeResponse(prepared.id);
+    return mayBeLate(prepared) ? response?.kind !== "aborted" : !isHarmlessToNewest(response);
   });
 }
 
@@ -138,14 +138,14 @@ export function newestIdentities(shard: ShardStateMachine, keys: readonly string
 export function newestIdentities(
   shard: ShardStateMachine,
   keys: readonly string[],
-  edition: number | undefined,
-): PointRead[] | EditionRefusal;
+  epoch: number | undefined,
+): PointRead[] | EpochRefusal;
 export function newestIdentities(
   shard: ShardStateMachine,
   keys: readonly string[],
-  edition?: number,
-): PointRead[] | EditionRefusal {
-  const refusal = shard.shifting.refuse(edition);
+  epoch?: number,
+): PointRead[] | EpochRefusal {
+  const refusal = shard.shifting.refuse(epoch);
   if (refusal !== undefined) return refusal;
   return keys.map((key) => ({ key, version: shard.versions.identity(key) }));
 }
@@ -173,12 +173,12 @@ export function preparedOn(
 }
 
 /** A question for no keys asks for the clock or a lease, which every map knows. */
-function refuseEdition(
+function refuseEpoch(
   shard: ShardStateMachine,
   { keys, ranges, rows = [] }: ReadRequest,
-  edition: number | undefined,
-): EditionRefusal | undefined {
-  return keys.length + ranges.length + rows.length === 0 ? undefined : shard.shifting.refuse(edition);
+  epoch: number | undefined,
+): EpochRefusal | undefined {
+  return keys.length + ranges.length + rows.length === 0 ? undefined : shard.shifting.refuse(epoch);
 }
 
 function readVisible(
@@ -248,12 +248,12 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   const version = shard.versions.identityOf(visible);
   if (visible?.value === undefined) return { key, version, since: at, found: undefined };
   if (query !== undefined && rows.length === 0) {
-    return { key, version, since: visible.timestamp, ...answerQuery(visible.value, read) };
+    return { key, version, since: visible.timestamp, ...runTableQuery(visible.value, read) };
   }
   const found = findOrNone(visible.value, rows, keyColumn, key);
-  const answer = { key, version, since: unchangedSince(visible, keyColumn, rows), found };
+  const response = { key, version, since: unchangedSince(visible, keyColumn, rows), found };
   const { definition, keyColumn: own } = visible.value;
-  return query === undefined ? answer : { ...answer, definition, keyColumn: own };
+  return query === undefined ? response : { ...response, definition, keyColumn: own };
 }
 
 function toEntry(shard: ShardStateMachine, key: string, version: Version<ShardValue> | undefined): ReadEntry {

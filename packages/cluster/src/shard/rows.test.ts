@@ -43,11 +43,11 @@ function rowsIn(value: ShardValue | undefined): Rows {
 
 class Table {
   readonly machine: ShardStateMachine;
-  #births: number;
+  #startTimes: number;
 
-  constructor(machine = new ShardStateMachine(0), births = 0) {
+  constructor(machine = new ShardStateMachine(0), startTimes = 0) {
     this.machine = machine;
-    this.#births = births;
+    this.#startTimes = startTimes;
   }
 
   get clock(): CommitTimestamp {
@@ -79,7 +79,7 @@ class Table {
     snapshot: CommitTimestamp,
     more: Partial<ShardTransaction>,
   ) {
-    const id: TransactionId = { birth: ++this.#births, random: 0, home: 0 };
+    const id: TransactionId = { birth: ++this.#startTimes, random: 0, home: 0 };
     const request: ShardTransaction = {
       isolation: "serializable",
       snapshot,
@@ -105,7 +105,7 @@ class Table {
   /** The same table in a shard from a checkpoint. */
   restored(): Table {
     const checkpoint = decodeCheckpoint(encodeCheckpoint(this.machine.checkpoint(), 4096));
-    return new Table(new ShardStateMachine(0, checkpoint), this.#births);
+    return new Table(new ShardStateMachine(0, checkpoint), this.#startTimes);
   }
 }
 

@@ -6,16 +6,16 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { describe, expect, test, vi } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import { KeyMap } from "../placement/key-map.ts";
-import type { ReceivedVersion, ShiftCommand } from "./command.ts";
+import type { MigrationCommand, ReceivedVersion } from "./command.ts";
 import { readAt, readNewest } from "./read.ts";
 import { ShardStateMachine } from "./state-machine.ts";
 
-const FOUNDED = { shardCount: 2, delimiter: undefined };
-const SPANS = new KeyMap(FOUNDED).spansOf(0);
+const BOOTSTRAPPED = { shardCount: 2, delimiter: undefined };
+const SPANS = new KeyMap(BOOTSTRAPPED).spansOf(0);
 /** All keys of shard 0 go to shard 1. */
-const layout = { ...FOUNDED, shifts: [{ number: 1, giver: 0, taker: 1, spans: SPANS }] };
+const layout = { ...BOOTSTRAPPED, shifts: [{ number: 1, giver: 0, taker: 1, spans: SPANS }] };
 const KEYS = Array.from({ length: 40 }, (_, index) => `k${index}`).filter(
-  (key) => new KeyMap(FOUNDED).shardOf(key) === 0,
+  (key) => new KeyMap(BOOTSTRAPPED).shardOf(key) === 0,
 );
 const [a = "", b = ""] = KEYS;
 const everything = { low: "", high: undefined, isHighIncluded: false };
@@ -28,7 +28,7 @@ const version = (key: string, timestamp: number): ReceivedVersion => ({
   chunks: [new TextEncoder().encode(`${key} at ${timestamp}`)],
 });
 
-function piece(number: number, versions: readonly ReceivedVersion[], attempt = 1): ShiftCommand {
+function piece(number: number, versions: readonly ReceivedVersion[], attempt = 1): MigrationCommand {
   return {
     kind: "receive",
     shift: 1,
@@ -40,7 +40,7 @@ function piece(number: number, versions: readonly ReceivedVersion[], attempt = 1
   };
 }
 
-const take = (pieces: number, attempt = 1): ShiftCommand => ({
+const take = (pieces: number, attempt = 1): MigrationCommand => ({
   kind: "take",
   shift: 1,
   attempt,
@@ -132,7 +132,7 @@ describe("the target shard", () => {
 });
 
 describe("the source shard", () => {
-  const give = (round: number): ShiftCommand => ({ kind: "give", layout, round });
+  const give = (round: number): MigrationCommand => ({ kind: "give", layout, round });
 
   test("SH-3: gives keys once no prepared transaction touches them", () => {
     const shard = new ShardDriver(0);
@@ -175,18 +175,18 @@ describe("a source shard without keys", () => {
   const id = { birth: 7, random: 0, home: 0 };
 
   test("SH-2: answers a commit that comes again with its outcome", () => {
-    const giver = new ShardDriver(0);
-    const first = giver.commit({ id, puts: { [a]: "1" } });
-    giver.machine.apply({ kind: "give", layout, round: 1 });
+    const source = new ShardDriver(0);
+    const first = source.commit({ id, puts: { [a]: "1" } });
+    source.machine.apply({ kind: "give", layout, round: 1 });
     expect(first.kind).toBe("committed");
-    expect(giver.commit({ id, puts: { [a]: "1" } })).toEqual(first);
+    expect(source.commit({ id, puts: { [a]: "1" } })).toEqual(first);
   });
 
   test("SH-15: commits nothing, also in its own edition", () => {
-    const giver = new ShardDriver(0);
-    giver.machine.apply({ kind: "give", layout, round: 1 });
-    const request = { ...giver.requestOf({}), edition: 1 };
-    const { status } = giver.machine.apply({
+    const source = new ShardDriver(0);
+    source.machine.apply({ kind: "give", layout, round: 1 });
+    const request = { ...source.requestOf({}), edition: 1 };
+    const { status } = source.machine.apply({
       kind: "commit",
       id,
       participants: [0],
@@ -199,24 +199,24 @@ describe("a source shard without keys", () => {
 
 describe("a target shard that starts from a checkpoint while keys come", () => {
   function restarted(): ShardDriver {
-    const taker = new ShardDriver(1);
-    taker.machine.apply(piece(1, [version(a, 10)]));
-    taker.machine.apply({ kind: "advance", timestamp: at(100) });
-    taker.machine = new ShardStateMachine(1, taker.machine.checkpoint());
-    return taker;
+    const target = new ShardDriver(1);
+    target.machine.apply(piece(1, [version(a, 10)]));
+    target.machine.apply({ kind: "advance", timestamp: at(100) });
+    target.machine = new ShardStateMachine(1, target.machine.checkpoint());
+    return target;
   }
 
   test("SH-10: shows none of them after the shift is given up", () => {
-    const taker = restarted();
-    taker.machine.apply({ kind: "withdraw", shift: 1, round: 1 });
-    expect(keysIn(taker)).toEqual([]);
+    const target = restarted();
+    target.machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+    expect(keysIn(target)).toEqual([]);
   });
 
   test("SH-6: drops them when copying begins again", () => {
-    const taker = restarted();
-    taker.machine.apply(piece(1, [version(b, 20)], 2));
-    taker.machine.apply(take(1, 2));
-    expect(keysIn(taker)).toEqual([b]);
+    const target = restarted();
+    target.machine.apply(piece(1, [version(b, 20)], 2));
+    target.machine.apply(take(1, 2));
+    expect(keysIn(target)).toEqual([b]);
   });
 });
 
@@ -234,9 +234,9 @@ describe("SH-11: late steps of a shift that was given up", () => {
   test.each([
     [[1, 2], 1],
     [[1, 2, 1], 2],
-  ])("give nothing after the withdrawals %j", (shifts, number) => {
+  ])("give nothing after the withdrawals %j", (migrations, number) => {
     const { machine } = new ShardDriver(0);
-    for (const shift of shifts) machine.apply(withdrawal(shift));
+    for (const migration of migrations) machine.apply(withdrawal(migration));
     machine.apply({
       kind: "give",
       layout: { ...layout, shifts: [{ ...layout.shifts[0]!, number }] },
@@ -254,11 +254,11 @@ describe("SH-11: late steps of a shift that was given up", () => {
 });
 
 test("the last pass looks at new versions only, and watches see none that were given", () => {
-  const giver = new ShardDriver(0);
-  const { machine } = giver;
-  giver.commit({ puts: Object.fromEntries(KEYS.map((key) => [key, "old"])) });
+  const source = new ShardDriver(0);
+  const { machine } = source;
+  source.commit({ puts: Object.fromEntries(KEYS.map((key) => [key, "old"])) });
   const { clock, versions } = machine;
-  giver.commit({ puts: { [a]: "new" } });
+  source.commit({ puts: { [a]: "new" } });
   machine.apply({ kind: "give", layout, round: 1 });
   const looked: string[] = [];
   expect([...versions.everythingAfter(clock, (key) => looked.push(key) > 0)]).toHaveLength(1);
@@ -271,10 +271,10 @@ test("the last pass looks at new versions only, and watches see none that were g
 });
 
 test("a watch continues at the target shard without a look at all keys, unless it is behind the first pass", () => {
-  const taker = new ShardDriver(1);
-  const { machine } = taker;
-  taker.commit({ proposed: 440, puts: { a: "its own" } });
-  machine.apply({ ...piece(1, [version(a, 410)]), upTo: at(420) } as ShiftCommand);
+  const target = new ShardDriver(1);
+  const { machine } = target;
+  target.commit({ proposed: 440, puts: { a: "its own" } });
+  machine.apply({ ...piece(1, [version(a, 410)]), upTo: at(420) } as MigrationCommand);
   machine.apply(piece(2, [version(a, 450), version(b, 430)]));
   machine.apply(take(2));
   const scan = vi.spyOn(machine.versions, "chainsIn");

@@ -5,8 +5,8 @@
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
-import { editionIn, type KeyLayout, type Shift, type Span } from "../ports/key-layout.ts";
-import type { ShiftCommand } from "./command.ts";
+import { epochIn, type KeyLayout, type KeyMigration, type Span } from "../ports/key-layout.ts";
+import type { MigrationCommand } from "./command.ts";
 import type { ShardTransaction } from "./transaction.ts";
 
 /** A shift that this shard gives keys for and that is not complete: no new transaction may touch them. */
@@ -28,7 +28,7 @@ export interface Coming {
   readonly upTo: CommitTimestamp;
 }
 
-export interface ShiftingState {
+export interface ShardMigrationState {
   /** A layout since the last shift that has changed the keys of this shard. Undefined before the first. */
   readonly layout: KeyLayout | undefined;
   readonly closing: Closing | undefined;
@@ -70,7 +70,7 @@ export interface Standings {
 /** No attempt to give keys is later than this one. Its withdrawal ends the shift. */
 export const LAST_ROUND = 2 ** 32 - 1;
 
-export const AT_REST: ShiftingState = {
+export const SETTLED: ShardMigrationState = {
   layout: undefined,
   closing: undefined,
   withdrawn: undefined,
@@ -79,30 +79,30 @@ export const AT_REST: ShiftingState = {
   taken: undefined,
 };
 
-export function shiftOf({ layout }: { readonly layout: KeyLayout }): Shift {
+export function migrationOf({ layout }: { readonly layout: KeyLayout }): KeyMigration {
   return layout.shifts.at(-1)!;
 }
 
-export class Shifting {
+export class ShardMigration {
   readonly #shard: number;
-  #state = AT_REST;
-  #edition = 0;
+  #state = SETTLED;
+  #epoch = 0;
   #hasKeys = true;
   /** The keys that the last `give` closes. */
   #closed: { readonly keys: KeyMap; readonly spans: readonly Span[] } | undefined;
 
-  constructor(shard: number, state: ShiftingState = AT_REST) {
+  constructor(shard: number, state: ShardMigrationState = SETTLED) {
     this.#shard = shard;
     this.#update(state);
   }
 
-  get state(): ShiftingState {
+  get state(): ShardMigrationState {
     return this.#state;
   }
 
   /** The number of the last shift that has changed the keys of this shard; 0 before the first. */
   get edition(): number {
-    return this.#edition;
+    return this.#epoch;
   }
 
   /**
@@ -111,16 +111,16 @@ export class Shifting {
    * @returns undefined if both are the same. "early": this replica, or the shard, has not
    * applied the last shift yet
    */
-  refuse(edition = 0): Moved | { readonly kind: "early" } | undefined {
-    if (edition === this.#edition) return undefined;
+  refuse(epoch = 0): Moved | { readonly kind: "early" } | undefined {
+    if (epoch === this.#epoch) return undefined;
     const { layout } = this.#state;
-    return edition > this.#edition || layout === undefined ? { kind: "early" } : { kind: "moved", layout };
+    return epoch > this.#epoch || layout === undefined ? { kind: "early" } : { kind: "moved", layout };
   }
 
   /** SH-1, SH-3, SH-15: whether a transaction may be certified here. */
   serves(transaction: ShardTransaction): boolean {
     if (!this.#hasKeys) return false;
-    return (transaction.edition ?? 0) === this.#edition && !this.isClosedTo(transaction);
+    return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);
   }
 
   /**
@@ -128,7 +128,7 @@ export class Shifting {
    * to take its keys.
    */
   isUnsettledFor(transaction: ShardTransaction): boolean {
-    return (transaction.edition ?? 0) > this.#edition || this.isClosedTo(transaction);
+    return (transaction.edition ?? 0) > this.#epoch || this.isClosedTo(transaction);
   }
 
   /** Whether keys of the transaction are about to be given. A range may have such keys. */
@@ -145,18 +145,18 @@ export class Shifting {
   }
 
   /** SH-11: whether this attempt, or a later one of this or a later shift, was withdrawn. */
-  isWithdrawn(shift: number, round: number): boolean {
+  isWithdrawn(migration: number, round: number): boolean {
     const { withdrawn } = this.#state;
     if (withdrawn === undefined) return false;
-    return shift === withdrawn.shift ? round <= withdrawn.round : shift < withdrawn.shift;
+    return migration === withdrawn.shift ? round <= withdrawn.round : migration < withdrawn.shift;
   }
 
   /** SH-11: begins to give keys, unless that was withdrawn or done before. */
   close(closing: Closing): void {
-    const { number, giver } = shiftOf(closing);
+    const { number, giver } = migrationOf(closing);
     const { closing: before } = this.#state;
     const isWithdrawn = this.isWithdrawn(number, closing.round);
-    if (giver !== this.#shard || number <= this.#edition || before !== undefined || isWithdrawn) return;
+    if (giver !== this.#shard || number <= this.#epoch || before !== undefined || isWithdrawn) return;
     this.#update({ ...this.#state, closing });
   }
 
@@ -165,7 +165,12 @@ export class Shifting {
     const { closing, given } = this.#state;
     if (closing === undefined) return;
     const { layout } = closing;
-    this.#update({ ...this.#state, layout, closing: undefined, given: [...given, shiftOf(closing).number] });
+    this.#update({
+      ...this.#state,
+      layout,
+      closing: undefined,
+      given: [...given, migrationOf(closing).number],
+    });
   }
 
   /**
@@ -174,10 +179,11 @@ export class Shifting {
    */
   withdraw(shift: number, round: number): void {
     const { closing, coming } = this.#state;
-    const isComing = coming !== undefined && shiftOf(coming).number === shift;
+    const isComing = coming !== undefined && migrationOf(coming).number === shift;
     if (isComing) this.#update({ ...this.#state, coming: undefined });
-    if (shift <= this.#edition || this.isWithdrawn(shift, round)) return;
-    const isClosing = closing !== undefined && shiftOf(closing).number === shift && closing.round <= round;
+    if (shift <= this.#epoch || this.isWithdrawn(shift, round)) return;
+    const isClosing =
+      closing !== undefined && migrationOf(closing).number === shift && closing.round <= round;
     this.#update({
       ...this.#state,
       withdrawn: { shift, round },
@@ -192,17 +198,18 @@ export class Shifting {
    * @returns whether it is the next one, so that its versions are to be stored
    */
   receive(
-    shift: number,
+    migration: number,
     attempt: number,
     piece: number,
     layout: KeyLayout | undefined,
     upTo: CommitTimestamp | undefined,
   ): boolean {
     const { coming } = this.#state;
-    if (shift <= this.#edition || this.isWithdrawn(shift, 0)) return false;
+    if (migration <= this.#epoch || this.isWithdrawn(migration, 0)) return false;
     if (piece === 1) {
-      const isLater = coming === undefined || shiftOf(coming).number < shift || coming.attempt < attempt;
-      if (!isLater || layout?.shifts.at(-1)?.number !== shift) return false;
+      const isLater =
+        coming === undefined || migrationOf(coming).number < migration || coming.attempt < attempt;
+      if (!isLater || layout?.shifts.at(-1)?.number !== migration) return false;
       const before = { ...layout, shifts: layout.shifts.slice(0, -1) };
       const next = { layout, attempt, pieces: 1, upTo: upTo ?? START };
       this.#update({ ...this.#state, layout: before, coming: next });
@@ -210,7 +217,7 @@ export class Shifting {
     }
     const isNext =
       coming !== undefined &&
-      shiftOf(coming).number === shift &&
+      migrationOf(coming).number === migration &&
       coming.attempt === attempt &&
       coming.pieces + 1 === piece;
     if (!isNext) return false;
@@ -219,11 +226,11 @@ export class Shifting {
   }
 
   /** The keys that have come belong to this shard from now on. @returns false if this is no next step */
-  take({ attempt, clock, pieces, shift }: Extract<ShiftCommand, { kind: "take" }>): boolean {
+  take({ attempt, clock, pieces, shift }: Extract<MigrationCommand, { kind: "take" }>): boolean {
     const { coming } = this.#state;
     const isWhole =
       coming !== undefined &&
-      shiftOf(coming).number === shift &&
+      migrationOf(coming).number === shift &&
       coming.attempt === attempt &&
       coming.pieces === pieces;
     if (!isWhole) return false;
@@ -233,8 +240,8 @@ export class Shifting {
   }
 
   /** SH-12: the keys that were given may be removed. */
-  forget(shift: number): void {
-    const given = this.#state.given.filter((number) => number !== shift);
+  forget(migration: number): void {
+    const given = this.#state.given.filter((number) => number !== migration);
     if (given.length < this.#state.given.length) this.#update({ ...this.#state, given });
   }
 
@@ -248,21 +255,23 @@ export class Shifting {
     if (layout === undefined) return undefined;
     const keys = new KeyMap(layout);
     const kept = layout.shifts.filter(({ number }) => given.includes(number)).flatMap(({ spans }) => spans);
-    if (coming !== undefined) kept.push(...shiftOf(coming).spans);
+    if (coming !== undefined) kept.push(...migrationOf(coming).spans);
     return (key) => {
       if (keys.shardOf(key) === this.#shard) return "own";
       return kept.length > 0 && isWithin(kept, keys.hashOf(key)) ? "kept" : "gone";
     };
   }
 
-  #update(state: ShiftingState): void {
+  #update(state: ShardMigrationState): void {
     const { layout } = state;
     if (layout !== this.#state.layout) this.#hasKeys = new KeyMap(layout!).shards.includes(this.#shard);
     this.#state = state;
-    this.#edition = editionIn(state.layout?.shifts ?? [], this.#shard);
+    this.#epoch = epochIn(state.layout?.shifts ?? [], this.#shard);
     const { closing } = state;
     this.#closed =
-      closing === undefined ? undefined : { keys: new KeyMap(closing.layout), spans: shiftOf(closing).spans };
+      closing === undefined
+        ? undefined
+        : { keys: new KeyMap(closing.layout), spans: migrationOf(closing).spans };
   }
 }
 

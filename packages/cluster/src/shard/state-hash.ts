@@ -9,7 +9,7 @@ import { formatTransactionId } from "@khonsu/2pc";
 import { xxHash32 } from "@khonsu/core/values";
 import { encodeOutcomeEntry } from "../wire/checkpoint-codec.ts";
 import { encode } from "../wire/fields.ts";
-import { shiftingState } from "../wire/shift-codec.ts";
+import { migrationState } from "../wire/shift-codec.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 
 /**
@@ -23,7 +23,7 @@ export function stateHash(shard: ShardStateMachine): number {
   if (rules !== undefined) digest.numbers(rules);
   for (const fragment of fragments) digest.bytes(fragment);
   for (const number of shard.uploads.digest()) digest.numbers(number);
-  if (shifting !== undefined) digest.bytes(encode(shiftingState, shifting));
+  if (shifting !== undefined) digest.bytes(encode(migrationState, shifting));
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   for (const entry of table.entries) {
     digest.bytes(encodeOutcomeEntry(entry, conflicts.get(formatTransactionId(entry.id))));

@@ -19,14 +19,14 @@ import {
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError, violated } from "../errors.ts";
 import { assignTimestamp, type Certified, certify, type Install, resolveWrites } from "./certify.ts";
-import type { Command, ShardRecord, ShiftCommand } from "./command.ts";
+import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
 import { footprintOf } from "./footprint.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import type { DroppedRows } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
-import { AT_REST, Shifting, type ShiftingState } from "./shifting.ts";
+import { SETTLED, ShardMigration, type ShardMigrationState } from "./shifting.ts";
 import { Fragments } from "./tables/fragments.ts";
 import {
   type Commitment,
@@ -90,7 +90,7 @@ export interface ShardCheckpoint {
   /** Undefined: `MERGE_VERSION`. */
   readonly rules?: number | undefined;
   /** Undefined: no key of the shard was ever shifted. */
-  readonly shifting?: ShiftingState | undefined;
+  readonly shifting?: ShardMigrationState | undefined;
   /** The leading bytes of a chunk that is arriving. Undefined: none. */
   readonly fragments?: readonly Uint8Array[] | undefined;
   /** The pieces of uploads, rising. Undefined: none. */
@@ -126,7 +126,7 @@ export class ShardStateMachine {
   readonly shard: number;
   readonly versions: Versions;
   readonly locks = new LockTable();
-  readonly shifting: Shifting;
+  readonly shifting: ShardMigration;
   /** @internal */
   readonly uploads: Uploads;
   readonly #table: OutcomeTable<ShardTransaction, Commitment, Refusal>;
@@ -153,7 +153,7 @@ export class ShardStateMachine {
     this.uploads = new Uploads(checkpoint?.uploads);
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
-    this.shifting = new Shifting(shard, checkpoint?.shifting);
+    this.shifting = new ShardMigration(shard, checkpoint?.shifting);
     this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.shifting.standings());
     this.#table = new OutcomeTable(
       shard,
@@ -258,7 +258,7 @@ export class ShardStateMachine {
         for (const item of command.items) this.#table.apply({ kind: "acknowledge", ...item });
         return NOTHING;
       case "rules":
-        this.#switchRules(command.version);
+        this.#switchFeatureVersion(command.version);
         return NOTHING;
       case "piece":
         this.uploads.add(command);
@@ -271,7 +271,7 @@ export class ShardStateMachine {
       case "receive":
       case "take":
       case "forget":
-        this.#shift(command);
+        this.#migration(command);
         return NOTHING;
       default:
         return this.#applyRecord(command);
@@ -296,7 +296,7 @@ export class ShardStateMachine {
     resolved.sort((a, b) => compareTransactionIds(a.id, b.id));
     const { shard, clock, versions } = this;
     const { state } = this.shifting;
-    const shifting = state === AT_REST ? undefined : state;
+    const shifting = state === SETTLED ? undefined : state;
     const table = this.#table.snapshot();
     const rules = this.#rules === MERGE_VERSION ? undefined : this.#rules;
     const gcFloor = versions.floor;
@@ -320,7 +320,7 @@ export class ShardStateMachine {
    * Prepared transactions keep their votes. Their values are made again, so that they have the chunks that a
    * replica makes when it restores them from a later checkpoint (TX-41).
    */
-  #switchRules(version: number): void {
+  #switchFeatureVersion(version: number): void {
     if (version <= this.#rules) return;
     if (version > LATEST_VERSION) {
       const message = `Cannot apply: the shard switches to feature version ${version}, this node knows ${LATEST_VERSION}`;
@@ -339,7 +339,7 @@ export class ShardStateMachine {
     if (!this.isUploadHeld(upload)) this.uploads.drop(upload);
   }
 
-  #shift(command: ShiftCommand): void {
+  #migration(command: MigrationCommand): void {
     const { shifting, versions } = this;
     switch (command.kind) {
       case "give":
@@ -379,7 +379,7 @@ export class ShardStateMachine {
     versions.sort(shifting.standings());
   }
 
-  #receive(command: Extract<ShiftCommand, { kind: "receive" }>): void {
+  #receive(command: Extract<MigrationCommand, { kind: "receive" }>): void {
     const { shifting, versions } = this;
     const { attempt, layout, piece, shift, upTo } = command;
     const isFirstPass = piece === 1 || shifting.state.coming?.upTo === 0;

@@ -6,8 +6,8 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { type HomeAnswer, isHarmlessToValidation } from "./in-the-way.ts";
-import { type EditionRefusal, preparedOn } from "./read.ts";
+import { type HomeResponse, isHarmlessToValidation } from "./in-the-way.ts";
+import { type EpochRefusal, preparedOn } from "./read.ts";
 import { isOutdated } from "./row-conflicts.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { PointRead, RowsRead } from "./transaction.ts";
@@ -26,7 +26,7 @@ export interface Validation {
 
 export type ValidationResult =
   | { readonly kind: "valid" }
-  | EditionRefusal
+  | EpochRefusal
   /**
    * Something has a newer version, or the snapshot is below the floor. The client reads again at or above
    * `clock`.
@@ -39,13 +39,13 @@ export type ValidationResult =
  * Whether everything that was read is still the newest. The caller has taken a read index at the leader after
  * the last read in any shard, and `shard` has applied everything up to it.
  *
- * @param homeAnswer what the home of a blocking transaction has answered, behind a read index taken after the
+ * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after the
  *   validation began
  */
 export function validate(
   shard: ShardStateMachine,
   { snapshot, reads, ranges, rows, edition }: Validation,
-  homeAnswer: HomeAnswer = () => undefined,
+  homeResponse: HomeResponse = () => undefined,
 ): ValidationResult {
   const refusal = shard.shifting.refuse(edition);
   if (refusal !== undefined) return refusal;
@@ -56,7 +56,8 @@ export function validate(
     ranges.every((range) => versions.newerIn(range, snapshot) === undefined) &&
     (rows === undefined || !rows.some((read) => isOutdated(versions, read, snapshot)));
   if (!isCurrent) return { kind: "outdated", clock };
-  const counts = (prepared: Prepared) => !isHarmlessToValidation(homeAnswer(prepared.id), prepared, snapshot);
+  const counts = (prepared: Prepared) =>
+    !isHarmlessToValidation(homeResponse(prepared.id), prepared, snapshot);
   const holders = preparedOn(shard, { reads, ranges, rows }, counts);
   return holders.length > 0 ? { kind: "blocked", holders } : { kind: "valid" };
 }

@@ -9,7 +9,7 @@ import { tableFromArrays } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ShardDriver } from "../../test/shard-driver.ts";
-import { FOUNDED, SHARDS, World } from "../../test/shift-world.ts";
+import { BOOTSTRAPPED, SHARDS, World } from "../../test/shift-world.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 
 const ACCOUNTS = Array.from({ length: 24 }, (_, index) => `account/${index}`);
@@ -112,7 +112,7 @@ describe("keys move between shards while everything continues", () => {
         for (const [key, isThere] of guests) await visit(own, key, isThere, world);
       })();
       const guarded = [...workers, visits].map((worker) => worker.catch((error) => failures.push(error)));
-      for (let shift = 0; shift < 6; shift++) {
+      for (let migration = 0; migration < 6; migration++) {
         await world.shift();
         await world.pause(100 * world.random());
       }
@@ -152,7 +152,10 @@ describe("keys move between shards while everything continues", () => {
 });
 
 /** All keys go to a new shard. */
-const layout = { ...FOUNDED, shifts: [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }] };
+const layout = {
+  ...BOOTSTRAPPED,
+  shifts: [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }],
+};
 const amount = (value: number) => tableFromArrays({ amount: [value] });
 
 /** Runs `steps` in a world where "guest" has the amount 1. */
@@ -168,23 +171,23 @@ function withGuest(steps: (world: World, session: ClusterSession) => Promise<voi
 
 test("SH-5: a replica that lags behind what the target shard has sends nothing", () =>
   withGuest(async (world) => {
-    const taker = world.node.replicaOf(1)!;
+    const target = world.node.replicaOf(1)!;
     const upTo = (world.node.replicaOf(0)!.log.machine.clock + 1) as never;
-    await taker.shift({ kind: "receive", shift: 1, attempt: 1, piece: 1, layout, versions: [], upTo });
+    await target.shift({ kind: "receive", shift: 1, attempt: 1, piece: 1, layout, versions: [], upTo });
     const until = world.time.now() + 500;
     expect(await world.copy(layout, () => world.time.now() > until)).toBe(false);
-    expect(taker.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
+    expect(target.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
   }));
 
 test("SH-7: a copier notices that the late piece of another has taken the place of its own", () =>
   withGuest(async (world, session) => {
-    const taker = world.node.replicaOf(1)!;
-    const shift = taker.shift.bind(taker);
-    taker.shift = async (command) => {
-      taker.shift = shift;
+    const target = world.node.replicaOf(1)!;
+    const migration = target.shift.bind(target);
+    target.shift = async (command) => {
+      target.shift = migration;
       // The former leader had not seen the commit yet.
-      if (command.kind === "receive") await shift({ ...command, versions: [] });
-      await shift(command);
+      if (command.kind === "receive") await migration({ ...command, versions: [] });
+      await migration(command);
     };
     await world.copy(layout, () => false);
     expect(await session.transact((tx) => amountOf(tx, "guest"))).toBe(1);
@@ -192,17 +195,17 @@ test("SH-7: a copier notices that the late piece of another has taken the place 
 
 test("SH-11: a copier that has not heard of the cancellation gives nothing", () =>
   withGuest(async (world) => {
-    const giver = world.node.replicaOf(0)!;
-    await giver.shift({ kind: "withdraw", shift: 1, round: 2 ** 32 - 1 });
+    const source = world.node.replicaOf(0)!;
+    await source.shift({ kind: "withdraw", shift: 1, round: 2 ** 32 - 1 });
     expect(await world.copy(layout, () => false)).toBe(false);
-    expect(giver.log.machine.shifting.edition).toBe(0);
+    expect(source.log.machine.shifting.edition).toBe(0);
   }));
 
 test("a step that no replica could decode is not proposed", () =>
   withGuest(async (world) => {
-    const giver = world.node.replicaOf(0)!;
-    const propose = vi.spyOn(giver.consensus, "propose");
-    await expect(giver.shift({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
+    const source = world.node.replicaOf(0)!;
+    const propose = vi.spyOn(source.consensus, "propose");
+    await expect(source.shift({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
     expect(propose).not.toHaveBeenCalled();
   }));
 
@@ -223,12 +226,12 @@ test("SH-12: a target shard that has given keys on has no digest for a late copi
     await world.copy(layout, () => false);
     const next = { ...layout.shifts[0]!, number: 2, giver: 1, taker: 2 };
     await world.copy({ ...layout, shifts: [...layout.shifts, next] }, () => false);
-    const answer = await world.node.router.ask(1, {
+    const response = await world.node.router.ask(1, {
       kind: "shift",
       command: undefined,
       digest: { shift: 1 },
     });
-    expect(answer).toMatchObject({ kind: "shifting", digest: undefined });
+    expect(response).toMatchObject({ kind: "shifting", digest: undefined });
   }));
 
 test("a shift ends although clients write faster than one piece after the other is copied", () =>
@@ -240,9 +243,9 @@ test("a shift ends although clients write faster than one piece after the other 
       while (!isOver) await session.transact((tx) => tx.write(`large/${index}`, large));
     });
     await world.pause(100);
-    const taker = world.node.replicaOf(1)!;
-    const shift = taker.shift.bind(taker);
-    taker.shift = (command) => world.pause(10).then(() => shift(command));
+    const target = world.node.replicaOf(1)!;
+    const migration = target.shift.bind(target);
+    target.shift = (command) => world.pause(10).then(() => migration(command));
     const until = world.time.now() + 2000;
     const isDone = await world.copy(layout, () => world.time.now() > until, 30);
     isOver = true;
@@ -252,10 +255,10 @@ test("a shift ends although clients write faster than one piece after the other 
 
 test("keys are not closed while a transaction is in doubt", () =>
   withGuest(async (world, session) => {
-    const giver = world.node.replicaOf(0)!;
-    const { clock } = giver.log.machine;
+    const source = world.node.replicaOf(0)!;
+    const { clock } = source.log.machine;
     const request = new ShardDriver(0).requestOf({ snapshot: clock, deletes: ["doubtful"] });
-    await giver.certify({
+    await source.certify({
       kind: "prepare",
       id: { birth: clock, random: 1, home: 2 },
       participants: [0, 2],
@@ -271,11 +274,11 @@ test("keys are not closed while a transaction is in doubt", () =>
 
 test("a lost question for the digest is asked again", () =>
   withGuest(async (world) => {
-    const taker = world.node.replicaOf(1)!;
-    const serve = taker.serve.bind(taker);
-    taker.serve = (request) => {
+    const target = world.node.replicaOf(1)!;
+    const serve = target.serve.bind(target);
+    target.serve = (request) => {
       if (!("digest" in request)) return serve(request);
-      taker.serve = serve;
+      target.serve = serve;
       return new Promise(() => {});
     };
     expect(await world.copy(layout, () => world.time.now() > 15_000)).toBe(true);
@@ -283,12 +286,12 @@ test("a lost question for the digest is asked again", () =>
 
 test("SH-12: the source shard keeps keys that the target shard has lost", () =>
   withGuest(async (world) => {
-    const taker = world.node.replicaOf(1)!;
-    const shift = taker.shift.bind(taker);
-    taker.shift = (command) => {
+    const target = world.node.replicaOf(1)!;
+    const migration = target.shift.bind(target);
+    target.shift = (command) => {
       // The memory of the target shard is damaged.
-      if (command.kind === "take") taker.log.machine.versions.newest("guest")!.value = undefined;
-      return shift(command);
+      if (command.kind === "take") target.log.machine.versions.newest("guest")!.value = undefined;
+      return migration(command);
     };
     await expect(world.copy(layout, () => false)).rejects.toThrow(/SH-12/);
     await world.pause(5000);
@@ -297,10 +300,10 @@ test("SH-12: the source shard keeps keys that the target shard has lost", () =>
 
 test("SH-13: an old snapshot with a lease outlasts a slow shift", () =>
   withGuest(async (world, session) => {
-    const giver = world.node.replicaOf(0)!;
+    const source = world.node.replicaOf(0)!;
     const reader = session.begin({ isolation: "repeatable-read" });
     await reader.read("other");
-    giver.leases.renew(giver.log.machine.clock, world.time.now());
+    source.leases.renew(source.log.machine.clock, world.time.now());
     await world.pause(1500);
     await session.transact((tx) => tx.write("guest", amount(2)));
     await world.copy(layout, () => false, 4000);
@@ -322,8 +325,14 @@ test("SH-1: a read of one shard needs no validation after a shift", () =>
     await world.move(0, 1);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
     const request = { keys: ["guest"], ranges: [] };
-    const answer = await world.node.router.ask(1, { kind: "read", time, isFresh: true, request, edition: 1 });
-    expect(answer).toMatchObject({ kind: "read", isNewest: true });
+    const response = await world.node.router.ask(1, {
+      kind: "read",
+      time,
+      isFresh: true,
+      request,
+      edition: 1,
+    });
+    expect(response).toMatchObject({ kind: "read", isNewest: true });
   }));
 
 test("SH-9: a first read that waits for the keys reads at the clock that comes with them", () =>
@@ -334,9 +343,9 @@ test("SH-9: a first read that waits for the keys reads at the clock that comes w
     await world.pause(5000);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
     const request = { keys: ["guest"], ranges: [] };
-    const answer = world.node.router.ask(1, { kind: "read", time, isFresh: true, request, edition: 1 });
+    const response = world.node.router.ask(1, { kind: "read", time, isFresh: true, request, edition: 1 });
     await world.move(0, 1);
-    expect(await answer).toMatchObject({ kind: "read", entries: [{ key: "guest" }] });
+    expect(await response).toMatchObject({ kind: "read", entries: [{ key: "guest" }] });
   }));
 
 test("SH-1: a watch that is behind hears the commits of the source shard from the target shard", () =>

@@ -15,12 +15,12 @@ import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
-import type { ReceivedVersion, ShiftCommand } from "../shard/command.ts";
+import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
-import { LAST_ROUND, type ShiftingState, shiftOf } from "../shard/shifting.ts";
+import { LAST_ROUND, migrationOf, type ShardMigrationState } from "../shard/shifting.ts";
 import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { digestOf } from "./digest.ts";
@@ -61,9 +61,9 @@ const WITHDRAWN_MS = 1000;
  * How long one question for the target shard's digest may take, in milliseconds, and how often it is asked.
  */
 const DIGEST_MS = 10_000;
-const DIGEST_QUESTIONS = 6;
+const DIGEST_REQUESTS = 6;
 
-type Shifted = Extract<ShardAnswer, { kind: "shifting" }>;
+type MigrationResponse = Extract<ShardResponse, { kind: "shifting" }>;
 
 /**
  * Resolves with whether the target shard owns the keys, and both shards had the same. Rejects if a shard does
@@ -81,37 +81,37 @@ export async function copyKeys(options: CopyOptions): Promise<boolean> {
 class Copy {
   readonly #options: CopyOptions;
   readonly #keys: KeyMap;
-  readonly #shift: ReturnType<typeof shiftOf>;
+  readonly #migration: ReturnType<typeof migrationOf>;
   readonly #target: TargetVersion;
   readonly #pieceBytes: number;
 
   constructor(options: CopyOptions) {
     this.#options = options;
     this.#keys = new KeyMap(options.layout);
-    this.#shift = shiftOf(options);
-    this.#target = new TargetVersion(options.shards, this.#shift.taker);
+    this.#migration = migrationOf(options);
+    this.#target = new TargetVersion(options.shards, this.#migration.taker);
     this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
   /** The source shard's log may tell of a cancellation before the directory on this node does. */
   get isGivenUp(): boolean {
-    return this.#options.giver.log.machine.shifting.isWithdrawn(this.#shift.number, LAST_ROUND);
+    return this.#options.giver.log.machine.shifting.isWithdrawn(this.#migration.number, LAST_ROUND);
   }
 
   /** Makes one pass. Resolves with whether the shift is done. */
   async advance(): Promise<boolean> {
     const { giver, runtime } = this.#options;
-    const { number } = this.#shift;
+    const { number } = this.#migration;
     await this.#outwaitPrepared();
-    const taker = await this.#tell(undefined);
-    if (taker.edition >= number) {
+    const target = await this.#tell(undefined);
+    if (target.edition >= number) {
       this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
       return this.#finish();
     }
     const { machine } = giver.log;
     const isGiven = machine.shifting.edition >= number;
     const begun = runtime.now();
-    const sent = await this.#pass(taker.state, isGiven);
+    const sent = await this.#pass(target.state, isGiven);
     if (sent === undefined) return false;
     if (isGiven) {
       const { clock, versions } = giver.log.machine;
@@ -125,7 +125,7 @@ class Copy {
   async #outwaitPrepared(): Promise<void> {
     const { giver, runtime } = this.#options;
     const { clock, shifting } = giver.log.machine;
-    if (shifting.edition >= this.#shift.number || shifting.state.closing !== undefined) return;
+    if (shifting.edition >= this.#migration.number || shifting.state.closing !== undefined) return;
     await giver.log.until(() => giver.log.machine.watermark >= clock, runtime, IN_DOUBT_MS);
   }
 
@@ -137,13 +137,13 @@ class Copy {
    *   else has sent something meanwhile
    */
   async #pass(
-    { coming }: ShiftingState,
+    { coming }: ShardMigrationState,
     isGiven: boolean,
   ): Promise<{ attempt: number; pieces: number; now: number } | undefined> {
     const { giver, layout, pieceMs = 30, runtime } = this.#options;
     const { machine } = giver.log;
-    const { number } = this.#shift;
-    const known = coming !== undefined && shiftOf(coming).number === number ? coming : undefined;
+    const { number } = this.#migration;
+    const known = coming !== undefined && migrationOf(coming).number === number ? coming : undefined;
     // SH-6: a deletion below the floor is purged and would not be sent.
     const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.floor;
     const after = isContinued ? known.upTo : undefined;
@@ -161,7 +161,7 @@ class Copy {
       giver.leases.renew(after ?? upTo, runtime.now());
       await this.#target.inherit(giver.log.machine.rules);
       pieces++;
-      const command: ShiftCommand = {
+      const command: MigrationCommand = {
         kind: "receive",
         shift: number,
         attempt,
@@ -217,7 +217,7 @@ class Copy {
     }
   }
 
-  readonly #isWanted = (key: string): boolean => isWithin(this.#shift.spans, this.#keys.hashOf(key));
+  readonly #isWanted = (key: string): boolean => isWithin(this.#migration.spans, this.#keys.hashOf(key));
 
   *#wanted(versions: Iterable<Version<ShardValue>>): Generator<Version<ShardValue>, void> {
     for (const version of versions) if (this.#isWanted(version.key)) yield version;
@@ -227,7 +227,7 @@ class Copy {
   async #give(): Promise<void> {
     if (this.isGivenUp) return;
     const { giver, layout, runtime } = this.#options;
-    const { number } = this.#shift;
+    const { number } = this.#migration;
     const { shifting } = giver.log.machine;
     const { withdrawn } = shifting.state;
     await this.#catchUpWithTarget();
@@ -246,20 +246,20 @@ class Copy {
     const { giver, shards } = this.#options;
     const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
     const request = { kind: "read", time, isFresh: false, request: { keys: [], ranges: [] } } as const;
-    const answer = await shards.ask(this.#shift.taker, request);
-    if (answer.kind === "read") await giver.comeTo(answer.at);
+    const response = await shards.ask(this.#migration.taker, request);
+    if (response.kind === "read") await giver.comeTo(response.at);
   }
 
   /** SH-12: the source shard forgets the keys once both shards are seen to have the same. */
   async #finish(): Promise<boolean> {
     const { giver, runtime } = this.#options;
-    const { number, taker } = this.#shift;
+    const { number, taker } = this.#migration;
     const { machine } = giver.log;
     // The `forget` of a former leader may come at any time.
     const isKept = () => machine.shifting.state.given.includes(number);
     if (isKept()) {
       // The target shard comes first, because its floor rises.
-      const digest = await this.#digestOfTaker();
+      const digest = await this.#digestOfTarget();
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
       if (digest !== undefined && digest !== mine && isKept()) {
         const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of shift ${number}`;
@@ -270,25 +270,25 @@ class Copy {
     return true;
   }
 
-  async #digestOfTaker(): Promise<number | undefined> {
-    const request = { kind: "shift", command: undefined, digest: { shift: this.#shift.number } } as const;
+  async #digestOfTarget(): Promise<number | undefined> {
+    const request = { kind: "shift", command: undefined, digest: { shift: this.#migration.number } } as const;
     for (let asked = 1; ; asked++) {
       try {
-        return (await this.#askTaker(request, DIGEST_MS)).digest;
+        return (await this.#callTarget(request, DIGEST_MS)).digest;
       } catch (error) {
-        if (asked === DIGEST_QUESTIONS || this.#options.isOver()) throw error;
+        if (asked === DIGEST_REQUESTS || this.#options.isOver()) throw error;
       }
     }
   }
 
-  async #tell(command: ShiftCommand | undefined): Promise<Shifted> {
-    return this.#askTaker({ kind: "shift", command });
+  async #tell(command: MigrationCommand | undefined): Promise<MigrationResponse> {
+    return this.#callTarget({ kind: "shift", command });
   }
 
-  async #askTaker(request: Extract<ShardRequest, { kind: "shift" }>, patienceMs?: number) {
-    const answer = await this.#options.shards.ask(this.#shift.taker, request, patienceMs);
-    if (answer.kind !== "shifting")
-      throw new Error(`Invariant: a step of a shift is answered, not ${answer.kind}`);
-    return answer;
+  async #callTarget(request: Extract<ShardRequest, { kind: "shift" }>, timeoutMs?: number) {
+    const response = await this.#options.shards.ask(this.#migration.taker, request, timeoutMs);
+    if (response.kind !== "shifting")
+      throw new Error(`Invariant: a step of a shift is answered, not ${response.kind}`);
+    return response;
   }
 }

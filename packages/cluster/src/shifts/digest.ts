@@ -4,7 +4,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 
 /** So many keys are looked at in one turn of the event loop. */
-const KEYS_A_TURN = 1000;
+const KEYS_PER_SLICE = 1000;
 
 /**
  * Digests the keys for which `isWanted` is true as of `at`, which must not be below the floor. Whether the
@@ -22,7 +22,7 @@ export async function digestOf(
   let digest = 0;
   let count = 0;
   for (const key of versions.allKeys()) {
-    if (++count % KEYS_A_TURN === 0) await nextTurn();
+    if (++count % KEYS_PER_SLICE === 0) await nextTurn();
     if (!isWanted(key)) continue;
     const version = versions.at(key, at);
     if (version?.value === undefined) continue;

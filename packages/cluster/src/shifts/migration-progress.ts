@@ -1,6 +1,6 @@
 /** Notices a key migration that makes no progress, at the leader of its source shard (SH-21). */
 import type { Runtime } from "@khonsu/core";
-import type { Shift } from "../ports/key-layout.ts";
+import type { KeyMigration } from "../ports/key-layout.ts";
 
 type MigrationStage = "first pass" | "later pass" | "last pass" | "taken";
 
@@ -27,15 +27,15 @@ export interface StalledMigration {
 export const STALLED_MS = 20_000;
 
 export class MigrationProgress {
-  readonly shift: Shift;
+  readonly shift: KeyMigration;
   readonly #runtime: Pick<Runtime, "now">;
   #since: number;
   #cause: string | undefined;
   /** The furthest piece of each stage. A repeated pass is no progress until it gets further. */
   readonly #reached = new Map<MigrationStage, MigrationStep>();
 
-  constructor(shift: Shift, runtime: Pick<Runtime, "now">) {
-    this.shift = shift;
+  constructor(migration: KeyMigration, runtime: Pick<Runtime, "now">) {
+    this.shift = migration;
     this.#runtime = runtime;
     this.#since = runtime.now();
   }

@@ -1,7 +1,7 @@
 /** Versions of keys in pieces that fit into log entries (TX-42). */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
-import type { ReceivedVersion, ShiftCommand } from "../shard/command.ts";
+import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
 
 /** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
@@ -13,7 +13,10 @@ const CHUNK_BYTES = 8;
 const KEY_UNIT_BYTES = 3;
 
 /** The data of one `receive` entry. */
-export type Piece = Pick<Extract<ShiftCommand, { kind: "receive" }>, "versions" | "fragment" | "afterBytes">;
+export type Piece = Pick<
+  Extract<MigrationCommand, { kind: "receive" }>,
+  "versions" | "fragment" | "afterBytes"
+>;
 
 /**
  * The versions in lists of at most `bytesMax`. A larger chunk is alone in its list.

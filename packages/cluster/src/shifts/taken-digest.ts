@@ -27,13 +27,13 @@ export class TakenDigest {
     return this.#made.digest;
   }
 
-  async #make(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
+  async #make(machine: ShardStateMachine, migration: number): Promise<number | undefined> {
     const { layout, taken } = machine.shifting.state;
-    if (layout === undefined || taken?.shift !== shift) return undefined;
+    if (layout === undefined || taken?.shift !== migration) return undefined;
     const keys = new KeyMap(layout);
-    const { spans } = layout.shifts.find(({ number }) => number === shift)!;
+    const { spans } = layout.shifts.find(({ number }) => number === migration)!;
     const isWanted = (key: string) => isWithin(spans, keys.hashOf(key));
     const digest = await digestOf(machine, isWanted, taken.clock, () => pause(this.#runtime, 0));
-    return taken.clock < machine.versions.floor || machine.shifting.edition > shift ? undefined : digest;
+    return taken.clock < machine.versions.floor || machine.shifting.edition > migration ? undefined : digest;
   }
 }

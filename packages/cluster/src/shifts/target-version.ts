@@ -44,8 +44,8 @@ export class TargetVersion {
   }
 
   async #ask(request: ShardRequest): Promise<boolean> {
-    const answer = await this.#shards.ask(this.#shard, request).catch(() => undefined);
-    if (answer?.kind === "rules") this.#known = Math.max(this.#known, answer.version);
-    return answer?.kind === "rules";
+    const response = await this.#shards.ask(this.#shard, request).catch(() => undefined);
+    if (response?.kind === "rules") this.#known = Math.max(this.#known, response.version);
+    return response?.kind === "rules";
   }
 }

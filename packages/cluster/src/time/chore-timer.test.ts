@@ -1,19 +1,20 @@
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
-import { ChoreTimer } from "./chore-timer.ts";
+import { BackgroundTimer } from "./chore-timer.ts";
 
 test("short pauses are exact, and long ones end together", async () => {
   const runtime = new ManualRuntime();
   const times: number[] = [];
   await runtime.pass(30);
-  for (const pause of [70, 520, 610]) new ChoreTimer(runtime).set(pause, () => times.push(runtime.now()));
+  for (const pause of [70, 520, 610])
+    new BackgroundTimer(runtime).set(pause, () => times.push(runtime.now()));
   await runtime.pass(1000);
   expect(times).toEqual([100, 750, 750]);
 });
 
 test("only the last chore runs, and none after the timer is closed", async () => {
   const runtime = new ManualRuntime();
-  const timer = new ChoreTimer(runtime);
+  const timer = new BackgroundTimer(runtime);
   const ran: string[] = [];
   timer.set(10, () => ran.push("replaced"));
   timer.set(20, () => ran.push("last"));

@@ -8,7 +8,7 @@ import { untilBeat } from "./pause.ts";
 /** Pauses from this length on end at a multiple of it, so that an idle node wakes once for several chores. */
 const BEAT_MS = 250;
 
-export class ChoreTimer {
+export class BackgroundTimer {
   readonly #runtime: Pick<Runtime, "now" | "schedule">;
   #cancel: (() => void) | undefined;
   #isClosed = false;

@@ -6,5 +6,10 @@
  * retries. Certification alone decides whether a transaction commits
  * (docs/internals/adr/0019-turns-at-contended-keys.md).
  */
-export { TurnBoard } from "./turn-board.ts";
-export { TURN_KEYS_MAX, type TurnCounters, type TurnRequest, Turns } from "./turns.ts";
+export { AdvisoryLockTable } from "./turn-board.ts";
+export {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockCounters,
+  type AdvisoryLockRequest,
+  AdvisoryLocks,
+} from "./turns.ts";

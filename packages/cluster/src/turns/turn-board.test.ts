@@ -1,9 +1,9 @@
 /** Tests which keys conflict with the turns of other transactions. */
 import { expect, test } from "vitest";
-import { TurnBoard } from "./turn-board.ts";
+import { AdvisoryLockTable } from "./turn-board.ts";
 
 test("a key that is written meets all who touch it, one that is read those who write it", () => {
-  const board = new TurnBoard();
+  const board = new AdvisoryLockTable();
   board.add({ written: ["w"], read: ["r"] });
   expect(board.meets({ written: ["w"], read: [] })).toBe(true);
   expect(board.meets({ written: [], read: ["w"] })).toBe(true);
@@ -12,7 +12,7 @@ test("a key that is written meets all who touch it, one that is read those who w
 });
 
 test("who leaves takes along what it added, and nothing else", () => {
-  const board = new TurnBoard();
+  const board = new AdvisoryLockTable();
   const one = { written: ["k"], read: ["r"] };
   board.add(one);
   board.add(one);

@@ -5,7 +5,7 @@
  */
 import type { Footprint } from "./turns.ts";
 
-export class TurnBoard {
+export class AdvisoryLockTable {
   /** How many transactions write the key. */
   readonly #written = new Map<string, number>();
   /** How many transactions read the key. */

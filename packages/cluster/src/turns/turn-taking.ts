@@ -8,20 +8,20 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
-import { type Footprint, TURN_KEYS_MAX, type TurnRequest } from "./turns.ts";
+import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, type Footprint } from "./turns.ts";
 
 /** The longest key, in UTF-16 code units. */
 const KEY_LENGTH_MAX = 4096;
 
 /** The leader of this shard gives the turns for the keys of all shards. */
-export const TURNS_SHARD = 0;
+export const LOCK_SHARD = 0;
 
-export class TurnTaking {
+export class AdvisoryLockClient {
   readonly #host: SessionHost;
   readonly #token: number;
   readonly #since: CommitTimestamp;
   /** The turn that the transaction has or waits for. */
-  #request: TurnRequest | undefined = undefined;
+  #request: AdvisoryLockRequest | undefined = undefined;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -31,8 +31,8 @@ export class TurnTaking {
 
   /** Resolves with whether the transaction got its turn. Never rejects. */
   async take(footprint: Footprint): Promise<boolean> {
-    const written = footprint.written.slice(0, TURN_KEYS_MAX);
-    const read = footprint.read.slice(0, TURN_KEYS_MAX - written.length);
+    const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
+    const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
     if (written.length + read.length === 0) return false;
     const { turnBoard } = this.#host;
     if (this.#request !== undefined) turnBoard.remove(this.#request);
@@ -49,10 +49,10 @@ export class TurnTaking {
     void this.#ask({ token: this.#token, since: this.#since, written: [], read: [] });
   }
 
-  async #ask(request: TurnRequest): Promise<boolean> {
+  async #ask(request: AdvisoryLockRequest): Promise<boolean> {
     try {
-      const answer = await this.#host.shards.ask(TURNS_SHARD, { kind: "turn", request });
-      return answer.kind === "turn" && answer.isGranted;
+      const response = await this.#host.shards.ask(LOCK_SHARD, { kind: "turn", request });
+      return response.kind === "turn" && response.isGranted;
     } catch {
       // If the cluster cannot be reached, the attempt itself fails with the reason.
       return false;

@@ -3,22 +3,22 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
-import { type TurnLimits, type TurnRequest, Turns } from "./turns.ts";
+import { type AdvisoryLockLimits, type AdvisoryLockRequest, AdvisoryLocks } from "./turns.ts";
 
-const LIMITS: TurnLimits = { leaseMs: 50, waitMs: 200, overtakenMs: 100, placesMax: 8 };
+const LIMITS: AdvisoryLockLimits = { leaseMs: 50, waitMs: 200, overtakenMs: 100, placesMax: 8 };
 
 const wanting = (
   token: number,
   written: readonly string[],
   { since = token, read = [] as readonly string[] } = {},
-): TurnRequest => ({ token, since: since as CommitTimestamp, written, read });
+): AdvisoryLockRequest => ({ token, since: since as CommitTimestamp, written, read });
 
 /** Turns, and what became of each who asked: "granted", "denied", or nothing yet. */
-function setUp(limits: Partial<TurnLimits> = {}) {
+function setUp(limits: Partial<AdvisoryLockLimits> = {}) {
   const runtime = new ManualRuntime();
-  const turns = new Turns(runtime, { ...LIMITS, ...limits });
+  const turns = new AdvisoryLocks(runtime, { ...LIMITS, ...limits });
   const answers = new Map<number, "granted" | "denied">();
-  const take = (request: TurnRequest): void => {
+  const take = (request: AdvisoryLockRequest): void => {
     answers.delete(request.token);
     void turns
       .take(request)
@@ -27,8 +27,8 @@ function setUp(limits: Partial<TurnLimits> = {}) {
   return { runtime, turns, answers, take, settled: () => runtime.pass(0) };
 }
 
-const granted = (answers: ReadonlyMap<number, string>): number[] =>
-  [...answers].filter(([, answer]) => answer === "granted").map(([token]) => token);
+const granted = (responses: ReadonlyMap<number, string>): number[] =>
+  [...responses].filter(([, response]) => response === "granted").map(([token]) => token);
 
 describe("a turn", () => {
   test("comes at once where nobody is in the way", async () => {
@@ -153,9 +153,9 @@ test("turns exclude one another, are bounded, and everybody is answered in time"
   await fc.assert(
     fc.asyncProperty(fc.array(event, { maxLength: 60 }), async (events) => {
       const { runtime, turns } = setUp();
-      const holding = new Map<number, { readonly request: TurnRequest; readonly until: number }>();
+      const holding = new Map<number, { readonly request: AdvisoryLockRequest; readonly until: number }>();
       let [asked, answered] = [0, 0];
-      const onAnswer = (request: TurnRequest, at: number) => (isGranted: boolean) => {
+      const onResponse = (request: AdvisoryLockRequest, at: number) => (isGranted: boolean) => {
         answered++;
         expect(runtime.now() - at).toBeLessThanOrEqual(LIMITS.waitMs + 1);
         if (!isGranted) return;
@@ -171,7 +171,7 @@ test("turns exclude one another, are bounded, and everybody is answered in time"
         if (each.kind === "take") {
           const request = { ...each, since: each.since as CommitTimestamp };
           asked++;
-          void turns.take(request).then(onAnswer(request, runtime.now()));
+          void turns.take(request).then(onResponse(request, runtime.now()));
         }
         await runtime.pass(0);
         expect(turns.waiting + turns.held).toBeLessThanOrEqual(LIMITS.placesMax);
@@ -182,8 +182,8 @@ test("turns exclude one another, are bounded, and everybody is answered in time"
   );
 });
 
-function excludes(a: TurnRequest, b: TurnRequest): boolean {
-  const touches = (one: TurnRequest, other: TurnRequest) =>
+function excludes(a: AdvisoryLockRequest, b: AdvisoryLockRequest): boolean {
+  const touches = (one: AdvisoryLockRequest, other: AdvisoryLockRequest) =>
     one.written.some((key) => other.written.includes(key) || other.read.includes(key));
   return touches(a, b) || touches(b, a);
 }

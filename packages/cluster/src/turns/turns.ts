@@ -25,7 +25,7 @@ export interface Footprint {
   readonly read: readonly string[];
 }
 
-export interface TurnRequest extends Footprint {
+export interface AdvisoryLockRequest extends Footprint {
   /** Identifies the turn; drawn at random. */
   readonly token: number;
   /** When the transaction first met a conflict. The smaller, the older the transaction. */
@@ -33,9 +33,9 @@ export interface TurnRequest extends Footprint {
 }
 
 /** The most keys of one request. */
-export const TURN_KEYS_MAX = 64;
+export const ADVISORY_LOCK_KEYS_MAX = 64;
 
-export interface TurnLimits {
+export interface AdvisoryLockLimits {
   /** How long a turn lasts if its holder sends nothing, in milliseconds. Default 250. */
   readonly leaseMs: number;
   /** How long a transaction waits for a turn, in milliseconds. Default 1,000. */
@@ -46,7 +46,7 @@ export interface TurnLimits {
   readonly placesMax: number;
 }
 
-export const DEFAULT_TURN_LIMITS: TurnLimits = Object.freeze({
+export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
   leaseMs: 250,
   waitMs: 1000,
   overtakenMs: 250,
@@ -54,7 +54,7 @@ export const DEFAULT_TURN_LIMITS: TurnLimits = Object.freeze({
 });
 
 /** Since the replica was opened. */
-export interface TurnCounters {
+export interface AdvisoryLockCounters {
   granted: number;
   /** Turns that ended because their lease expired. */
   expired: number;
@@ -65,7 +65,7 @@ export interface TurnCounters {
 type Deadline = ReturnType<Deadlines["add"]>;
 
 interface WaitingRequest {
-  readonly request: TurnRequest;
+  readonly request: AdvisoryLockRequest;
   readonly deadline: Deadline;
   /** Until then younger transactions may overtake, by the clock of the runtime. */
   readonly overtakenUntil: number;
@@ -73,14 +73,14 @@ interface WaitingRequest {
 }
 
 interface Holding {
-  readonly request: TurnRequest;
+  readonly request: AdvisoryLockRequest;
   readonly lease: Deadline;
 }
 
-export class Turns {
-  readonly counters: TurnCounters = { granted: 0, expired: 0, denied: 0 };
+export class AdvisoryLocks {
+  readonly counters: AdvisoryLockCounters = { granted: 0, expired: 0, denied: 0 };
   readonly #runtime: Runtime;
-  readonly #limits: TurnLimits;
+  readonly #limits: AdvisoryLockLimits;
   readonly #leases: Deadlines;
   readonly #waits: Deadlines;
   /** By token. */
@@ -88,9 +88,9 @@ export class Turns {
   /** The oldest first. */
   readonly #waiting: WaitingRequest[] = [];
 
-  constructor(runtime: Runtime, limits: Partial<TurnLimits> = {}) {
+  constructor(runtime: Runtime, limits: Partial<AdvisoryLockLimits> = {}) {
     this.#runtime = runtime;
-    this.#limits = { ...DEFAULT_TURN_LIMITS, ...limits };
+    this.#limits = { ...DEFAULT_LOCK_LIMITS, ...limits };
     this.#leases = new Deadlines(runtime, this.#limits.leaseMs);
     this.#waits = new Deadlines(runtime, this.#limits.waitMs);
   }
@@ -109,7 +109,7 @@ export class Turns {
    * Resolves with whether the transaction got its turn; never rejects. It ends what the same token held or
    * waited for before.
    */
-  take(request: TurnRequest): Promise<boolean> {
+  take(request: AdvisoryLockRequest): Promise<boolean> {
     this.#forget(request.token);
     return new Promise((resolve) => {
       if (this.waiting + this.held < this.#limits.placesMax) this.#enqueue(request, resolve);
@@ -123,7 +123,7 @@ export class Turns {
     if (this.#forget(token)) this.#grant();
   }
 
-  #enqueue(request: TurnRequest, answer: WaitingRequest["answer"]): void {
+  #enqueue(request: AdvisoryLockRequest, answer: WaitingRequest["answer"]): void {
     const deadline = this.#waits.add(() => {
       this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
       this.#deny(answer);
@@ -135,9 +135,9 @@ export class Turns {
     this.#waiting.splice(at < 0 ? this.#waiting.length : at, 0, waiting);
   }
 
-  #deny(answer: WaitingRequest["answer"]): void {
+  #deny(respond: WaitingRequest["answer"]): void {
     this.counters.denied++;
-    answer(false);
+    respond(false);
   }
 
   /** @returns whether there was anything to forget */
@@ -202,6 +202,6 @@ class Claims {
   }
 }
 
-function isOlder(a: TurnRequest, b: TurnRequest): boolean {
+function isOlder(a: AdvisoryLockRequest, b: AdvisoryLockRequest): boolean {
   return a.since < b.since || (a.since === b.since && a.token < b.token);
 }

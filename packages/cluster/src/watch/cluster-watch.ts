@@ -14,7 +14,7 @@ import { ClusterError } from "../errors.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { partsOf } from "../session/parts.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
-import { askForChanges, type Changes, ShardWatch } from "./shard-watch.ts";
+import { type Changes, requestChanges, ShardWatch } from "./shard-watch.ts";
 import {
   type Cursor,
   cursorsOf,
@@ -127,7 +127,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     for (;;) {
       const asked = partsOf(this.#access.placement, range).map(async (part) => {
         const { edition, shard } = part;
-        const now = await askForChanges(this.#access, shard, { after: undefined, range, edition });
+        const now = await requestChanges(this.#access, shard, { after: undefined, range, edition });
         return now && { part, after: now.upTo };
       });
       const cursors = await Promise.all(asked);

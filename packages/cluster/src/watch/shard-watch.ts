@@ -6,7 +6,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
-import { WATCH_PATIENCE_MS } from "../ports/messages.ts";
+import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { holds } from "../session/parts.ts";
 import { versionOfShard } from "../session/row-rules.ts";
@@ -82,7 +82,7 @@ export class ShardWatch {
 
   #ask(toldFrom: CommitTimestamp | undefined, knowsTables?: boolean): Promise<Changes | undefined> {
     const { edition, shard } = this;
-    return askForChanges(this.#access, shard, {
+    return requestChanges(this.#access, shard, {
       after: this.#after,
       range: this.#range,
       edition,
@@ -118,18 +118,18 @@ interface ChangesRequest {
  * @returns undefined if keys of the shard have moved. The placement knows their new owners then.
  * @throws ClusterError `KHONSU_WATCH_TOO_OLD`, `KHONSU_UNAVAILABLE`
  */
-export async function askForChanges(
+export async function requestChanges(
   access: ShardAccess,
   shard: number,
   request: ChangesRequest,
 ): Promise<Changes | undefined> {
-  const answer = await access.ask(shard, { kind: "changes", ...request }, WATCH_PATIENCE_MS);
-  if (answer.kind === "changes") return answer;
-  if (answer.kind === "snapshot-too-old") {
-    const message = `Cannot watch from ${request.after}: commits up to ${answer.floor} are not kept any more`;
-    throw new ClusterError("KHONSU_WATCH_TOO_OLD", message, { detail: { floor: answer.floor } });
+  const response = await access.ask(shard, { kind: "changes", ...request }, WATCH_TIMEOUT_MS);
+  if (response.kind === "changes") return response;
+  if (response.kind === "snapshot-too-old") {
+    const message = `Cannot watch from ${request.after}: commits up to ${response.floor} are not kept any more`;
+    throw new ClusterError("KHONSU_WATCH_TOO_OLD", message, { detail: { floor: response.floor } });
   }
-  if (answer.kind !== "moved") throw new Error(`Invariant: changes are answered, not ${answer.kind}`);
-  access.placement.learn?.(answer.layout);
+  if (response.kind !== "moved") throw new Error(`Invariant: changes are answered, not ${response.kind}`);
+  access.placement.learn?.(response.layout);
   return undefined;
 }

@@ -4,7 +4,7 @@ import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import type { Span } from "../ports/key-layout.ts";
 import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
-import { dividedBy, holds, type Part, partOf, partsOf } from "../session/parts.ts";
+import { holds, type Part, partitionedBy, partOf, partsOf } from "../session/parts.ts";
 
 /**
  * For each shard, the timestamp up to which the watch has reported everything. It is plain JSON that can be
@@ -64,7 +64,7 @@ export function cursorsOf(
 /** The cursors that replace `cursor` by the present map of keys. */
 export function relocated(placement: KeyPlacement, range: KeyRange, cursor: Cursor): Cursor[] {
   const { after, part, origin = part.shard } = cursor;
-  return dividedBy(placement, part)
+  return partitionedBy(placement, part)
     .filter((each) => overlaps(each, range))
     .map((each) => ({ part: each, after, origin }));
 }

@@ -1,6 +1,6 @@
-/** Encodes and decodes the answers of a shard (`ShardAnswer` of proto/khonsu/shard/v1/request.proto). */
+/** Encodes and decodes the answers of a shard (`ShardResponse` of proto/khonsu/shard/v1/request.proto). */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import type { ShardAnswer } from "../ports/messages.ts";
+import type { ShardResponse } from "../ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
 import type { RangeResult, ReadEntry } from "../shard/read.ts";
 import { ShardValue } from "../shard/shard-value.ts";
@@ -31,11 +31,11 @@ import {
 import { checkKey, key, malformed, once, presentTimestamp, text } from "./fields.ts";
 import { outcome, refusal } from "./outcome-codec.ts";
 import { foundRows, some } from "./row-codec.ts";
-import { keyLayout, shiftingState } from "./shift-codec.ts";
+import { keyLayout, migrationState } from "./shift-codec.ts";
 import { commitment, pointRead, range } from "./transaction-codec.ts";
-import { uploadAnswer } from "./upload-codec.ts";
+import { uploadResponse } from "./upload-codec.ts";
 
-type Kind<K extends ShardAnswer["kind"]> = Extract<ShardAnswer, { kind: K }>;
+type Kind<K extends ShardResponse["kind"]> = Extract<ShardResponse, { kind: K }>;
 
 const decided = nested(4, outcome) as Field<ShardStatus>;
 
@@ -196,10 +196,10 @@ const reach: Codec<Kind<"reach">> = record("a reach", {
   takenUpTo: optional(uint<CommitTimestamp>(3)),
 });
 
-const shifting: Codec<Kind<"shifting">> = record("how far shifts have come", {
+const migration: Codec<Kind<"shifting">> = record("how far shifts have come", {
   kind: constant("shifting"),
   edition: uint32(1),
-  state: nested(2, shiftingState),
+  state: nested(2, migrationState),
   digest: optional({ ...presentUint(3), read: (reader) => reader.uint32() }),
 } as Fields<Kind<"shifting">>);
 
@@ -207,12 +207,12 @@ const rules: Codec<Kind<"rules">> = record("rules", { kind: constant("rules"), v
 
 const message = presentString(8);
 
-const valid = record<Extract<ShardAnswer, { kind: "valid" }>>("valid", {
+const valid = record<Extract<ShardResponse, { kind: "valid" }>>("valid", {
   kind: constant("valid"),
   clock: optional(presentTimestamp(1)),
 });
 
-export const answer: Codec<ShardAnswer> = oneOf<ShardAnswer>("an answer", {
+export const response: Codec<ShardResponse> = oneOf<ShardResponse>("an answer", {
   status: nested(1, status),
   read: nested(2, rows),
   "snapshot-too-old": single("snapshot-too-old", "floor", presentTimestamp(3)),
@@ -228,7 +228,7 @@ export const answer: Codec<ShardAnswer> = oneOf<ShardAnswer>("an answer", {
   turn: nested(10, turn),
   reach: nested(13, reach),
   moved: single("moved", "layout", nested(14, keyLayout)),
-  shifting: nested(15, shifting),
+  shifting: nested(15, migration),
   rules: nested(16, rules),
-  upload: nested(20, uploadAnswer),
+  upload: nested(20, uploadResponse),
 });

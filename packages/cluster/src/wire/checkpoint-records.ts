@@ -6,7 +6,7 @@ import type { Entry, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Refusal } from "../shard/refusal.ts";
 import type { DroppedRows } from "../shard/row-conflicts.ts";
-import type { ShiftingState } from "../shard/shifting.ts";
+import type { ShardMigrationState } from "../shard/shifting.ts";
 import type { ResolvedConflicts } from "../shard/state-machine.ts";
 import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
@@ -33,7 +33,7 @@ import {
 } from "./codec.ts";
 import { itself, key, keys, rising } from "./fields.ts";
 import { abortReason } from "./outcome-codec.ts";
-import { shiftingState } from "./shift-codec.ts";
+import { migrationState } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
 import { uploadPiece } from "./upload-codec.ts";
 
@@ -47,7 +47,7 @@ export interface HeaderRecord {
   readonly gcFloor: CommitTimestamp;
   /** Undefined: no id is expired. */
   readonly idFloor: number | undefined;
-  readonly shifting: ShiftingState | undefined;
+  readonly shifting: ShardMigrationState | undefined;
   readonly fragments: readonly Uint8Array[];
 }
 
@@ -105,7 +105,7 @@ const header: Codec<HeaderRecord> = record("a header", {
   clock: uint(3),
   gcFloor: uint(4),
   idFloor: optional(presentUint(5)),
-  shifting: optional(nested(6, shiftingState)),
+  shifting: optional(nested(6, migrationState)),
   fragments: repeated(presentBytes(7)),
 } as { [K in keyof HeaderRecord]: Field<HeaderRecord[K]> });
 

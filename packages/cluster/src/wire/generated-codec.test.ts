@@ -13,23 +13,23 @@ import * as requests from "../../test/generated/request-codec.ts";
 import {
   commitResult,
   coordinatorRequest,
-  shardAnswer,
   shardRequest,
+  shardResponse,
 } from "../../test/message-arbitraries.ts";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import { ClusterError } from "../errors.ts";
 import { encodeCheckpoint } from "./checkpoint-codec.ts";
 import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { encodeCommitResult, encodeCoordinatorRequest } from "./coordinator-codec.ts";
-import { encodeShardAnswer, encodeShardRequest } from "./request-codec.ts";
+import { encodeShardRequest, encodeShardResponse } from "./request-codec.ts";
 
 function assertAlike<T>(
   messages: fc.Arbitrary<T>,
-  byHand: (message: T) => Uint8Array,
+  manual: (message: T) => Uint8Array,
   generated: (message: T) => Uint8Array,
 ): void {
   const property = fc.property(messages, (message) => {
-    expect(Buffer.from(byHand(message)).toString("hex")).toBe(
+    expect(Buffer.from(manual(message)).toString("hex")).toBe(
       Buffer.from(generated(message)).toString("hex"),
     );
   });
@@ -39,7 +39,7 @@ function assertAlike<T>(
 describe("the bytes are those of the generated code", () => {
   test("commands", () => assertAlike(command, encodeCommand, commands.encodeCommand));
   test("requests", () => assertAlike(shardRequest, encodeShardRequest, requests.encodeShardRequest));
-  test("answers", () => assertAlike(shardAnswer, encodeShardAnswer, requests.encodeShardAnswer));
+  test("answers", () => assertAlike(shardResponse, encodeShardResponse, requests.encodeShardResponse));
   test("commits", () =>
     assertAlike(coordinatorRequest, encodeCoordinatorRequest, coordinator.encodeCoordinatorRequest));
   test("results", () => assertAlike(commitResult, encodeCommitResult, coordinator.encodeCommitResult));

@@ -44,8 +44,8 @@ const errorCode: Field<ErrorCode> = {
   },
 };
 
-const keyInTheWay = key(1);
-const rangeInTheWay = nested(2, range);
+const keyConflict = key(1);
+const rangeConflict = nested(2, range);
 
 /** What another transaction holds: a key or a range. */
 const obstacle: Field<string | KeyRange> = {
@@ -53,13 +53,13 @@ const obstacle: Field<string | KeyRange> = {
   absent: undefined,
   isRequired: true,
   write: (writer, value) => {
-    if (typeof value === "string") keyInTheWay.write(writer, value);
-    else rangeInTheWay.write(writer, value);
+    if (typeof value === "string") keyConflict.write(writer, value);
+    else rangeConflict.write(writer, value);
   },
   read: (reader, _, number) =>
     number === 1
-      ? keyInTheWay.read(reader, "", number)
-      : rangeInTheWay.read(reader, undefined as unknown as KeyRange, number),
+      ? keyConflict.read(reader, "", number)
+      : rangeConflict.read(reader, undefined as unknown as KeyRange, number),
 };
 
 const conflict: Codec<Refused<"conflict">> = record("a conflict", {

@@ -6,15 +6,15 @@ import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
 import { ShardAnswerSchema, ShardRequestSchema } from "../../test/gen/khonsu/shard/v1/request_pb.ts";
-import { shardAnswer, shardRequest } from "../../test/message-arbitraries.ts";
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { ShardValue } from "../shard/shard-value.ts";
 import { encodeCommand } from "./command-codec.ts";
 import {
-  decodeShardAnswer,
   decodeShardRequest,
-  encodeShardAnswer,
+  decodeShardResponse,
   encodeShardRequest,
+  encodeShardResponse,
 } from "./request-codec.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
@@ -46,11 +46,11 @@ test("every request comes back as it was, and with the same bytes", () => {
 });
 
 test("every answer comes back as it was, and with the same bytes", () => {
-  const property = fc.property(shardAnswer, (before) => {
-    const bytes = encodeShardAnswer(before);
-    const after = decodeShardAnswer(bytes);
+  const property = fc.property(shardResponse, (before) => {
+    const bytes = encodeShardResponse(before);
+    const after = decodeShardResponse(bytes);
     expect(plain(after)).toEqual(plain(before));
-    expect(encodeShardAnswer(after)).toEqual(bytes);
+    expect(encodeShardResponse(after)).toEqual(bytes);
   });
   fc.assert(property, { numRuns: howMany(200, 2000) });
 });
@@ -63,19 +63,21 @@ test("damaged and random bytes give one error, or a message that is well-formed"
   expect(
     assertNothingElse(fc.oneof(requests, noise), encodeShardRequest, decodeShardRequest),
   ).toBeGreaterThan(0);
-  const answers = fc.tuple(shardAnswer, damage).map(([each, how]) => damaged(encodeShardAnswer(each), how));
-  expect(assertNothingElse(fc.oneof(answers, noise), encodeShardAnswer, decodeShardAnswer)).toBeGreaterThan(
-    0,
-  );
+  const responses = fc
+    .tuple(shardResponse, damage)
+    .map(([each, how]) => damaged(encodeShardResponse(each), how));
+  expect(
+    assertNothingElse(fc.oneof(responses, noise), encodeShardResponse, decodeShardResponse),
+  ).toBeGreaterThan(0);
 });
 
 test("what a later version added is refused", () => {
   const request = create(ShardRequestSchema, { request: { case: "identities", value: { keys: [] } } });
   request.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
   expect(() => decodeShardRequest(toBinary(ShardRequestSchema, request))).toThrow(MALFORMED);
-  const answer = create(ShardAnswerSchema, { answer: { case: "valid", value: {} } });
-  answer.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
-  expect(() => decodeShardAnswer(toBinary(ShardAnswerSchema, answer))).toThrow(MALFORMED);
+  const response = create(ShardAnswerSchema, { answer: { case: "valid", value: {} } });
+  response.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
+  expect(() => decodeShardResponse(toBinary(ShardAnswerSchema, response))).toThrow(MALFORMED);
 });
 
 test.each([
@@ -121,7 +123,7 @@ test.each<readonly [string, ShardRequest]>([
 
 const value = ShardValue.of(Uint8Array.of(1));
 
-test.each<readonly [string, ShardAnswer]>([
+test.each<readonly [string, ShardResponse]>([
   [
     "a range that was cut before its first key",
     {
@@ -147,7 +149,7 @@ test.each<readonly [string, ShardAnswer]>([
     { kind: "changes", upTo: at(2), commits: [{ timestamp: at(1), changes: [{ key: "", value }] }] },
   ],
 ])("refused: %s", (_, wrong) => {
-  expect(() => decodeShardAnswer(encodeShardAnswer(wrong))).toThrow(MALFORMED);
+  expect(() => decodeShardResponse(encodeShardResponse(wrong))).toThrow(MALFORMED);
 });
 
 test("keys that UTF-8 cannot hold are refused before they are encoded", () => {

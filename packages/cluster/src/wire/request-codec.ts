@@ -4,13 +4,19 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { CommitRequest, DigestRequest, ReadTime, ShardAnswer, ShardRequest } from "../ports/messages.ts";
-import type { ShiftCommand } from "../shard/command.ts";
+import type {
+  CommitRequest,
+  DigestRequest,
+  ReadTime,
+  ShardRequest,
+  ShardResponse,
+} from "../ports/messages.ts";
+import type { MigrationCommand } from "../shard/command.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
-import type { TurnRequest } from "../turns/turns.ts";
-import { answer } from "./answer-codec.ts";
+import type { AdvisoryLockRequest } from "../turns/turns.ts";
+import { response } from "./answer-codec.ts";
 import {
   bool,
   type Codec,
@@ -66,8 +72,8 @@ export function decodeShardRequest(bytes: Uint8Array): ShardRequest {
   return decodeSent("a shard's request", shardRequest, bytes);
 }
 
-export function encodeShardAnswer(value: ShardAnswer): Uint8Array {
-  return encode(answer, value);
+export function encodeShardResponse(value: ShardResponse): Uint8Array {
+  return encode(response, value);
 }
 
 /**
@@ -76,8 +82,8 @@ export function encodeShardAnswer(value: ShardAnswer): Uint8Array {
  * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no answer that this version knows; nothing
  *   else
  */
-export function decodeShardAnswer(bytes: Uint8Array): ShardAnswer {
-  return decodeSent("a shard's answer", answer, bytes);
+export function decodeShardResponse(bytes: Uint8Array): ShardResponse {
+  return decodeSent("a shard's answer", response, bytes);
 }
 
 const inquiry = nested(2, transactionId);
@@ -209,7 +215,7 @@ const validation: Codec<Validation> = checked(
   },
 );
 
-const turn: Codec<TurnRequest> = record("a question for a turn", {
+const turn: Codec<AdvisoryLockRequest> = record("a question for a turn", {
   token: uint(1),
   since: uint(2),
   written: keys(3),
@@ -228,12 +234,12 @@ const rules: Codec<Kind<"rules">> = record("a question for rules", {
   isPassive: flag(4),
 });
 
-const shiftEntry = optional(nested(1, commandCodec));
+const migrationEntry = optional(nested(1, commandCodec));
 
-const shift: Codec<Kind<"shift">> = record("a step of a shift", {
+const migration: Codec<Kind<"shift">> = record("a step of a shift", {
   kind: constant("shift"),
   command: {
-    ...shiftEntry,
+    ...migrationEntry,
     read: (reader) => {
       const command = reader.nested(commandCodec.read);
       switch (command.kind) {
@@ -247,7 +253,7 @@ const shift: Codec<Kind<"shift">> = record("a step of a shift", {
           throw malformed(`a ${command.kind} is no step of a shift`);
       }
     },
-  } as Field<ShiftCommand | undefined>,
+  } as Field<MigrationCommand | undefined>,
   digest: optional(nested(2, digest)),
 } as Fields<Kind<"shift">>);
 
@@ -260,7 +266,7 @@ const shardRequest: Codec<ShardRequest> = oneOf<ShardRequest>("a request", {
   awaitChange: single("awaitChange", "validation", nested(7, validation)),
   turn: single("turn", "request", nested(8, turn)),
   reach: nested(10, reach),
-  shift: nested(11, shift),
+  shift: nested(11, migration),
   rules: nested(12, rules),
   upload: nested(20, uploadRequest),
 });

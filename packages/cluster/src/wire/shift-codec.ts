@@ -1,7 +1,7 @@
 /** Encodes and decodes layouts of keys and the steps of shifts (proto/khonsu/shard/v1/shift.proto). */
-import type { KeyLayout, Shift, Span } from "../ports/key-layout.ts";
-import type { ReceivedVersion, ShiftCommand } from "../shard/command.ts";
-import type { Closing, Coming, ShiftingState } from "../shard/shifting.ts";
+import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
+import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
+import type { Closing, Coming, ShardMigrationState } from "../shard/shifting.ts";
 import {
   bool,
   type Codec,
@@ -21,15 +21,20 @@ import {
 } from "./codec.ts";
 import { decodeSent, encode, itself, key, malformed, presentTimestamp, rising, text } from "./fields.ts";
 
-type Kind<K extends ShiftCommand["kind"]> = Extract<ShiftCommand, { kind: K }>;
+type Kind<K extends MigrationCommand["kind"]> = Extract<MigrationCommand, { kind: K }>;
 
 const span: Codec<Span> = checked(record<Span>("a span", { from: uint(1), to: uint(2) }), (value) => {
   if (!(value.from < value.to && value.to <= 2 ** 32)) throw malformed("a span is empty or too long");
   return value;
 });
 
-const shift: Codec<Shift> = checked(
-  record<Shift>("a shift", { number: uint32(1), giver: uint32(2), taker: uint32(3), spans: list(4, span) }),
+const migration: Codec<KeyMigration> = checked(
+  record<KeyMigration>("a shift", {
+    number: uint32(1),
+    giver: uint32(2),
+    taker: uint32(3),
+    spans: list(4, span),
+  }),
   (value) => {
     rising(value.spans, ({ from }) => from, "spans");
     if (value.spans.length === 0 || value.number === 0) throw malformed("a shift moves nothing");
@@ -41,7 +46,7 @@ export const keyLayout: Codec<KeyLayout> = checked(
   record<KeyLayout>("a layout", {
     shardCount: uint32(1),
     delimiter: optional(text(2)),
-    shifts: list(3, shift),
+    shifts: list(3, migration),
   }),
   (value) => {
     rising(value.shifts, ({ number }) => number, "shifts");
@@ -61,14 +66,14 @@ export function decodeKeyLayout(bytes: Uint8Array): KeyLayout {
 }
 
 /** The layout after a shift, which is its last one. */
-const shiftedLayout: Codec<KeyLayout> = checked(keyLayout, (value) => {
+const migratedLayout: Codec<KeyLayout> = checked(keyLayout, (value) => {
   if (value.shifts.length === 0) throw malformed("a layout has no shift");
   return value;
 });
 
 export const give: Codec<Kind<"give">> = record<Kind<"give">>("a give", {
   kind: constant("give"),
-  layout: nested(1, shiftedLayout),
+  layout: nested(1, migratedLayout),
   round: uint32(2),
 });
 
@@ -113,7 +118,7 @@ export const receive: Codec<Kind<"receive">> = record<Kind<"receive">>("keys tha
   shift: uint32(1),
   attempt: uint32(2),
   piece: uint32(3),
-  layout: optional(nested(4, shiftedLayout)),
+  layout: optional(nested(4, migratedLayout)),
   versions: list(5, received),
   upTo: optional(presentTimestamp(6)),
   fragment: optional(presentBytes(7)),
@@ -135,29 +140,29 @@ export const forget: Codec<Kind<"forget">> = record<Kind<"forget">>("a forget", 
 });
 
 const closing: Codec<Closing> = record<Closing>("a give", {
-  layout: nested(1, shiftedLayout),
+  layout: nested(1, migratedLayout),
   round: uint32(2),
 });
 
-const taken: Codec<NonNullable<ShiftingState["taken"]>> = record("keys that were taken", {
+const taken: Codec<NonNullable<ShardMigrationState["taken"]>> = record("keys that were taken", {
   shift: uint32(1),
   clock: uint(2),
 });
 
-const withdrawn: Codec<NonNullable<ShiftingState["withdrawn"]>> = record("a withdrawal", {
+const withdrawn: Codec<NonNullable<ShardMigrationState["withdrawn"]>> = record("a withdrawal", {
   shift: uint32(1),
   round: uint32(2),
 });
 
 const coming: Codec<Coming> = record<Coming>("keys that are coming", {
-  layout: nested(1, shiftedLayout),
+  layout: nested(1, migratedLayout),
   attempt: uint32(2),
   pieces: uint32(3),
   upTo: uint(4),
 });
 
-export const shiftingState: Codec<ShiftingState> = checked(
-  record<ShiftingState>("the state of shifts", {
+export const migrationState: Codec<ShardMigrationState> = checked(
+  record<ShardMigrationState>("the state of shifts", {
     layout: optional(nested(1, keyLayout)),
     closing: optional(nested(2, closing)),
     withdrawn: optional(nested(3, withdrawn)),

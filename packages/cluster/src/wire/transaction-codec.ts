@@ -137,7 +137,7 @@ export const transaction: Codec<ShardTransaction> = {
     let snapshot = 0;
     let proposed = 0;
     let observed = 0;
-    let edition = 0;
+    let epoch = 0;
     let reads: readonly PointRead[] = NO_ITEMS;
     let ranges: readonly KeyRange[] = NO_ITEMS;
     let rows: readonly RowsRead[] = NO_ITEMS;
@@ -158,7 +158,7 @@ export const transaction: Codec<ShardTransaction> = {
         else if (field === 3) proposed = reader.uint();
         else if (field === 4) observed = reader.uint();
         else if (field === 9) mergeVersion = reader.uint();
-        else if (field === 10) edition = reader.uint32();
+        else if (field === 10) epoch = reader.uint32();
         else throw reader.unsupported(`a transaction has field ${field}`);
       }
     }
@@ -175,7 +175,7 @@ export const transaction: Codec<ShardTransaction> = {
       writes,
       readBack,
     };
-    if (edition !== 0) request.edition = edition;
+    if (epoch !== 0) request.edition = epoch;
     if (rows.length > 0) request.rows = rows;
     if (uploads.length > 0) request.uploads = uploads;
     if (mergeVersion === TABLES_VERSION) request.knowsTables = true;

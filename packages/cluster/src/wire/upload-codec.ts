@@ -1,5 +1,5 @@
 /** Encodes and decodes the messages of uploads (proto/khonsu/shard/v1/upload.proto). */
-import type { ShardAnswer, ShardRequest } from "../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Command } from "../shard/command.ts";
 import type { UploadReference } from "../shard/transaction.ts";
 import {
@@ -58,11 +58,14 @@ export const uploadRequest: Codec<Extract<ShardRequest, { kind: "upload" }>> = r
   expectedBytes: uint(5),
 });
 
-export const uploadAnswer: Codec<Extract<ShardAnswer, { kind: "upload" }>> = record("an upload response", {
-  kind: constant("upload"),
-  pieces: uint32(1),
-  pieceBytesMax: uint(2),
-  timeoutMs: uint(3),
-  parts: repeated(presentBytes(4)),
-  refusal: optional(text(5)),
-});
+export const uploadResponse: Codec<Extract<ShardResponse, { kind: "upload" }>> = record(
+  "an upload response",
+  {
+    kind: constant("upload"),
+    pieces: uint32(1),
+    pieceBytesMax: uint(2),
+    timeoutMs: uint(3),
+    parts: repeated(presentBytes(4)),
+    refusal: optional(text(5)),
+  },
+);

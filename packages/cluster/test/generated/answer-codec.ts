@@ -3,7 +3,7 @@
  * those of `src/wire`.
  */
 import { create } from "@bufbuild/protobuf";
-import type { ShardAnswer } from "../../src/ports/messages.ts";
+import type { ShardResponse } from "../../src/ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../../src/shard/changes.ts";
 import type { RangeResult, ReadEntry } from "../../src/shard/read.ts";
 import type { ShardValue } from "../../src/shard/shard-value.ts";
@@ -12,65 +12,65 @@ import type { FoundRows } from "../../src/shard/tables/table-queries.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
 import { fromOutcome, fromRefusal } from "./outcome-codec.ts";
-import { fromLayout, fromShiftingState } from "./shift-codec.ts";
+import { fromLayout, fromMigrationState } from "./shift-codec.ts";
 import { fromCommitment, fromRange, fromRead, fromRowsChange } from "./transaction-codec.ts";
-import { fromUploadAnswer } from "./upload-codec.ts";
+import { fromUploadResponse } from "./upload-codec.ts";
 
-type Kind<K extends ShardAnswer["kind"]> = Extract<ShardAnswer, { kind: K }>;
+type Kind<K extends ShardResponse["kind"]> = Extract<ShardResponse, { kind: K }>;
 
-export function fromAnswer(answer: ShardAnswer): pb.ShardAnswer["answer"] {
-  switch (answer.kind) {
+export function fromResponse(response: ShardResponse): pb.ShardAnswer["answer"] {
+  switch (response.kind) {
     case "status": {
-      const fields = { clock: BigInt(answer.clock), status: fromStatus(answer.status) };
+      const fields = { clock: BigInt(response.clock), status: fromStatus(response.status) };
       return { case: "status", value: create(pb.StatusAnswerSchema, fields) };
     }
     case "read":
-      return { case: "read", value: fromRows(answer) };
+      return { case: "read", value: fromRows(response) };
     case "snapshot-too-old":
-      return { case: "snapshotTooOld", value: BigInt(answer.floor) };
+      return { case: "snapshotTooOld", value: BigInt(response.floor) };
     case "changes": {
-      const fields = { commits: answer.commits.map(fromChangeSet), upTo: BigInt(answer.upTo) };
+      const fields = { commits: response.commits.map(fromChangeSet), upTo: BigInt(response.upTo) };
       return { case: "changes", value: create(pb.ChangesAnswerSchema, fields) };
     }
     case "identities": {
-      const fields = { identities: answer.identities.map(fromRead) };
+      const fields = { identities: response.identities.map(fromRead) };
       return { case: "identities", value: create(pb.IdentitiesAnswerSchema, fields) };
     }
     case "valid":
       return {
         case: "valid",
-        value: create(pb.ValidSchema, answer.clock === undefined ? {} : { clock: BigInt(answer.clock) }),
+        value: create(pb.ValidSchema, response.clock === undefined ? {} : { clock: BigInt(response.clock) }),
       };
     case "outdated":
-      return { case: "outdated", value: BigInt(answer.clock) };
+      return { case: "outdated", value: BigInt(response.clock) };
     case "unavailable":
-      return { case: "unavailable", value: answer.message.toWellFormed() };
+      return { case: "unavailable", value: response.message.toWellFormed() };
     case "clock-skew":
-      return { case: "clockSkew", value: BigInt(answer.clock) };
+      return { case: "clockSkew", value: BigInt(response.clock) };
     case "reach": {
       const fields = {
-        upTo: BigInt(answer.upTo),
-        ageMs: BigInt(answer.ageMs),
-        takenUpTo: BigInt(answer.takenUpTo ?? 0),
+        upTo: BigInt(response.upTo),
+        ageMs: BigInt(response.ageMs),
+        takenUpTo: BigInt(response.takenUpTo ?? 0),
       };
       return { case: "reach", value: create(pb.ReachAnswerSchema, fields) };
     }
     case "turn":
-      return { case: "turn", value: create(pb.TurnAnswerSchema, { granted: answer.isGranted }) };
+      return { case: "turn", value: create(pb.TurnAnswerSchema, { granted: response.isGranted }) };
     case "moved":
-      return { case: "moved", value: fromLayout(answer.layout) };
+      return { case: "moved", value: fromLayout(response.layout) };
     case "shifting": {
-      const fields = { edition: answer.edition, state: fromShiftingState(answer.state) };
+      const fields = { edition: response.edition, state: fromMigrationState(response.state) };
       const message = create(pb.ShiftingAnswerSchema, fields);
-      if (answer.digest !== undefined) message.digest = answer.digest;
+      if (response.digest !== undefined) message.digest = response.digest;
       return { case: "shifting", value: message };
     }
     case "upload":
-      return { case: "upload", value: fromUploadAnswer(answer) };
+      return { case: "upload", value: fromUploadResponse(response) };
     case "rules":
       return {
         case: "rules",
-        value: create(pb.RulesAnswerSchema, { version: BigInt(answer.version) }),
+        value: create(pb.RulesAnswerSchema, { version: BigInt(response.version) }),
       };
   }
 }

@@ -12,7 +12,7 @@ import { toFrames } from "../../src/wire/checkpoint-frames.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/checkpoint_pb.ts";
 import { fromReason } from "./outcome-codec.ts";
-import { fromShiftingState } from "./shift-codec.ts";
+import { fromMigrationState } from "./shift-codec.ts";
 import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
 
 type Content = pb.CheckpointRecord["content"];
@@ -45,7 +45,7 @@ function* records(checkpoint: ShardCheckpoint): Generator<Uint8Array, undefined>
     clock: BigInt(clock),
     gcFloor: BigInt(gcFloor),
   });
-  if (shifting !== undefined) header.shifting = fromShiftingState(shifting);
+  if (shifting !== undefined) header.shifting = fromMigrationState(shifting);
   if (table.floor >= 0) header.idFloor = BigInt(table.floor);
   yield* record({ case: "header", value: header });
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));

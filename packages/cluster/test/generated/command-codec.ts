@@ -6,7 +6,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import type { Command } from "../../src/shard/command.ts";
 import * as pb from "../gen/khonsu/shard/v1/entry_pb.ts";
 import { fromOutcome } from "./outcome-codec.ts";
-import { fromShiftCommand } from "./shift-codec.ts";
+import { fromMigrationCommand } from "./shift-codec.ts";
 import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
 import { fromDrop, fromPiece } from "./upload-codec.ts";
 
@@ -57,7 +57,7 @@ export function fromCommand(command: Command): pb.Entry["command"] {
         value: create(pb.RulesSchema, { version: BigInt(command.version), mandatory: command.version > 2 }),
       };
     default:
-      return fromShiftCommand(command);
+      return fromMigrationCommand(command);
   }
 }
 

@@ -3,13 +3,13 @@
  * those of `src/wire`.
  */
 import { create, toBinary } from "@bufbuild/protobuf";
-import type { CommitRequest, ReadTime, ShardAnswer, ShardRequest } from "../../src/ports/messages.ts";
+import type { CommitRequest, ReadTime, ShardRequest, ShardResponse } from "../../src/ports/messages.ts";
 import type { RangeRequest } from "../../src/shard/read.ts";
 import type { Validation } from "../../src/shard/validate.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import { EntrySchema } from "../gen/khonsu/shard/v1/entry_pb.ts";
 import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
-import { fromAnswer } from "./answer-codec.ts";
+import { fromResponse } from "./answer-codec.ts";
 import { fromCommand } from "./command-codec.ts";
 import { fromId, fromRange, fromRead, fromRowsRead } from "./transaction-codec.ts";
 import { fromUploadRequest } from "./upload-codec.ts";
@@ -25,8 +25,8 @@ export function encodeShardRequest(request: ShardRequest): Uint8Array {
   return toBinary(pb.ShardRequestSchema, create(pb.ShardRequestSchema, { request: fromRequest(request) }));
 }
 
-export function encodeShardAnswer(answer: ShardAnswer): Uint8Array {
-  return toBinary(pb.ShardAnswerSchema, create(pb.ShardAnswerSchema, { answer: fromAnswer(answer) }));
+export function encodeShardResponse(response: ShardResponse): Uint8Array {
+  return toBinary(pb.ShardAnswerSchema, create(pb.ShardAnswerSchema, { answer: fromResponse(response) }));
 }
 
 function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {

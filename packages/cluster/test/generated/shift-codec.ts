@@ -1,8 +1,8 @@
 /** Makes the messages of shifts with the code generated from `proto/`. */
 import { create } from "@bufbuild/protobuf";
 import type { KeyLayout } from "../../src/ports/key-layout.ts";
-import type { ShiftCommand } from "../../src/shard/command.ts";
-import type { ShiftingState } from "../../src/shard/shifting.ts";
+import type { MigrationCommand } from "../../src/shard/command.ts";
+import type { ShardMigrationState } from "../../src/shard/shifting.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import type * as entry from "../gen/khonsu/shard/v1/entry_pb.ts";
 import * as pb from "../gen/khonsu/shard/v1/shift_pb.ts";
@@ -19,7 +19,7 @@ export function fromLayout({ delimiter, shardCount, shifts }: KeyLayout): pb.Key
   return message;
 }
 
-export function fromShiftCommand(command: ShiftCommand): entry.Entry["command"] {
+export function fromMigrationCommand(command: MigrationCommand): entry.Entry["command"] {
   switch (command.kind) {
     case "give": {
       const fields = { layout: fromLayout(command.layout), round: command.round };
@@ -55,7 +55,7 @@ export function fromShiftCommand(command: ShiftCommand): entry.Entry["command"] 
   }
 }
 
-export function fromShiftingState(state: ShiftingState): pb.ShiftingState {
+export function fromMigrationState(state: ShardMigrationState): pb.ShiftingState {
   const { closing, coming, given, layout, taken, withdrawn } = state;
   const message = create(pb.ShiftingStateSchema, { given: [...given] });
   if (layout !== undefined) message.layout = fromLayout(layout);

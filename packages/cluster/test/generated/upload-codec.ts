@@ -1,6 +1,6 @@
 /** The messages of uploads, made by the generated code. */
 import { create } from "@bufbuild/protobuf";
-import type { ShardAnswer, ShardRequest } from "../../src/ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../../src/ports/messages.ts";
 import type { UploadPiece } from "../../src/shard/uploads/uploads.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/upload_pb.ts";
@@ -30,12 +30,12 @@ export function fromUploadRequest(request: Extract<ShardRequest, { kind: "upload
   });
 }
 
-export function fromUploadAnswer(answer: Extract<ShardAnswer, { kind: "upload" }>): pb.UploadAnswer {
+export function fromUploadResponse(response: Extract<ShardResponse, { kind: "upload" }>): pb.UploadAnswer {
   return create(pb.UploadAnswerSchema, {
-    pieces: answer.pieces,
-    pieceBytesMax: BigInt(answer.pieceBytesMax),
-    timeoutMs: BigInt(answer.timeoutMs),
-    parts: [...answer.parts],
-    ...(answer.refusal !== undefined && { refusal: fromText(answer.refusal) }),
+    pieces: response.pieces,
+    pieceBytesMax: BigInt(response.pieceBytesMax),
+    timeoutMs: BigInt(response.timeoutMs),
+    parts: [...response.parts],
+    ...(response.refusal !== undefined && { refusal: fromText(response.refusal) }),
   });
 }

@@ -16,7 +16,7 @@ import { byCodeUnits } from "../../src/shard/transaction.ts";
 import { commitAtOnce, commitInTwoPhases } from "./coordinator.ts";
 import { type Observation, Violation, type WriteKind } from "./observation.ts";
 import { keysOf, type Plan, wholeShard } from "./plan.ts";
-import { type Answered, readAtSnapshot, readNewestAtLeader, validateAll } from "./reader.ts";
+import { type ReadSuccess, readAtSnapshot, readNewestAtLeader, validateAll } from "./reader.ts";
 import { namesIn, rowsOf } from "./rows.ts";
 import type { World } from "./world.ts";
 
@@ -122,7 +122,7 @@ export class Client {
     for (let steps = random.chance(25) ? random.below(24) : 1; steps > 0; steps--) yield;
   }
 
-  #note(shard: number, { entries, ranges }: Answered, step: number): void {
+  #note(shard: number, { entries, ranges }: ReadSuccess, step: number): void {
     for (const { key, version, value } of entries) {
       this.#seen.reads.push({ key, value: namesIn(value), step });
       push(this.#reads, shard, { key, version });
@@ -280,7 +280,7 @@ export class Client {
       if (timestamp <= this.#observed)
         throw new Violation(`T${seen.name} commits at ${timestamp}, having seen ${this.#observed}`);
       seen.told = "committed";
-      seen.toldTimestamp = timestamp;
+      seen.reportedTimestamp = timestamp;
       this.#session.observed = Math.max(this.#session.observed, timestamp) as CommitTimestamp;
     } else if (status.kind === "aborted" || status.kind === "refused") {
       // A refusal was not recorded: only where home is the one participant is nothing in flight any more.
@@ -296,7 +296,7 @@ export class Client {
 
   #finishReading(): void {
     this.#seen.told = "committed";
-    this.#seen.toldTimestamp = this.#snapshot;
+    this.#seen.reportedTimestamp = this.#snapshot;
     this.#seen.end = this.#world.step;
     this.#session.observed = Math.max(this.#session.observed, this.#snapshot) as CommitTimestamp;
   }

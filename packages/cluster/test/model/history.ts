@@ -81,7 +81,7 @@ class History {
       readBack: new Set(),
       ignored: [],
       told: "nothing",
-      toldTimestamp: undefined,
+      reportedTimestamp: undefined,
       id: undefined,
       timestamp: undefined,
     };
@@ -153,12 +153,12 @@ class History {
   #learnOutcome(seen: Observation): void {
     const { id, told } = seen;
     if (id === undefined) {
-      seen.timestamp = seen.toldTimestamp;
+      seen.timestamp = seen.reportedTimestamp;
       return;
     }
     seen.timestamp = this.#world.installedAt(id);
     seen.ignored = this.#world.ignoredBy(id);
-    if (told === "committed" && seen.timestamp !== seen.toldTimestamp)
+    if (told === "committed" && seen.timestamp !== seen.reportedTimestamp)
       throw new Violation(`T${seen.name} was told otherwise`);
     if (told === "not applied" && seen.timestamp !== undefined)
       throw new Violation(`T${seen.name} was applied all the same`);

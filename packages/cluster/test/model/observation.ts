@@ -54,7 +54,7 @@ export interface Observation {
   ignored: readonly string[];
   /** What the client was told. "expired" is unknown as well, with nothing in flight. */
   told: "nothing" | "committed" | "not applied" | "expired";
-  toldTimestamp: CommitTimestamp | undefined;
+  reportedTimestamp: CommitTimestamp | undefined;
   id: TransactionId | undefined;
   /** What became of it in truth, and where it stands by its timestamp. */
   timestamp: CommitTimestamp | undefined;

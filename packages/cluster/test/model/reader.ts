@@ -12,21 +12,21 @@ import { validate } from "../../src/shard/validate.ts";
 import { help } from "./recovery.ts";
 import type { World } from "./world.ts";
 
-export type Answered = Extract<ReadResult, { kind: "read" }>;
+export type ReadSuccess = Extract<ReadResult, { kind: "read" }>;
 
 const TRIES = 12;
 
 /** What homes said, as long as one question lasts. */
-class HomeAnswers {
-  readonly #answers = new Map<string, ShardStatus>();
+class HomeResponses {
+  readonly #responses = new Map<string, ShardStatus>();
 
-  readonly of = (id: TransactionId): ShardStatus | undefined => this.#answers.get(formatTransactionId(id));
+  readonly of = (id: TransactionId): ShardStatus | undefined => this.#responses.get(formatTransactionId(id));
 
   /** Asks the homes of what is in the way, one after the other. */
   *ask(world: World, holders: readonly TransactionId[]): Generator<void, void, undefined> {
     for (const id of holders) {
       yield;
-      this.#answers.set(formatTransactionId(id), world.statusAtHome(id));
+      this.#responses.set(formatTransactionId(id), world.statusAtHome(id));
     }
   }
 }
@@ -39,24 +39,24 @@ export function* readAtSnapshot(
   shard: number,
   snapshot: CommitTimestamp,
   request: ReadRequest,
-): Generator<void, Answered | undefined, undefined> {
+): Generator<void, ReadSuccess | undefined, undefined> {
   const { random } = world;
   const replicas = world.shards[shard]!;
-  const answers = new HomeAnswers();
+  const responses = new HomeResponses();
   for (let tries = 0; tries < TRIES; tries++) {
     const replica = random.chance(60) ? replicas.leader : replicas.follower;
     // At the clock of the shard, as the first reads of a transaction are: what stands at the snapshot as well
     // will do.
-    const atClock = random.chance(30) && readAt(replica, replica.clock, request, answers.of);
+    const atClock = random.chance(30) && readAt(replica, replica.clock, request, responses.of);
     if (atClock && atClock.kind === "read" && standsAt({ ...atClock, isNewest: false }, snapshot))
       return atClock;
-    const result = readAt(replica, snapshot, request, answers.of);
+    const result = readAt(replica, snapshot, request, responses.of);
     if (result.kind === "read") return result;
     if (result.kind === "snapshot-too-old") return undefined;
     if (result.kind === "behind" && random.chance(70))
       replicas.propose({ kind: "advance", timestamp: snapshot });
     if (result.kind === "blocked") {
-      yield* answers.ask(world, result.holders);
+      yield* responses.ask(world, result.holders);
       if (random.chance(40)) for (const id of result.holders) yield* help(world, id, shard);
     }
     if (random.chance(50)) replicas.catchUp(random);
@@ -74,13 +74,13 @@ export function* readNewestAtLeader(
   shard: number,
   request: ReadRequest,
   asksHome: boolean,
-): Generator<void, Answered | undefined, undefined> {
-  const answers = new HomeAnswers();
+): Generator<void, ReadSuccess | undefined, undefined> {
+  const responses = new HomeResponses();
   for (let tries = 0; tries < TRIES; tries++) {
-    const result = readNewest(world.shards[shard]!.leader, request, answers.of);
+    const result = readNewest(world.shards[shard]!.leader, request, responses.of);
     if (result.kind === "read") return result;
     if (result.kind !== "blocked") return undefined;
-    if (asksHome) yield* answers.ask(world, result.holders);
+    if (asksHome) yield* responses.ask(world, result.holders);
     if (world.random.chance(40)) for (const id of result.holders) yield* help(world, id, shard);
     yield;
   }
@@ -111,14 +111,14 @@ function* validateOne(
   shard: number,
   validation: Parameters<typeof validate>[1],
 ): Generator<void, CommitTimestamp | undefined, undefined> {
-  const answers = new HomeAnswers();
+  const responses = new HomeResponses();
   for (let tries = 0; tries < 3; tries++) {
     const { leader } = world.shards[shard]!;
-    const result = validate(leader, validation, answers.of);
+    const result = validate(leader, validation, responses.of);
     if (result.kind === "valid") return undefined;
     if (result.kind === "outdated") return result.clock;
     if (result.kind !== "blocked") throw new Error(`No keys are shifted here: ${result.kind}`);
-    yield* answers.ask(world, result.holders);
+    yield* responses.ask(world, result.holders);
     if (world.random.chance(40)) for (const id of result.holders) yield* help(world, id, shard);
     yield;
   }

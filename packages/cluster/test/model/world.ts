@@ -27,7 +27,7 @@ export class ShardReplicas {
 
   propose(command: Command): Applied {
     const applied = this.leader.apply(command);
-    this.#log.push({ command, answer: answerOf(applied) });
+    this.#log.push({ command, answer: responseOf(applied) });
     return applied;
   }
 
@@ -56,13 +56,13 @@ export class ShardReplicas {
     for (; this.#followerIndex < end; this.#followerIndex++) {
       const { command, answer } = this.#log[this.#followerIndex]!;
       const throughBytes = this.#followerIndex % 8 === 0 ? decodeCommand(encodeCommand(command)) : command;
-      const own = answerOf(this.follower.apply(throughBytes));
+      const own = responseOf(this.follower.apply(throughBytes));
       if (own !== answer) throw new Violation(`a replica answers differently: ${own} instead of ${answer}`);
     }
   }
 }
 
-function answerOf({ status, installed }: Applied): string {
+function responseOf({ status, installed }: Applied): string {
   const installs = installed?.installs.map(({ key, value }) => [key, value?.hash]);
   return JSON.stringify([status, installed?.timestamp, installs]);
 }
@@ -72,7 +72,7 @@ export class World {
   readonly random: Random;
   /** The time of this world: one more with each step that anybody takes. */
   step = 0;
-  #births = 0;
+  #startTimes = 0;
   /** Messages that were sent and will come again. */
   readonly #late: { readonly shard: number; readonly command: Command }[] = [];
   /** What was installed where: the truth about outcomes, which homes may forget. */
@@ -101,8 +101,8 @@ export class World {
 
   newId(home: number): TransactionId {
     // Nodes draw births from their own clocks: they do not rise from one transaction to the next.
-    const birth = ++this.#births + this.random.below(4);
-    return { birth, random: this.random.below(1000) * 1000 + this.#births, home };
+    const birth = ++this.#startTimes + this.random.below(4);
+    return { birth, random: this.random.below(1000) * 1000 + this.#startTimes, home };
   }
 
   /**
@@ -132,7 +132,7 @@ export class World {
     const { random } = this;
     const shard = random.pick(this.shards);
     const gcFloor = Math.max(0, shard.leader.clock - random.below(6)) as CommitTimestamp;
-    const idFloor = random.chance(60) ? Math.max(0, this.#births - random.below(5)) : 0;
+    const idFloor = random.chance(60) ? Math.max(0, this.#startTimes - random.below(5)) : 0;
     shard.propose({ kind: "floors", gcFloor, idFloor });
     random.pick([shard.leader, shard.follower]).versions.purge(100);
   }
@@ -165,10 +165,10 @@ export class World {
   }
 
   /** A transaction has one timestamp, whoever is asked, whenever (hard case 27). */
-  #assertSame(name: string, answer: Commitment): void {
-    const before = this.#answered.get(name) ?? answer;
-    if (before.timestamp !== answer.timestamp) {
-      throw new Violation(`${name} is committed at ${before.timestamp} and at ${answer.timestamp}`);
+  #assertSame(name: string, response: Commitment): void {
+    const before = this.#answered.get(name) ?? response;
+    if (before.timestamp !== response.timestamp) {
+      throw new Violation(`${name} is committed at ${before.timestamp} and at ${response.timestamp}`);
     }
     this.#answered.set(name, before);
   }

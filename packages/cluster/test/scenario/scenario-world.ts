@@ -60,12 +60,12 @@ export class ScenarioWorld {
     read: ({ shard, at, ...words }) => {
       const timestamp = Number(at) as CommitTimestamp;
       return this.#read(
-        readAt(this.#driver(shard).machine, timestamp, request(words), (id) => this.#homeAnswer(id, words)),
+        readAt(this.#driver(shard).machine, timestamp, request(words), (id) => this.#homeResponse(id, words)),
       );
     },
     newest: ({ shard, ...words }) =>
       this.#read(
-        readNewest(this.#driver(shard).machine, request(words), (id) => this.#homeAnswer(id, words)),
+        readNewest(this.#driver(shard).machine, request(words), (id) => this.#homeResponse(id, words)),
       ),
     validate: ({ shard, at, ...words }) => this.#validate(shard, Number(at) as CommitTimestamp, words),
     state: ({ shard }) => this.#state(this.#driver(shard).machine),
@@ -176,7 +176,7 @@ export class ScenarioWorld {
     }));
     const ranges = words.range === undefined ? [] : [rangeOf(words.range)];
     const result = validate(this.#driver(shard).machine, { snapshot, reads, ranges }, (id) =>
-      this.#homeAnswer(id, words),
+      this.#homeResponse(id, words),
     );
     if (result.kind === "valid") return ["valid"];
     if (result.kind === "outdated") return [`outdated clock=${result.clock}`];
@@ -184,7 +184,7 @@ export class ScenarioWorld {
     return [`blocked by ${result.holders.map((id) => this.#name(id)).join(" ")}`];
   }
 
-  #homeAnswer(id: TransactionId, { home }: Words): ShardStatus | undefined {
+  #homeResponse(id: TransactionId, { home }: Words): ShardStatus | undefined {
     return home === "asked" ? this.#driver(String(id.home)).machine.statusOf(id) : undefined;
   }
 

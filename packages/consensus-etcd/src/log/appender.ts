@@ -126,7 +126,7 @@ export class Appender implements Append {
     if (batch === undefined || batch.value.length > bytesMax) return undefined;
     batch.isSent = true;
     const question = this.#attemptOf(batch);
-    return { question, bytes: batch.value.length, settle: (answer) => this.#onAnswer(batch, answer) };
+    return { question, bytes: batch.value.length, settle: (response) => this.#onResponse(batch, response) };
   }
 
   /** Called for every entry that was applied. */
@@ -266,14 +266,14 @@ export class Appender implements Append {
     };
   }
 
-  #onAnswer(batch: Batch, answer: Appended | EtcdError): void {
+  #onResponse(batch: Batch, response: Appended | EtcdError): void {
     batch.isSent = false;
     if (!this.#batches.includes(batch) || this.#stopped !== undefined) this.#offer();
-    else if (answer instanceof Error) this.#onFailure(batch, answer);
+    else if (response instanceof Error) this.#onFailure(batch, response);
     else {
       this.#failures = 0;
-      if (answer.succeeded) this.#onStored(batch, answer.revision);
-      else this.#onRefused(batch, answer.read);
+      if (response.succeeded) this.#onStored(batch, response.revision);
+      else this.#onRefused(batch, response.read);
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import type { LogApplication } from "@khonsu/cluster";
 import type { Applier } from "./applier.ts";
-import type { Checkpoints } from "./checkpoints.ts";
+import type { EtcdCheckpoints } from "./checkpoints.ts";
 
 /** When a group writes a checkpoint. */
 export interface CheckpointLimits {
@@ -23,7 +23,7 @@ export interface CheckpointingOptions {
   readonly limits: CheckpointLimits;
   readonly application: LogApplication;
   readonly applier: Applier;
-  readonly checkpoints: Checkpoints;
+  readonly checkpoints: EtcdCheckpoints;
   /** The name of the replica in the log. */
   readonly writer: string;
   readonly isLeader: () => boolean;
@@ -74,11 +74,11 @@ export class Checkpointing {
 
   get #isDue(): boolean {
     const { checkpoints, isLeader, limits } = this.#options;
-    const patience = isLeader() ? 1 : 2;
+    const timeouts = isLeader() ? 1 : 2;
     const { bytes, commands } = this.#since;
     // A large image is not written again for a few commands.
-    const hasMany = commands >= patience * limits.checkpointCommands && bytes * 16 >= checkpoints.bytes;
-    return hasMany || bytes >= patience * Math.max(limits.checkpointBytes, checkpoints.bytes);
+    const hasMany = commands >= timeouts * limits.checkpointCommands && bytes * 16 >= checkpoints.bytes;
+    return hasMany || bytes >= timeouts * Math.max(limits.checkpointBytes, checkpoints.bytes);
   }
 
   async #save(): Promise<void> {

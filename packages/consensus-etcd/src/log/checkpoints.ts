@@ -17,7 +17,7 @@ import type { Position } from "./applier.ts";
 import { type CheckpointRecord, decodeRecord, encodeRecord } from "./checkpoint-record.ts";
 import { type Keys, numberIn } from "./keys.ts";
 import { persistently } from "./persistently.ts";
-import { StoredImage } from "./stored-image.ts";
+import { StoredCheckpoint } from "./stored-image.ts";
 
 /** The state of a replica between two entries. */
 export interface SavedState {
@@ -34,7 +34,7 @@ const PIECE_BYTES = 1024 * 1024;
 /** How many entries are deleted at once. etcd does nothing else meanwhile. */
 const DELETED_MAX = 1000;
 /** How long a request is repeated while etcd does not answer. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 export interface CheckpointsOptions {
   readonly group: number;
@@ -43,12 +43,12 @@ export interface CheckpointsOptions {
   readonly runtime: Runtime;
 }
 
-export class Checkpoints {
+export class EtcdCheckpoints {
   readonly #options: CheckpointsOptions;
   readonly #key: Uint8Array;
   #newest: (CheckpointRecord & { readonly modRevision: bigint }) | undefined = undefined;
   /** The image that is being read. */
-  #opened: StoredImage | undefined = undefined;
+  #opened: StoredCheckpoint | undefined = undefined;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
@@ -84,18 +84,18 @@ export class Checkpoints {
    * Passes the newest image to `take`, which reads it. Resolves with what `take` does, or with undefined if
    * there is no image.
    */
-  async read<T>(take: (image: StoredImage) => Promise<T>): Promise<T | undefined> {
+  async read<T>(take: (checkpointData: StoredCheckpoint) => Promise<T>): Promise<T | undefined> {
     const [record] = await this.#get(this.#key);
     if (record === undefined) return undefined;
     this.learn(record);
     const checkpoint = decodeRecord(record);
     const { group, keys } = this.#options;
-    const image = new StoredImage(
+    const checkpointData = new StoredCheckpoint(
       checkpoint,
       async (piece) => (await this.#get(keys.imagePiece(group, checkpoint.image, piece)))[0]?.value,
     );
-    this.#opened = image;
-    return take(image).finally(() => {
+    this.#opened = checkpointData;
+    return take(checkpointData).finally(() => {
       this.#opened = undefined;
     });
   }
@@ -139,16 +139,16 @@ export class Checkpoints {
   /** Changes something as long as the record is the one of revision `replaced`, and learns the record. */
   async #change(replaced: bigint, success: NonNullable<Txn["success"]>): Promise<TxnResponse> {
     const read = rangeOf({ key: this.#key });
-    const answer = await this.#persistently((etcd) =>
+    const response = await this.#persistently((etcd) =>
       etcd.txn({
         compare: [compareModified(this.#key, replaced)],
         success: [...success, read],
         failure: [read],
       }),
     );
-    const [record] = readBy(answer, answer.succeeded ? success.length : 0);
+    const [record] = readBy(response, response.succeeded ? success.length : 0);
     if (record !== undefined) this.learn(record);
-    return answer;
+    return response;
   }
 
   /** Deletes the entries before `end`, from the oldest on. */
@@ -170,7 +170,7 @@ export class Checkpoints {
 
   #persistently<T>(attempt: (etcd: Etcd) => Promise<T>): Promise<T> {
     const { etcd, runtime } = this.#options;
-    return persistently(runtime, runtime.now() + PATIENCE_MS, () => attempt(etcd));
+    return persistently(runtime, runtime.now() + TIMEOUT_MS, () => attempt(etcd));
   }
 }
 

@@ -54,12 +54,12 @@ export class Compaction {
     const { etcd, keys } = this.#options;
     const key = keys.compacted;
     const known = this.#known;
-    const answer = await etcd.txn({
+    const response = await etcd.txn({
       compare: [compareModified(key, known ?? 0n)],
       success: [put(key, NOTHING), rangeOf({ key })],
       failure: [rangeOf({ key })],
     });
-    this.#known = readBy(answer, answer.succeeded ? 1 : 0)[0]?.modRevision;
-    if (answer.succeeded && known !== undefined) await etcd.compact(known);
+    this.#known = readBy(response, response.succeeded ? 1 : 0)[0]?.modRevision;
+    if (response.succeeded && known !== undefined) await etcd.compact(known);
   }
 }

@@ -2,8 +2,8 @@
  * The replicated log of one group in etcd, as a replica of the group sees it. docs/internals/spec/etcd-log.md
  * numbers the rules.
  *
- * `Appender` sends what is proposed. `Replay` applies what is in the log, in order, through `Applier`.
- * `Checkpointing` keeps the log short. `Leadership` and `Membership` are records beside the log.
+ * `Appender` sends what is proposed. `LogReplay` applies what is in the log, in order, through `Applier`.
+ * `Checkpointing` keeps the log short. `EtcdLeadership` and `EtcdMembership` are records beside the log.
  */
 import {
   backoff,
@@ -21,14 +21,14 @@ import type { KeyValue } from "../gen/etcdserverpb/rpc_pb.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
 import { Checkpointing, type CheckpointLimits } from "./checkpointing.ts";
-import { Checkpoints } from "./checkpoints.ts";
+import { EtcdCheckpoints } from "./checkpoints.ts";
 import { asError, Fence } from "./fence.ts";
 import { type GroupRecord, type Keys, type Named, RECORDS } from "./keys.ts";
-import { Leadership } from "./leadership.ts";
-import { findMembers, found, Membership } from "./membership.ts";
+import { EtcdLeadership } from "./leadership.ts";
+import { EtcdMembership, findMembers, found } from "./membership.ts";
 import type { NodeLease } from "./node-lease.ts";
 import { persistently } from "./persistently.ts";
-import { Replay } from "./replay.ts";
+import { LogReplay } from "./replay.ts";
 import type { SharedRequests } from "./shared-requests.ts";
 
 /** When a group writes a checkpoint, and how long its commands are tried. */
@@ -83,11 +83,11 @@ export class EtcdLog implements Consensus {
   readonly #fence: Fence;
   readonly #applier: Applier;
   readonly #appender: Appender;
-  readonly #replay: Replay;
-  readonly #checkpoints: Checkpoints;
+  readonly #replay: LogReplay;
+  readonly #checkpoints: EtcdCheckpoints;
   readonly #checkpointing: Checkpointing;
-  readonly #leadership: Leadership;
-  readonly #membership: Membership;
+  readonly #leadership: EtcdLeadership;
+  readonly #membership: EtcdMembership;
   #isOpen = false;
   #lastFailure: unknown = undefined;
   #cancelExpiry: (() => void) | undefined = undefined;
@@ -126,9 +126,9 @@ export class EtcdLog implements Consensus {
       this.#appender.onEntry(entry, outcomes),
     );
     this.#applier = applier;
-    const checkpoints = new Checkpoints({ group, etcd, keys, runtime });
+    const checkpoints = new EtcdCheckpoints({ group, etcd, keys, runtime });
     this.#checkpoints = checkpoints;
-    this.#replay = new Replay({
+    this.#replay = new LogReplay({
       group,
       keys,
       requests,
@@ -162,8 +162,8 @@ export class EtcdLog implements Consensus {
         this.#lastFailure = error;
       },
     });
-    this.#membership = new Membership({ etcd, keys, group, self: how.self, record: members });
-    this.#leadership = new Leadership({
+    this.#membership = new EtcdMembership({ etcd, keys, group, self: how.self, record: members });
+    this.#leadership = new EtcdLeadership({
       ...options,
       self: how.self,
       // Groups begin with different voters, so that their leaders are spread.
@@ -220,11 +220,11 @@ export class EtcdLog implements Consensus {
   /** Reads everything that a broken watch may have missed. */
   async refresh(): Promise<void> {
     const { etcd, group, keys } = this.#options;
-    const answer = await etcd.txn({
+    const response = await etcd.txn({
       success: RECORDS.map((record) => rangeOf({ key: keys.record(group, record) })),
     });
     for (const [index, record] of RECORDS.entries()) {
-      this.#onRecord(record, readBy(answer, index)[0], answer.header?.revision ?? 0n);
+      this.#onRecord(record, readBy(response, index)[0], response.header?.revision ?? 0n);
     }
     await this.#replay.catchUp();
   }

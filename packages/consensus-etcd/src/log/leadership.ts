@@ -33,7 +33,7 @@ const PRECEDENCE_MS = 150;
 /** How long another replica may take to accept leadership, in milliseconds. */
 const HAND_OVER_MS = 2000;
 
-export class Leadership {
+export class EtcdLeadership {
   readonly #options: LeadershipOptions;
   #leader: Leader | undefined = undefined;
   /** The revision of etcd at which the leader was as above. */
@@ -139,11 +139,11 @@ export class Leadership {
     if (lease.id === undefined) throw new EtcdError("KHONSU_NOT_LEADER", "This node has lost its lease");
     const key = keys.record(group, "leader");
     const read = rangeOf({ key });
-    const answer = await etcd.txn({
+    const response = await etcd.txn({
       compare: [compareModified(key, this.#leader?.revision ?? 0n)],
       success: [put(key, encodeJson({ node }), lease.id), read],
       failure: [read],
     });
-    this.learn(readBy(answer, answer.succeeded ? 1 : 0)[0], answer.header?.revision);
+    this.learn(readBy(response, response.succeeded ? 1 : 0)[0], response.header?.revision);
   }
 }

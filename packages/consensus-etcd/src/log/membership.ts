@@ -27,7 +27,7 @@ export interface MembershipOptions {
   readonly record: KeyValue;
 }
 
-export class Membership {
+export class EtcdMembership {
   readonly #etcd: Etcd;
   readonly #key: Uint8Array;
   readonly #self: ReplicaIdentity;
@@ -113,15 +113,15 @@ export class Membership {
     for (;;) {
       const changed = change(this.#members);
       if (changed === this.#members) return;
-      const answer = await this.#etcd.txn({
+      const response = await this.#etcd.txn({
         compare: [compareModified(this.#key, this.#revision)],
         success: [put(this.#key, encodeJson(changed)), rangeOf({ key: this.#key })],
         failure: [rangeOf({ key: this.#key })],
       });
-      const [record] = readBy(answer, answer.succeeded ? 1 : 0);
+      const [record] = readBy(response, response.succeeded ? 1 : 0);
       if (record === undefined) throw missing("The record of the group's members is gone from etcd");
       this.learn(record);
-      if (answer.succeeded) return;
+      if (response.succeeded) return;
     }
   }
 }
@@ -139,12 +139,12 @@ export async function found(
 ): Promise<KeyValue> {
   const key = keys.record(group, "members");
   const members: MembersRecord = { format: FORMAT, voters, learners: [] };
-  const answer = await etcd.txn({
+  const response = await etcd.txn({
     compare: [compareAbsent(key)],
     success: [put(key, encodeJson(members)), put(keys.entry(group, 0), NOTHING), rangeOf({ key })],
     failure: [rangeOf({ key })],
   });
-  return readBy(answer, answer.succeeded ? 2 : 0)[0]!;
+  return readBy(response, response.succeeded ? 2 : 0)[0]!;
 }
 
 /**

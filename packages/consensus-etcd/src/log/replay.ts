@@ -13,11 +13,11 @@ import { EtcdError } from "../errors.ts";
 import type { Appender, StoredEntry } from "./appender.ts";
 import type { Applier, Position } from "./applier.ts";
 import type { Checkpointing } from "./checkpointing.ts";
-import type { Checkpoints } from "./checkpoints.ts";
+import type { EtcdCheckpoints } from "./checkpoints.ts";
 import { asError, type Fence } from "./fence.ts";
 import { type Keys, numberIn } from "./keys.ts";
 import type { RangeRead, Read, SharedRequests } from "./shared-requests.ts";
-import type { StoredImage } from "./stored-image.ts";
+import type { StoredCheckpoint } from "./stored-image.ts";
 
 export interface ReplayOptions {
   readonly group: number;
@@ -25,7 +25,7 @@ export interface ReplayOptions {
   readonly requests: SharedRequests;
   readonly applier: Applier;
   readonly appender: () => Appender;
-  readonly checkpoints: Checkpoints;
+  readonly checkpoints: EtcdCheckpoints;
   readonly fence: Fence;
   readonly application: LogApplication;
   readonly checkpointing: () => Checkpointing;
@@ -34,7 +34,7 @@ export interface ReplayOptions {
 /** How many entries a read takes at once. Its range ends there, since etcd walks beyond a `limit`. */
 const READ_MAX = 16;
 
-export class Replay {
+export class LogReplay {
   readonly #options: ReplayOptions;
   /** The reading of new entries whose first request has not left yet. */
   #reading: Promise<void> | undefined = undefined;
@@ -119,12 +119,12 @@ export class Replay {
   async #restoreAfter(position: Position): Promise<void> {
     const { appender, applier, checkpointing, checkpoints, fence } = this.#options;
     try {
-      const isNewer = await checkpoints.read(async (image) => {
-        if (image.position.number <= position.number) return false;
-        if (!(await this.#take(image))) return true;
+      const isNewer = await checkpoints.read(async (checkpointData) => {
+        if (checkpointData.position.number <= position.number) return false;
+        if (!(await this.#take(checkpointData))) return true;
         fence.guard(() => {
-          applier.jump(image.position, image.applied, image.remainder());
-          appender().onRestored(image.position.number);
+          applier.jump(checkpointData.position, checkpointData.applied, checkpointData.remainder());
+          appender().onRestored(checkpointData.position.number);
           checkpointing().onRestored();
         }, undefined);
         return true;
@@ -142,20 +142,20 @@ export class Replay {
    *   stopped
    * @throws EtcdError if the image could not be read; the state is then as it was
    */
-  async #take(image: StoredImage): Promise<boolean> {
+  async #take(checkpointData: StoredCheckpoint): Promise<boolean> {
     const { application, fence } = this.#options;
     try {
-      if (application.restoreFrom !== undefined) await application.restoreFrom(image.pieces());
+      if (application.restoreFrom !== undefined) await application.restoreFrom(checkpointData.pieces());
       else {
         const pieces: Uint8Array[] = [];
-        for await (const piece of image.pieces()) pieces.push(piece);
+        for await (const piece of checkpointData.pieces()) pieces.push(piece);
         application.restore(Buffer.concat(pieces));
       }
       return fence.reason === undefined;
     } catch (error) {
-      if (image.isReplaced) return false;
-      if (image.failure?.retryable) throw image.failure;
-      fence.stop(image.failure ?? asError(error));
+      if (checkpointData.isReplaced) return false;
+      if (checkpointData.failure?.retryable) throw checkpointData.failure;
+      fence.stop(checkpointData.failure ?? asError(error));
       return false;
     }
   }

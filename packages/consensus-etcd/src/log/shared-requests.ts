@@ -43,7 +43,7 @@ export interface Part<Q, A> {
   /** The bytes of its values. */
   readonly bytes: number;
   /** Called once, with the answer or with the error of the whole request. */
-  readonly settle: (answer: A | EtcdError) => void;
+  readonly settle: (response: A | EtcdError) => void;
 }
 
 /** A group that has something to send. */
@@ -61,12 +61,12 @@ export type Append = Source<Txn, Appended>;
 export type Read = Source<readonly [Range, Range], readonly [RangeRead, RangeRead]>;
 
 class Gatherer<Q, A> {
-  readonly #send: (questions: readonly Q[]) => Promise<readonly A[]>;
+  readonly #send: (requests: readonly Q[]) => Promise<readonly A[]>;
   readonly #ready = new Set<Source<Q, A>>();
   #inFlight = 0;
   #isScheduled = false;
 
-  constructor(send: (questions: readonly Q[]) => Promise<readonly A[]>) {
+  constructor(send: (requests: readonly Q[]) => Promise<readonly A[]>) {
     this.#send = send;
   }
 
@@ -96,15 +96,15 @@ class Gatherer<Q, A> {
   }
 
   async #request(parts: readonly Part<Q, A>[]): Promise<void> {
-    const questions = parts.map(({ question }) => question);
-    let answers: readonly (A | EtcdError)[];
+    const requests = parts.map(({ question }) => question);
+    let responses: readonly (A | EtcdError)[];
     try {
-      answers = await this.#send(questions);
+      responses = await this.#send(requests);
     } catch (error) {
-      answers = parts.map(() => error as EtcdError);
+      responses = parts.map(() => error as EtcdError);
     }
     this.#inFlight--;
-    for (const [index, { settle }] of parts.entries()) settle(answers[index]!);
+    for (const [index, { settle }] of parts.entries()) settle(responses[index]!);
     this.#schedule();
   }
 

@@ -4,7 +4,7 @@ import { EtcdError } from "../errors.ts";
 import type { Position } from "./applier.ts";
 import { type CheckpointRecord, positionOf } from "./checkpoint-record.ts";
 
-export class StoredImage {
+export class StoredCheckpoint {
   /** What the image includes. */
   readonly position: Position;
   readonly applied: number;

@@ -16,7 +16,7 @@ export interface EtcdFaults {
   /** The share of calls that etcd never gets. */
   readonly lostRequests: number;
   /** The share of calls that are carried out while the caller gets an error. */
-  readonly lostAnswers: number;
+  readonly lostResponses: number;
   /** The share of calls that are carried out up to 100 ms after the caller got an error. */
   readonly lateRequests: number;
   /** The share of changes after which a watch ends. */
@@ -27,7 +27,7 @@ export interface EtcdFaults {
 
 export const MANY_FAULTS: EtcdFaults = {
   lostRequests: 0.05,
-  lostAnswers: 0.1,
+  lostResponses: 0.1,
   lateRequests: 0.1,
   cutWatches: 0.05,
   lostLeases: 0.3,
@@ -90,10 +90,10 @@ export class FaultyEtcd implements Etcd {
   }
 
   async #call<R>(call: () => Promise<R>): Promise<R> {
-    const { lateRequests, lostAnswers, lostRequests } = this.faults;
+    const { lateRequests, lostResponses, lostRequests } = this.faults;
     const chance = this.#random.fraction();
-    if (chance >= lostRequests + lostAnswers + lateRequests) return call();
-    if (chance >= lostRequests + lostAnswers)
+    if (chance >= lostRequests + lostResponses + lateRequests) return call();
+    if (chance >= lostRequests + lostResponses)
       setTimeout(() => call().catch(() => {}), this.#random.fraction() * LATE_MS);
     else if (chance >= lostRequests) await call().catch(() => {});
     throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The network of the test has lost a request");

@@ -17,9 +17,9 @@ export class Recorder implements LogApplication {
     return [encoder.encode(JSON.stringify(this.commands))];
   }
 
-  restore(image: Uint8Array): void {
+  restore(checkpointData: Uint8Array): void {
     this.restored++;
-    this.commands = JSON.parse(decoder.decode(image));
+    this.commands = JSON.parse(decoder.decode(checkpointData));
   }
 }
 

@@ -1,7 +1,7 @@
 /** LQ-1 to LQ-5 in an embedded store. Time is virtual, so a test sees that a body has not run. */
 import { Int32, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { HandDrivenStorage } from "../../test/hand-driven-storage.ts";
+import { ManualStorage } from "../../test/hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "../../test/virtual-runtime.ts";
 import { Khonsu, type LiveOptions, type OpenOptions, rowType, type Transaction } from "../index.ts";
 
@@ -140,7 +140,7 @@ test("LQ-2: a commit during a run is absent from its result, and causes the next
 });
 
 test("LQ-2: a result waits until its snapshot is durable, and a lost commit is never shown", async () => {
-  const storage = new HandDrivenStorage();
+  const storage = new ManualStorage();
   const { idle, follow, write } = await open({ storage });
   const { results, ended } = follow(numberAt("a"));
   await idle();

@@ -9,7 +9,7 @@ import { batchOf, narrowed, rebuildBatch } from "../arrow/concat.ts";
 import { declaredSchema, haveSameIndexTypes } from "../arrow/index-types.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { ranksOf } from "./chunk-places.ts";
-import { Gathering, gatherColumn } from "./gathering.ts";
+import { gatherColumn, RowCollector } from "./gathering.ts";
 import { keysReader } from "./key-column.ts";
 import { overwrite } from "./overwrite.ts";
 import { Chunk, Source } from "./row-chunk.ts";
@@ -23,7 +23,7 @@ export function compactAll(shape: TableShape, directory: Directory): RecordBatch
   const numbers = directory.flatMap((chunk, number) => (chunk === undefined ? [] : [number]));
   const chunks = numbers.map((number) => directory[number]!);
   const joined = joinColumns(shape, chunks);
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   const counts = chunks.map((chunk) => (joined === undefined ? gathering.addChunk(chunk) : chunk.rows));
   const batch = joined === undefined ? gathering.write() : batchOfColumns(shape, joined);
   const source = new Source(chunks.length);
@@ -99,7 +99,7 @@ function rewrite(shape: TableShape, directory: Directory, number: number): void 
 }
 
 function gathered(shape: TableShape, chunk: Chunk): RecordBatch {
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   gathering.addChunk(chunk);
   return gathering.write();
 }

@@ -15,7 +15,7 @@ import { visitRows } from "./chunk-places.ts";
 import type { Chunk } from "./row-chunk.ts";
 import type { TableShape } from "./table-shape.ts";
 
-export class Gathering {
+export class RowCollector {
   readonly #shape: TableShape;
   readonly #ranges: RowRange[] = [];
   /** The columns of each source. Those of plain rows are made at the end. */

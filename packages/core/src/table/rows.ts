@@ -24,7 +24,7 @@ import { type Load, loadOf } from "./capacity.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { batchesOf, compactAll, readAll } from "./compaction.ts";
 import { constraintViolated, encodeDefinition, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
-import { Gathering } from "./gathering.ts";
+import { RowCollector } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { describeKey, duplicateKey, type KeyColumns } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
@@ -641,7 +641,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   #write(rows: readonly ChangedRow[]): RecordBatch {
-    const gathering = new Gathering(this.#shape);
+    const gathering = new RowCollector(this.#shape);
     for (const row of rows) gathering.add(row);
     return gathering.write();
   }

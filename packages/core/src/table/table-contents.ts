@@ -6,7 +6,7 @@ import { retypeBatch } from "../arrow/retype.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { missingPlaces } from "./chunk-places.ts";
 import { compactAll, compactChunk, type Directory } from "./compaction.ts";
-import { Gathering } from "./gathering.ts";
+import { RowCollector } from "./gathering.ts";
 import { keysReader } from "./key-column.ts";
 import { Chunk, Source } from "./row-chunk.ts";
 import type { TableChanges, TableChunk } from "./row-table.ts";
@@ -191,7 +191,7 @@ export function withColumns(
 
 /** The rows from a place on, in one new batch. */
 export function rowsFrom(shape: TableShape, { chunks, stamp }: Contents, place: number): RecordBatch {
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   const first = place >>> shape.chunkBits;
   const from = place & ((1 << shape.chunkBits) - 1);
   for (let number = first; number < chunks.length; number++) {
@@ -208,7 +208,7 @@ export function rowsAt(
   places: readonly number[],
 ): RecordBatch {
   const { chunkBits } = shape;
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   for (const place of places) {
     const chunk = chunks[place >>> chunkBits];
     if (chunk === undefined || !gathering.addPlace(chunk, place & ((1 << chunkBits) - 1), stamp)) {
@@ -226,7 +226,7 @@ export function chunkAt(
 ): TableChunk | undefined {
   const chunk = chunks[number]?.asOf(stamp, shape.column);
   if (chunk === undefined) return undefined;
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   if (gathering.addChunk(chunk) === 0) return undefined;
   return { number, rows: gathering.write(), missing: missingPlaces(chunk, 1 << shape.chunkBits) };
 }

@@ -10,7 +10,7 @@ import { ChangedRow, DELETED } from "./changed-row.ts";
 import { countRows } from "./chunk-places.ts";
 import { compactAll, type Directory } from "./compaction.ts";
 import { decodeDefinition } from "./definition.ts";
-import { Gathering } from "./gathering.ts";
+import { RowCollector } from "./gathering.ts";
 import { keyColumnIndex, keysReader } from "./key-column.ts";
 import { OrderedValues } from "./ordered-values.ts";
 import { Chunk, Source } from "./row-chunk.ts";
@@ -130,7 +130,7 @@ function fromSegments(shape: TableShape, sources: readonly Segment[], first: num
     const rows = Math.min(end, only.end) - first;
     return Chunk.over(batch, keyAt, { source, start: first - only.first, rows, ranks: undefined });
   }
-  const gathering = new Gathering(shape);
+  const gathering = new RowCollector(shape);
   let next = first;
   for (const { first: begin, end: until, batch } of used) {
     if (begin > next) throw incomplete("", next);

@@ -82,15 +82,15 @@ function askResolver(
   committed: StoredValue | undefined,
   committedAt: CommitTimestamp,
 ): Resolution<StoredValue> {
-  const answer = callResolver(resolver, {
+  const response = callResolver(resolver, {
     key: entry.key,
     committed: committed === undefined ? undefined : toBatch(committed),
     committedAt,
     mine: ownRows(entry),
     operation: operationName(entry),
   });
-  if (answer === "drop" || answer === "abort") return { kind: answer };
-  return write(answer, false);
+  if (response === "drop" || response === "abort") return { kind: response };
+  return write(response, false);
 }
 
 function write(value: StoredValue | undefined, isDerived: boolean): Resolution<StoredValue> {

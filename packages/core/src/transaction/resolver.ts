@@ -45,8 +45,8 @@ export function callResolver(
   const wasRunning = isRunning;
   isRunning = true;
   try {
-    const answer = resolver(conflict);
-    return answer === "drop" || answer === "abort" ? answer : toRecordBatch(answer);
+    const response = resolver(conflict);
+    return response === "drop" || response === "abort" ? response : toRecordBatch(response);
   } catch (cause) {
     const key = JSON.stringify(conflict.key);
     throw new Failure(

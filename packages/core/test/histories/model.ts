@@ -278,13 +278,13 @@ type Resolved = "abort" | "drop" | { readonly rows: Rows };
 function resolve(policy: Policy, { kind, apply }: Entry, base: Rows): Resolved {
   if (policy === "fail") return "abort";
   if (policy === "ignore") return "drop";
-  if (policy === "function") return resolverAnswer(kind, base) ?? { rows: apply(undefined) };
+  if (policy === "function") return resolverResponse(kind, base) ?? { rows: apply(undefined) };
   if (policy === "replace" || kind === "merge") return { rows: apply(base) };
   return kind === "delete" ? "abort" : { rows: upserted(base, apply(undefined)!) };
 }
 
 /** The rule of the resolver function that histories use: undefined where the own rows win. */
-export function resolverAnswer(kind: Entry["kind"], committed: unknown): "drop" | "abort" | undefined {
+export function resolverResponse(kind: Entry["kind"], committed: unknown): "drop" | "abort" | undefined {
   if (kind === "delete") return "drop";
   return committed === undefined ? "abort" : undefined;
 }

@@ -7,7 +7,7 @@ import { type ConflictResolution, isKhonsuError, Khonsu, type Transaction } from
 import { appendRows, toBatch } from "../../src/values.ts";
 import type { Action, Command, End, Policy, Setup, Simple } from "./action.ts";
 import { type CommittedTransaction, findCycle } from "./dependency-graph.ts";
-import { ModelStore, ModelTransaction, type Row, type Rows, resolverAnswer } from "./model.ts";
+import { ModelStore, ModelTransaction, type Row, type Rows, resolverResponse } from "./model.ts";
 
 interface Client {
   readonly name: string;
@@ -296,7 +296,7 @@ export class HistoryRunner {
 function resolution(policy: Policy): ConflictResolution {
   if (policy !== "function") return policy;
   return ({ committed, mine, operation }) =>
-    resolverAnswer(operation === "delete" ? "delete" : "put", committed) ?? mine!;
+    resolverResponse(operation === "delete" ? "delete" : "put", committed) ?? mine!;
 }
 
 /** A resolver function that decides as the policy does. */

@@ -1,7 +1,7 @@
 /** Opens a store for one run of a scenario, and executes the steps of its clients on it. */
 import { isKhonsuError, Khonsu, type Transaction, type TransactionOptions } from "../../src/index.ts";
 import { rows, valuesIn } from "../batches.ts";
-import { HandDrivenStorage } from "../hand-driven-storage.ts";
+import { ManualStorage } from "../hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "../virtual-runtime.ts";
 import type { Scenario, Step } from "./parse.ts";
 
@@ -26,14 +26,14 @@ interface Waiting {
 export class World {
   readonly #db: Khonsu;
   readonly #runtime: VirtualRuntime;
-  readonly #storage: HandDrivenStorage | undefined;
+  readonly #storage: ManualStorage | undefined;
   readonly #clients: ReadonlyMap<string, Client>;
   readonly #waiting = new Set<Waiting>();
 
   private constructor(
     db: Khonsu,
     runtime: VirtualRuntime,
-    storage: HandDrivenStorage | undefined,
+    storage: ManualStorage | undefined,
     scenario: Scenario,
   ) {
     this.#db = db;
@@ -43,7 +43,7 @@ export class World {
   }
 
   static async open(scenario: Scenario, isolation: Scenario["levels"][number]): Promise<World> {
-    const storage = scenario.hasStorage ? new HandDrivenStorage() : undefined;
+    const storage = scenario.hasStorage ? new ManualStorage() : undefined;
     const runtime = new VirtualRuntime();
     const db = await Khonsu.open({ isolation, runtime, storage, detectLeaks: false });
     const world = new World(db, runtime, storage, scenario);

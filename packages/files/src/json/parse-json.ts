@@ -29,10 +29,10 @@ export function plainNumber(token: string): Plain {
  * @throws SyntaxError
  */
 export function parseJson<N>(text: string, number: (token: string) => N): Json<N> {
-  return new Parser(text, number).whole();
+  return new JsonParser(text, number).whole();
 }
 
-class Parser<N> {
+class JsonParser<N> {
   readonly #text: string;
   readonly #number: (token: string) => N;
   #at = 0;

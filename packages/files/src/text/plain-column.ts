@@ -4,7 +4,7 @@
  */
 import type { Data } from "apache-arrow";
 import { parseJson, plainNumber } from "../json/parse-json.ts";
-import { buildColumn, RowError } from "../values/build-column.ts";
+import { buildColumn, CellError } from "../values/build-column.ts";
 import type { CellFormat } from "../values/cell-format.ts";
 import type { Plain } from "../values/plain.ts";
 import { isNested } from "../values/read-value.ts";
@@ -50,7 +50,7 @@ export class PlainColumn extends ColumnBuilder {
     try {
       return buildColumn(this.field, this.#values, this.#format);
     } catch (error) {
-      if (!(error instanceof RowError)) throw error;
+      if (!(error instanceof CellError)) throw error;
       throw new RowFault(this.#lines[error.row] ?? 0, error.message);
     }
   }

@@ -19,7 +19,7 @@ import { bytesOf, fixedValues, ValueError } from "./fixed-value.ts";
 import { type Plain, toJson } from "./plain.ts";
 
 /** A value that does not fit its column. `row` counts from 0. */
-export class RowError extends Error {
+export class CellError extends Error {
   readonly row: number;
 
   constructor(row: number, message: string) {
@@ -48,9 +48,9 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
   const { values, rowOf } = input;
   const nulls = type.typeId === Type.Null ? {} : validity(values);
   if (!nullable && "nullCount" in nulls) {
-    throw new RowError(rowOf(values.indexOf(null)), `${path} may not be null`);
+    throw new CellError(rowOf(values.indexOf(null)), `${path} may not be null`);
   }
-  const at = (i: number, why: string) => new RowError(rowOf(i), `${path}: ${shown(values[i]!)} ${why}`);
+  const at = (i: number, why: string) => new CellError(rowOf(i), `${path}: ${shown(values[i]!)} ${why}`);
   const base = { length: values.length, ...nulls };
   switch (type.typeId) {
     case Type.Null:
@@ -74,7 +74,7 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
     case Type.Dictionary:
       return dictionaryColumn(type as Dictionary, input, base, path);
     case Type.Union:
-      throw new RowError(0, `${path} is a union, which takes only rows of the same type`);
+      throw new CellError(0, `${path} is a union, which takes only rows of the same type`);
     default:
       return makeData({ type, ...base, data: fixedBuffer(type, input, at) } as Parameters<
         typeof makeData
@@ -83,7 +83,7 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
 }
 
 type Base = { readonly length: number; readonly nullCount?: number; readonly nullBitmap?: Uint8Array };
-type Complain = (i: number, why: string) => RowError;
+type Complain = (i: number, why: string) => CellError;
 
 function validity(
   values: readonly Plain[],
@@ -210,7 +210,7 @@ function listColumn(
 /** A map's entries are pairs in plain values and structs in Arrow. */
 function pairOf({ type }: Field, item: Plain, row: number, path: string): Plain {
   if (!Array.isArray(item) || item.length !== 2)
-    throw new RowError(row, `${path}: an entry is no pair: ${shown(item)}`);
+    throw new CellError(row, `${path}: an entry is no pair: ${shown(item)}`);
   const [key, value] = type.children as readonly Field[];
   return { [key!.name]: item[0], [value!.name]: item[1] };
 }
@@ -292,7 +292,7 @@ function indexBuffer(
     try {
       set(i, index);
     } catch {
-      throw new RowError(i, `${path} has more values than its dictionary of ${type.bitWidth} bits can hold`);
+      throw new CellError(i, `${path} has more values than its dictionary of ${type.bitWidth} bits can hold`);
     }
   }
   return buffer;

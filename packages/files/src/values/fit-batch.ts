@@ -15,7 +15,7 @@ import {
 } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import type { PlainRow } from "./build-batch.ts";
-import { buildColumn, isTextType, RowError } from "./build-column.ts";
+import { buildColumn, CellError, isTextType } from "./build-column.ts";
 import { withIndices } from "./dictionaries.ts";
 import { batchOfColumns, fieldsOf } from "./map-columns.ts";
 import type { Plain } from "./plain.ts";
@@ -62,7 +62,7 @@ export function fitBatch(
         ? buildColumn(field, Array(batch.numRows).fill(null))
         : columnOf(batch, at, field, isBase64);
     } catch (error) {
-      if (error instanceof RowError) throw fault(`row ${error.row + 1}, ${error.message}`);
+      if (error instanceof CellError) throw fault(`row ${error.row + 1}, ${error.message}`);
       throw error;
     }
   });
@@ -90,7 +90,7 @@ function columnOf(batch: RecordBatch, at: number, field: Field, isBase64: boolea
       return recode === undefined ? read(row) : recode(read(row));
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      throw new RowError(row, `column ${JSON.stringify(field.name)}: ${error.message}`);
+      throw new CellError(row, `column ${JSON.stringify(field.name)}: ${error.message}`);
     }
   });
   return buildColumn(field, values);

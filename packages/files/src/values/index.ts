@@ -4,7 +4,12 @@
  */
 export { type Json, parseJson, plainNumber } from "../json/parse-json.ts";
 export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts";
-export { buildColumn, RowError } from "./build-column.ts";
+export {
+  buildColumn,
+  CellError,
+  /** @deprecated Use `CellError`. */
+  CellError as RowError,
+} from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";

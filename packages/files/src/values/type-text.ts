@@ -84,7 +84,7 @@ const TOKEN = /\s*(?:([:,<>()[\]])|("(?:[^"\\]|\\.)*")|([^\s:,<>()[\]"]+))/y;
 
 /** @throws FileError `KHONSU_SCHEMA_INVALID` */
 export function parseSchema(text: string): Schema {
-  const parser = new Parser(text);
+  const parser = new TypeParser(text);
   const fields = parser.fields();
   parser.expectEnd();
   const names = new Set<string>();
@@ -136,7 +136,7 @@ function quoted(name: string): string {
 /** Deeper types could exhaust the stack. */
 const DEPTH_MAX = 200;
 
-class Parser {
+class TypeParser {
   readonly #text: string;
   readonly #tokens: string[] = [];
   #at = 0;

@@ -101,13 +101,13 @@ export class FlightService {
     }
     const token = await admit(authenticate, credentials, call.request);
     call.setHeader("authorization", `Bearer ${token}`);
-    await answer(call, pb.HandshakeResponseSchema, { payload: Buffer.from(token) });
+    await respond(call, pb.HandshakeResponseSchema, { payload: Buffer.from(token) });
   }
 
   async #listFlights(call: GrpcCall): Promise<void> {
     const { expression } = await requestOf(call, pb.CriteriaSchema);
     const flights = this.#options.source?.list?.(expression, call) ?? [];
-    for await (const flight of flights) await answer(call, pb.FlightInfoSchema, toFlightInfo(flight));
+    for await (const flight of flights) await respond(call, pb.FlightInfoSchema, toFlightInfo(flight));
   }
 
   async #getFlightInfo(call: GrpcCall): Promise<void> {
@@ -132,7 +132,7 @@ export class FlightService {
     const schema: Schema = sql?.takes(descriptor.command)
       ? await sql.schemaOf(descriptor.command!, call)
       : (await this.#targetOf(undefined).find(descriptor, call)).schema;
-    await answer(call, pb.SchemaResultSchema, { schema: schemaBytes(schema) });
+    await respond(call, pb.SchemaResultSchema, { schema: schemaBytes(schema) });
   }
 
   async #doGet(call: GrpcCall): Promise<void> {
@@ -179,7 +179,7 @@ export class FlightService {
     for await (const result of action.run(body, call)) {
       // The first result may report a change that is already made.
       if (isFirst) sendResult(call, pb.ResultSchema, { body: result });
-      else await answer(call, pb.ResultSchema, { body: result });
+      else await respond(call, pb.ResultSchema, { body: result });
       isFirst = false;
     }
   }
@@ -187,7 +187,7 @@ export class FlightService {
   async #listActions(call: GrpcCall): Promise<void> {
     await requestOf(call, pb.EmptySchema);
     for (const { type, description } of this.#actions())
-      await answer(call, pb.ActionTypeSchema, { type, description });
+      await respond(call, pb.ActionTypeSchema, { type, description });
   }
 
   #actions(): readonly FlightAction[] {
@@ -222,7 +222,7 @@ function decoded<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageSh
   }
 }
 
-async function answer<D extends DescMessage>(
+async function respond<D extends DescMessage>(
   call: GrpcCall,
   schema: D,
   message: Parameters<typeof create<D>>[1],

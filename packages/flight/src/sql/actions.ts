@@ -13,7 +13,7 @@ import {
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import { parametersForClients } from "./client-types.ts";
 import { bodyOf, commandOf, isSqlCommand, packed } from "./commands.ts";
-import type { Holdings } from "./holdings.ts";
+import type { HandleRegistry } from "./holdings.ts";
 import { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
 import { PreparedStatement } from "./prepared-statement.ts";
@@ -21,7 +21,7 @@ import type { SqlSessions } from "./sql-sessions.ts";
 
 const { COMMIT, ROLLBACK } = pb.ActionEndTransactionRequest_EndTransaction;
 
-export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly FlightAction[] {
+export function sqlActions(sessions: SqlSessions, handles: HandleRegistry): readonly FlightAction[] {
   return [
     sqlAction(
       "CreatePreparedStatement",
@@ -29,7 +29,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
       pb.ActionCreatePreparedStatementRequestSchema,
       async ({ query, transactionId }, call) => {
         const transaction = transactionId?.length
-          ? holdings.get(transactionId, OpenTransaction, call)[0]
+          ? handles.get(transactionId, OpenTransaction, call)[0]
           : undefined;
         const session = await sessions.for(call);
         const { signal } = call;
@@ -39,7 +39,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
             : await transaction.run((current) => session.prepare(query, { transaction: current, signal }));
         const isQuery = statement.kind === "query" || statement.hasRows === true;
         return packed(pb.ActionCreatePreparedStatementResultSchema, {
-          preparedStatementHandle: holdings.add(new PreparedStatement(statement, query, transaction), call),
+          preparedStatementHandle: handles.add(new PreparedStatement(statement, query, transaction), call),
           // JDBC tells changes from queries by the schema being absent.
           datasetSchema: isQuery ? schemaBytes(statement.schema) : new Uint8Array(),
           parameterSchema: schemaBytes(parametersForClients(statement.parameters)),
@@ -51,8 +51,8 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
       "Forgets a prepared statement",
       pb.ActionClosePreparedStatementRequestSchema,
       async ({ preparedStatementHandle: handle }, call) => {
-        const [{ result, statement }] = holdings.get(handle, PreparedStatement, call);
-        holdings.delete(handle);
+        const [{ result, statement }] = handles.get(handle, PreparedStatement, call);
+        handles.delete(handle);
         result?.expire();
         await statement.close();
         return undefined;
@@ -65,7 +65,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
       async (_request, call) => {
         const transaction = new OpenTransaction(await (await sessions.for(call)).begin());
         return packed(pb.ActionBeginTransactionResultSchema, {
-          transactionId: holdings.add(transaction, call),
+          transactionId: handles.add(transaction, call),
         });
       },
     ),
@@ -73,10 +73,10 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
       "EndTransaction",
       "Commits a transaction or undoes it",
       pb.ActionEndTransactionRequestSchema,
-      ({ action, transactionId }, call) => endTransaction(holdings, action, transactionId, call),
+      ({ action, transactionId }, call) => endTransaction(handles, action, transactionId, call),
     ),
     sqlAction("CancelQuery", "Stops a query", pb.ActionCancelQueryRequestSchema, async ({ info }, call) => {
-      cancel(holdings, fromBinary(FlightInfoSchema, info), call);
+      cancel(handles, fromBinary(FlightInfoSchema, info), call);
       const result = pb.ActionCancelQueryResult_CancelResult.CANCELLED;
       return packed(pb.ActionCancelQueryResultSchema, { result });
     }),
@@ -86,7 +86,7 @@ export function sqlActions(sessions: SqlSessions, holdings: Holdings): readonly 
       async *run(body, call) {
         const { info } = fromBinary(CancelFlightInfoRequestSchema, body);
         if (info === undefined) throw invalid("it names no flight");
-        cancel(holdings, info, call);
+        cancel(handles, info, call);
         const result = create(CancelFlightInfoResultSchema, { status: CancelStatus.CANCELLED });
         yield toBinary(CancelFlightInfoResultSchema, result);
       },
@@ -114,7 +114,7 @@ function sqlAction<D extends DescMessage>(
  * Clients undo a transaction also after its commit has failed, or its connection: nothing is left to do then.
  */
 async function endTransaction(
-  holdings: Holdings,
+  handles: HandleRegistry,
   how: pb.ActionEndTransactionRequest_EndTransaction,
   id: Uint8Array,
   call: FlightCall,
@@ -122,8 +122,8 @@ async function endTransaction(
   if (how !== COMMIT && how !== ROLLBACK) throw invalid("a transaction ends with a commit or a rollback");
   const isCommit = how === COMMIT;
   try {
-    const [transaction] = holdings.get(id, OpenTransaction, call);
-    holdings.delete(id);
+    const [transaction] = handles.get(id, OpenTransaction, call);
+    handles.delete(id);
     await transaction.end(isCommit ? "commit" : "rollback");
   } catch (error) {
     const isUnknown = error instanceof FlightError && error.code === "KHONSU_FLIGHT_UNKNOWN";
@@ -132,12 +132,12 @@ async function endTransaction(
   return undefined;
 }
 
-function cancel(holdings: Holdings, { endpoint }: FlightInfo, call: FlightCall): void {
+function cancel(handles: HandleRegistry, { endpoint }: FlightInfo, call: FlightCall): void {
   for (const { ticket } of endpoint) {
     if (!isSqlCommand(ticket?.ticket)) continue;
     const command = commandOf(ticket.ticket);
     if (command.$typeName !== pb.TicketStatementQuerySchema.typeName) continue;
     const { statementHandle } = command as pb.TicketStatementQuery;
-    holdings.get(statementHandle, OpenResult, call)[0].close();
+    handles.get(statementHandle, OpenResult, call)[0].close();
   }
 }

@@ -21,7 +21,7 @@ export interface Held {
   onGone(): boolean;
 }
 
-export class Connection {
+export class FlightConnection {
   readonly held = new Map<string, Held>();
   isGone = false;
 }
@@ -33,11 +33,11 @@ const LEFT_MAX = 10_000;
 /** Receives each connection once, with a function that tells whether its client has something in use. */
 export type OnConnection = (session: Http2Session, isInUse: () => boolean) => void;
 
-export class Holdings {
+export class HandleRegistry {
   readonly #onConnection: OnConnection;
-  readonly #connections = new WeakMap<Http2Session, Connection>();
+  readonly #connections = new WeakMap<Http2Session, FlightConnection>();
   /** The connection that holds what a handle stands for. */
-  readonly #holders = new Map<string, Connection>();
+  readonly #holders = new Map<string, FlightConnection>();
   /** The handles of clients that have gone, the oldest first. */
   readonly #left = new Set<string>();
 
@@ -45,11 +45,11 @@ export class Holdings {
     this.#onConnection = onConnection;
   }
 
-  connectionOf({ request }: FlightCall): Connection {
+  connectionOf({ request }: FlightCall): FlightConnection {
     const { session } = request.stream;
     const known = session && this.#connections.get(session);
     if (known !== undefined) return known;
-    const connection = new Connection();
+    const connection = new FlightConnection();
     if (session === undefined || session.destroyed) connection.isGone = true;
     else {
       this.#connections.set(session, connection);
@@ -78,7 +78,7 @@ export class Holdings {
     handle: Uint8Array,
     kind: abstract new (...args: never) => T,
     call: FlightCall,
-  ): readonly [item: T, holder: Connection] {
+  ): readonly [item: T, holder: FlightConnection] {
     const name = nameOf(handle);
     let holder = this.#holders.get(name);
     const item = holder?.held.get(name);
@@ -96,7 +96,7 @@ export class Holdings {
   }
 
   /** The client of a connection that has ended continues with another one. */
-  #takeUp(former: Connection, connection: Connection): Connection {
+  #takeUp(former: FlightConnection, connection: FlightConnection): FlightConnection {
     if (connection.isGone) return former;
     for (const [name, item] of former.held) {
       connection.held.set(name, item);
@@ -107,12 +107,12 @@ export class Holdings {
     return connection;
   }
 
-  #end(connection: Connection): void {
+  #end(connection: FlightConnection): void {
     connection.isGone = true;
     this.#leave(connection);
   }
 
-  #leave({ held }: Connection): void {
+  #leave({ held }: FlightConnection): void {
     for (const [name, item] of held) {
       if (item.onGone()) this.#left.add(name);
       else this.#forget(name);

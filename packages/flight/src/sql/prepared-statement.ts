@@ -3,7 +3,7 @@ import type { RecordBatch } from "apache-arrow";
 import { invalid } from "../flight-error.ts";
 import type { FlightCall } from "../flight-source.ts";
 import type { SqlStatement } from "../sql-database.ts";
-import type { Connection, Held } from "./holdings.ts";
+import type { FlightConnection, Held } from "./holdings.ts";
 import type { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
 
@@ -36,7 +36,7 @@ export class PreparedStatement implements Held {
    * @returns undefined if it is a transaction of its own
    * @throws FlightError `KHONSU_FLIGHT_UNKNOWN` if its transaction has ended
    */
-  transactionFor({ request }: FlightCall, holder: Connection): OpenTransaction | undefined {
+  transactionFor({ request }: FlightCall, holder: FlightConnection): OpenTransaction | undefined {
     if (this.#transaction?.isOpen) return this.#transaction;
     if (!/^ADBC\b/.test(request.headers["user-agent"] ?? "")) {
       this.#transaction?.checkOpen();

@@ -13,7 +13,7 @@ import { sqlActions } from "./actions.ts";
 import { Catalog } from "./catalog/catalog.ts";
 import type { Product } from "./catalog/sql-info.ts";
 import { commandOf, isSqlCommand, packed } from "./commands.ts";
-import { Holdings, type OnConnection } from "./holdings.ts";
+import { HandleRegistry, type OnConnection } from "./holdings.ts";
 import { ingestTarget } from "./ingest-target.ts";
 import { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
@@ -36,19 +36,19 @@ type Work<T> = (call: SqlCall) => Promise<T>;
 export class SqlFlights implements CommandFlights {
   readonly #sessions: SqlSessions;
   readonly #catalog: Catalog;
-  readonly #holdings: Holdings;
+  readonly #handles: HandleRegistry;
   readonly #bytesMax: number;
   readonly #parameterBytesMax: number;
   readonly takes = isSqlCommand;
   readonly actions: readonly FlightAction[];
 
   constructor({ database, product, bytesMax, parameterBytesMax, onConnection }: SqlFlightsOptions) {
-    this.#holdings = new Holdings(onConnection);
+    this.#handles = new HandleRegistry(onConnection);
     this.#sessions = new SqlSessions(database);
     this.#catalog = new Catalog(product, this.#sessions);
     this.#bytesMax = bytesMax;
     this.#parameterBytesMax = parameterBytesMax;
-    this.actions = sqlActions(this.#sessions, this.#holdings);
+    this.actions = sqlActions(this.#sessions, this.#handles);
   }
 
   async find({ command: bytes }: Descriptor, call: FlightCall): Promise<Flight> {
@@ -63,14 +63,14 @@ export class SqlFlights implements CommandFlights {
   async read(ticket: Uint8Array, call: FlightCall): Promise<Rows> {
     const command = commandOf(ticket);
     if (!isMessage(command, pb.TicketStatementQuerySchema)) return this.#catalog.read(command, call);
-    const [result] = this.#holdings.get(command.statementHandle, OpenResult, call);
+    const [result] = this.#handles.get(command.statementHandle, OpenResult, call);
     return result.take(call);
   }
 
   async schemaOf(bytes: Uint8Array, call: FlightCall): Promise<Schema> {
     const command = commandOf(bytes);
     if (isMessage(command, pb.CommandPreparedStatementQuerySchema))
-      return this.#holdings.get(command.preparedStatementHandle, PreparedStatement, call)[0].statement.schema;
+      return this.#handles.get(command.preparedStatementHandle, PreparedStatement, call)[0].statement.schema;
     if (!isMessage(command, pb.CommandStatementQuerySchema)) return this.#catalog.schemaOf(command);
     const statement = await this.#prepare(command, call);
     await statement.close();
@@ -93,7 +93,7 @@ export class SqlFlights implements CommandFlights {
       );
     }
     if (isMessage(command, pb.CommandPreparedStatementQuerySchema)) {
-      const [prepared] = this.#holdings.get(command.preparedStatementHandle, PreparedStatement, call);
+      const [prepared] = this.#handles.get(command.preparedStatementHandle, PreparedStatement, call);
       prepared.parameters = parameters;
       // JDBC takes an absent handle for an empty one, and continues with that.
       const { preparedStatementHandle } = command;
@@ -152,8 +152,8 @@ export class SqlFlights implements CommandFlights {
         return rows;
       }),
     );
-    const handle = this.#holdings.add(result, call);
-    result.onEnd = () => this.#holdings.delete(handle);
+    const handle = this.#handles.add(result, call);
+    result.onEnd = () => this.#handles.delete(handle);
     const ticket = packed(pb.TicketStatementQuerySchema, { statementHandle: handle });
     return { flight: { descriptor, schema: result.schema, tickets: [ticket] }, result };
   }
@@ -184,12 +184,12 @@ export class SqlFlights implements CommandFlights {
   /** Runs work in the transaction that a message names, or in one of its own. */
   #within<T>(id: Uint8Array | undefined, call: FlightCall, work: Work<T>): Promise<T> {
     const isNamed = id !== undefined && id.length > 0;
-    const transaction = isNamed ? this.#holdings.get(id, OpenTransaction, call)[0] : undefined;
+    const transaction = isNamed ? this.#handles.get(id, OpenTransaction, call)[0] : undefined;
     return runIn(transaction, call, work);
   }
 
   #prepared(handle: Uint8Array, call: FlightCall) {
-    const [prepared, holder] = this.#holdings.get(handle, PreparedStatement, call);
+    const [prepared, holder] = this.#handles.get(handle, PreparedStatement, call);
     const transaction = prepared.transactionFor(call, holder);
     return { prepared, within: <T>(work: Work<T>) => runIn(transaction, call, work) };
   }

@@ -17,13 +17,13 @@ import type { CatchUp } from "../replication/catch-up.ts";
 import type { Learner } from "../replication/learner.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import { trimmedBelow } from "./image-pace.ts";
-import type { ImageTransfer } from "./image-transfer.ts";
+import type { CheckpointTransfer } from "./image-transfer.ts";
 
 export interface CheckpointRoles {
   readonly context: Context;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly images: ImageTransfer;
+  readonly images: CheckpointTransfer;
   readonly catchUp: CatchUp;
 }
 

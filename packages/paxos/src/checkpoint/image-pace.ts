@@ -23,7 +23,7 @@ const CHEAP_ENTRIES = 8192;
 /** At a start an entry takes as long as this many bytes of an image, besides its own. */
 export const ENTRY_BYTES = 128;
 /** An image is due once the log since the last one is this many times as large as that image. */
-export const LOG_TO_IMAGE = 3;
+export const LOG_TO_CHECKPOINT_RATIO = 3;
 /**
  * A start takes some five seconds for this much log. If the log has more, an image is due once it costs a
  * start as much as the last one.
@@ -35,7 +35,7 @@ export const LONG_LOG_BYTES = 2 ** 28;
  */
 const MOMENT_ENTRIES = 1024;
 
-export class ImagePace {
+export class CheckpointPace {
   private readonly options: ResolvedOptions;
   private entriesSince = 0;
   private bytesSince = 0;
@@ -52,15 +52,17 @@ export class ImagePace {
     this.bytesSince += bytes;
   }
 
-  /** @param underWay whether an image is being made. Then only the configured limits ask for another. */
-  isDue(underWay: boolean): boolean {
+  /** @param inProgress whether an image is being made. Then only the configured limits ask for another. */
+  isDue(inProgress: boolean): boolean {
     const { checkpointBytes, checkpointEntries } = this.options;
     const isAtLimit = this.entriesSince >= checkpointEntries || this.bytesSince >= checkpointBytes;
     const logBytes = this.bytesSince + ENTRY_BYTES * this.entriesSince;
-    const wanted = logBytes < LONG_LOG_BYTES ? LOG_TO_IMAGE * this.imageBytes : this.imageBytes;
+    const wanted = logBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO * this.imageBytes : this.imageBytes;
     if (isAtLimit && logBytes >= wanted) return true;
     return (
-      !underWay && this.entriesSince >= CHEAP_ENTRIES && this.bytesSince >= LOG_TO_IMAGE * this.imageBytes
+      !inProgress &&
+      this.entriesSince >= CHEAP_ENTRIES &&
+      this.bytesSince >= LOG_TO_CHECKPOINT_RATIO * this.imageBytes
     );
   }
 
@@ -82,7 +84,7 @@ export class ImagePace {
 export function trimmedBelow(
   log: Log,
   slot: Slot,
-  imageBytes: number,
+  checkpointBytes: number,
   { retainEntries }: ResolvedOptions,
 ): Slot {
   const lowest = Math.max(log.trimmed, slot - retainEntries) as Slot;
@@ -90,7 +92,7 @@ export function trimmedBelow(
   let bytes = 0;
   while (through > lowest) {
     bytes += sizeOf(log.entryAt(through));
-    if (bytes > imageBytes && slot - through >= MOMENT_ENTRIES) break;
+    if (bytes > checkpointBytes && slot - through >= MOMENT_ENTRIES) break;
     through = slotAfter(through, -1);
   }
   return through;

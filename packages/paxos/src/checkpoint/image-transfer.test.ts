@@ -7,12 +7,12 @@ import type { MessageOf } from "../message.ts";
 import { resolveOptions } from "../options.ts";
 import { Outbox } from "../outbox.ts";
 import { replicaId } from "../replica-id.ts";
-import { imageAt } from "../testing/record-stream.ts";
+import { checkpointDataAt } from "../testing/record-stream.ts";
 import type { Checkpoint } from "./checkpoint.ts";
-import { ImageTransfer } from "./image-transfer.ts";
+import { CheckpointTransfer } from "./image-transfer.ts";
 
 const [SELF, SOURCE, OTHER] = [replicaId(1), replicaId(2), replicaId(3)];
-const { checkpoint, image } = imageAt(30, 100);
+const { checkpoint, image } = checkpointDataAt(30, 100);
 
 function contextOf(): Context {
   const options = resolveOptions({ self: SELF, seed: 1, start: { kind: "join" } });
@@ -25,7 +25,7 @@ function piece(offset: number, length = 40, of: Checkpoint = checkpoint): Messag
 }
 
 test("PX-10 an image is complete once every piece has come in turn and the whole has its checksum", () => {
-  const transfer = new ImageTransfer(contextOf(), undefined);
+  const transfer = new CheckpointTransfer(contextOf(), undefined);
   expect(transfer.onOffer(SOURCE, checkpoint)).toBeUndefined();
   expect(transfer.onChunk(SOURCE, piece(0))).toBeUndefined();
   expect(transfer.onChunk(SOURCE, piece(0))).toBeUndefined();
@@ -39,7 +39,7 @@ test("PX-10 an image is complete once every piece has come in turn and the whole
 test("an image whose pieces are right and whose whole is not gives way to another, and is begun again if there is none", () => {
   const wrong = { ...checkpoint, slot: slot(31), checksum: checkpoint.checksum + 1 };
   const context = contextOf();
-  const transfer = new ImageTransfer(context, undefined);
+  const transfer = new CheckpointTransfer(context, undefined);
   transfer.onOffer(SOURCE, wrong);
   expect(transfer.onChunk(SOURCE, piece(0, 100, wrong))).toBeUndefined();
   expect(transfer.active).toBe(false);
@@ -58,18 +58,18 @@ test("an image whose pieces are right and whose whole is not gives way to anothe
 
 test("PX-10 what was received before a restart counts, all of it too; of another image nothing does", () => {
   const half = { checkpoint, received: 40, running: crc32c(image.subarray(0, 40)) };
-  const transfer = new ImageTransfer(contextOf(), half);
+  const transfer = new CheckpointTransfer(contextOf(), half);
   transfer.onOffer(SOURCE, checkpoint);
   expect(transfer.progress?.received).toBe(40);
   const whole = { checkpoint, received: 100, running: crc32c(image) };
-  expect(new ImageTransfer(contextOf(), whole).onOffer(SOURCE, checkpoint)).toBe(checkpoint);
-  const newer = new ImageTransfer(contextOf(), whole);
+  expect(new CheckpointTransfer(contextOf(), whole).onOffer(SOURCE, checkpoint)).toBe(checkpoint);
+  const newer = new CheckpointTransfer(contextOf(), whole);
   newer.onOffer(SOURCE, { ...checkpoint, slot: slot(31) });
   expect(newer.progress?.received).toBe(0);
 });
 
 test("PX-10 an own checkpoint of the same slot ends the transfer, since its pieces may be gone", () => {
-  const transfer = new ImageTransfer(contextOf(), undefined);
+  const transfer = new CheckpointTransfer(contextOf(), undefined);
   transfer.onOffer(SOURCE, checkpoint);
   transfer.onChunk(SOURCE, piece(0));
   transfer.supersede(slot(29));
@@ -81,7 +81,7 @@ test("PX-10 an own checkpoint of the same slot ends the transfer, since its piec
 
 test("a source that does not answer is asked again, and left after an election timeout", () => {
   const context = contextOf();
-  const transfer = new ImageTransfer(context, undefined);
+  const transfer = new CheckpointTransfer(context, undefined);
   transfer.onOffer(SOURCE, checkpoint);
   for (let tick = 0; tick < 30; tick++) {
     context.now++;
@@ -96,7 +96,7 @@ test("a source that does not answer is asked again, and left after an election t
 
 test("a source that offers its image again and again without a piece of it is left all the same", () => {
   const context = contextOf();
-  const transfer = new ImageTransfer(context, undefined);
+  const transfer = new CheckpointTransfer(context, undefined);
   for (let tick = 0; tick < 30; tick++) {
     if (tick === 0 || transfer.active) transfer.onOffer(SOURCE, checkpoint);
     context.now++;

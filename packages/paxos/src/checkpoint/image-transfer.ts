@@ -8,16 +8,16 @@
  */
 
 import type { Context } from "../context.ts";
-import type { StagedImage } from "../log/acceptor-storage.ts";
+import type { StagedCheckpoint } from "../log/acceptor-storage.ts";
 import { crc32c } from "../log/checksum.ts";
 import type { Slot } from "../log/slot.ts";
 import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 
-export class ImageTransfer {
+export class CheckpointTransfer {
   private readonly context: Context;
-  private staged: StagedImage | undefined;
+  private staged: StagedCheckpoint | undefined;
   /** The member that is asked for pieces; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
   private askedAt = 0;
@@ -25,13 +25,13 @@ export class ImageTransfer {
   /** For each source whose pieces did not add up to the offered image: that image, and when it failed. */
   private readonly refused = new Map<ReplicaId, { readonly checkpoint: Checkpoint; readonly at: number }>();
 
-  constructor(context: Context, staged: StagedImage | undefined) {
+  constructor(context: Context, staged: StagedCheckpoint | undefined) {
     this.context = context;
     this.staged = staged;
   }
 
   /** The received part of the image that is being fetched. */
-  get progress(): StagedImage | undefined {
+  get progress(): StagedCheckpoint | undefined {
     return this.source === undefined ? undefined : this.staged;
   }
 
@@ -47,7 +47,7 @@ export class ImageTransfer {
     if (this.active && this.source !== from && this.staged!.checkpoint.slot >= checkpoint.slot)
       return undefined;
     if (this.isRefused(from, checkpoint)) return undefined;
-    if (this.staged === undefined || !sameImage(this.staged.checkpoint, checkpoint)) {
+    if (this.staged === undefined || !sameCheckpointData(this.staged.checkpoint, checkpoint)) {
       this.staged = { checkpoint, received: 0, running: 0 };
     } else if (this.source === from) {
       // This source is being asked already. Only pieces count as progress, so that a source without any is
@@ -67,7 +67,7 @@ export class ImageTransfer {
    */
   private isRefused(from: ReplicaId, checkpoint: Checkpoint): boolean {
     const refused = this.refused.get(from);
-    if (refused === undefined || !sameImage(refused.checkpoint, checkpoint)) return false;
+    if (refused === undefined || !sameCheckpointData(refused.checkpoint, checkpoint)) return false;
     return this.active || this.context.now - refused.at < 2 * this.context.options.electionTimeoutTicks;
   }
 
@@ -109,7 +109,7 @@ export class ImageTransfer {
     const { staged } = this;
     if (staged === undefined || from !== this.source) return undefined;
     const { bytes, checkpoint, offset } = message;
-    const fits = sameImage(staged.checkpoint, checkpoint) && offset === staged.received;
+    const fits = sameCheckpointData(staged.checkpoint, checkpoint) && offset === staged.received;
     if (!fits || crc32c(bytes) !== message.checksum || offset + bytes.length > checkpoint.size)
       return undefined;
     const running = crc32c(bytes, staged.running);
@@ -123,7 +123,7 @@ export class ImageTransfer {
     return this.complete(this.staged);
   }
 
-  private complete({ checkpoint, running }: StagedImage): Checkpoint | undefined {
+  private complete({ checkpoint, running }: StagedCheckpoint): Checkpoint | undefined {
     if (running === checkpoint.checksum) return checkpoint;
     // Every piece was right, but the whole image is not. So it is damaged at the sender. Start again, from
     // another source if there is one.
@@ -134,6 +134,6 @@ export class ImageTransfer {
   }
 }
 
-export function sameImage(a: Checkpoint, b: Checkpoint): boolean {
+export function sameCheckpointData(a: Checkpoint, b: Checkpoint): boolean {
   return a.slot === b.slot && a.checksum === b.checksum && a.size === b.size && a.chain === b.chain;
 }

@@ -15,7 +15,7 @@ import type { ReplicaId } from "../replica-id.ts";
 import { Outcomes } from "./outcomes.ts";
 import { RefusedError, Waiting } from "./waiting.ts";
 
-export class Answers {
+export class PendingResults {
   readonly outcomes = new Outcomes();
   readonly reads = new Waiting<number, Slot>();
   readonly transfers = new Waiting<ReplicaId, void>();

@@ -19,9 +19,9 @@ import { DEFAULT_LIMITS, type ReplicaOptions } from "../options.ts";
 import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { BriefStatus, Status } from "../status.ts";
-import { Answers, stopped } from "./answers.ts";
+import { PendingResults, stopped } from "./answers.ts";
 import { DeferredFollowers } from "./deferred-followers.ts";
-import { ImageGain } from "./image-gain.ts";
+import { CheckpointGain } from "./image-gain.ts";
 import { readChunk, restore, takeCheckpoint } from "./images.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";
@@ -75,8 +75,8 @@ export class Driver {
   private readonly reserves: DeferredFollowers;
   private readSequence = 0;
   private isTakingCheckpoint = false;
-  private readonly imageGain: ImageGain;
-  private readonly answers = new Answers();
+  private readonly imageGain: CheckpointGain;
+  private readonly answers = new PendingResults();
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
@@ -107,7 +107,7 @@ export class Driver {
       delayMs: options.reserveDelayMilliseconds ?? 0,
       configuration: () => replica.configuration,
     });
-    this.imageGain = new ImageGain(options.stateMachine);
+    this.imageGain = new CheckpointGain(options.stateMachine);
     this.writes = new Writes(options.storage, {
       durable: (effects) => this.onDurable(effects),
       failed: (error) => this.feed({ kind: "storageFailed", message: `Cannot write: ${String(error)}` }),
@@ -335,8 +335,8 @@ export class Driver {
       return;
     }
     const { electionTimeoutTicks = DEFAULT_LIMITS.electionTimeoutTicks } = this.options.replica;
-    const patience = electionTimeoutTicks * this.tickMilliseconds;
-    this.cancelHope = this.options.clock.after(patience, () => this.answers.onLeadershipLost(undefined));
+    const timeout = electionTimeoutTicks * this.tickMilliseconds;
+    this.cancelHope = this.options.clock.after(timeout, () => this.answers.onLeadershipLost(undefined));
   }
 
   private apply(first: Slot, entries: readonly DecidedEntry[]): void {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ImageGain } from "./image-gain.ts";
+import { CheckpointGain } from "./image-gain.ts";
 
 const MIB = 2 ** 20;
 
@@ -9,8 +9,8 @@ test.each([
   [90, 30, true],
   [300, 201, false],
   [300, 200, true],
-])("after %i MiB of log, an image of %i MiB is made: %s", (log, image, isMade) => {
-  const gain = new ImageGain({ savedBytes: () => image * MIB });
+])("after %i MiB of log, an image of %i MiB is made: %s", (log, checkpointData, isMade) => {
+  const gain = new CheckpointGain({ savedBytes: () => checkpointData * MIB });
   gain.onApplied(log * MIB);
   expect(gain.admit()).toBe(isMade);
 });

@@ -4,7 +4,7 @@
  * as all that it replaces. Only the application knows that, so the driver postpones such an image.
  */
 
-import { ENTRY_BYTES, LOG_TO_IMAGE, LONG_LOG_BYTES } from "../checkpoint/image-pace.ts";
+import { ENTRY_BYTES, LOG_TO_CHECKPOINT_RATIO, LONG_LOG_BYTES } from "../checkpoint/image-pace.ts";
 import type { StateMachine } from "./interfaces.ts";
 
 /** An image up to this size costs so little that it is always made. */
@@ -12,7 +12,7 @@ const SMALL_BYTES = 2 ** 20;
 /** Once a start takes seconds, an image needs to replace only this many times its own size. */
 const GAIN_MIN = 1.5;
 
-export class ImageGain {
+export class CheckpointGain {
   private readonly application: Pick<StateMachine, "savedBytes">;
   /** What a start would read: the last image, and the log since. */
   private startBytes = 0;
@@ -49,8 +49,8 @@ export class ImageGain {
     return this.application.savedBytes?.() ?? 0;
   }
 
-  private pays(imageBytes: number): boolean {
-    const gain = this.startBytes < LONG_LOG_BYTES ? LOG_TO_IMAGE : GAIN_MIN;
-    return imageBytes <= Math.max(SMALL_BYTES, this.startBytes / gain);
+  private pays(checkpointBytes: number): boolean {
+    const gain = this.startBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO : GAIN_MIN;
+    return checkpointBytes <= Math.max(SMALL_BYTES, this.startBytes / gain);
   }
 }

@@ -18,7 +18,7 @@ import type { DriverClock, StateMachine } from "./interfaces.ts";
 const READ_BYTES = 2 ** 20;
 const TURN_BYTES = 2 ** 19;
 
-export interface ImageSource {
+export interface CheckpointSource {
   readonly clock: DriverClock;
   readonly stateMachine: StateMachine;
   readonly storage: AcceptorStorage;
@@ -29,7 +29,7 @@ export interface ImageSource {
  * taken in each turn of the event loop.
  */
 export async function takeCheckpoint(
-  { clock, stateMachine, storage }: ImageSource,
+  { clock, stateMachine, storage }: CheckpointSource,
   { preface, slot }: EffectOf<"takeCheckpoint">,
 ): Promise<InputOf<"checkpointTaken">> {
   const saved = stateMachine.save()[Symbol.iterator]();
@@ -64,7 +64,10 @@ export async function readChunk(
 }
 
 /** @throws PaxosError `KHONSU_STORAGE_CORRUPT` if the checksum of the image does not hold */
-export async function restore(source: ImageSource, checkpoint: Checkpoint): Promise<InputOf<"restored">> {
+export async function restore(
+  source: CheckpointSource,
+  checkpoint: Checkpoint,
+): Promise<InputOf<"restored">> {
   const { clock, stateMachine, storage } = source;
   const preface = new Uint8Array(checkpoint.prefaceSize);
   const pieces = readState(storage, checkpoint, preface);
@@ -121,11 +124,11 @@ async function joined(pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   for await (const piece of pieces) all.push(piece);
   if (all.length === 1) return all[0]!;
-  const image = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
+  const checkpointData = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const piece of all) {
-    image.set(piece, at);
+    checkpointData.set(piece, at);
     at += piece.length;
   }
-  return image;
+  return checkpointData;
 }

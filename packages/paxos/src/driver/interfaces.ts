@@ -37,7 +37,7 @@ export interface StateMachine {
    */
   savedBytes?(): number;
   /** Replaces the state by an image, whose pieces are joined. */
-  restore(image: Uint8Array): void;
+  restore(checkpointData: Uint8Array): void;
   /**
    * As `restore`, from pieces that come over time, so that a large image neither blocks other work nor has to
    * be in memory as a whole. They are cut anywhere, and do not change afterwards. The state must change only

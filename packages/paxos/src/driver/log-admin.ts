@@ -51,7 +51,7 @@ function named(replica: ReplicaId): LogReplica {
 }
 
 /** The first configuration of a log with these voters. */
-export function foundingConfiguration(voters: readonly LogReplica[]): Configuration {
+export function bootstrapConfiguration(voters: readonly LogReplica[]): Configuration {
   const replicas = voters.map(({ node, incarnation }) => replicaId(node, incarnation));
   return { voters: replicas.sort((a, b) => a - b), learners: [], retired: [], quorums: "majority" };
 }

@@ -52,13 +52,13 @@ export class Campaign {
   }
 
   /**
-   * Whether nothing has come for `patience` ticks. A promise with large commands takes longer than a
+   * Whether nothing has come for `timeout` ticks. A promise with large commands takes longer than a
    * heartbeat. While a heartbeat tells that a voter has promised, the candidate waits for that promise.
    */
-  isIdle(patience: number): boolean {
+  isIdle(timeout: number): boolean {
     const { now } = this.context;
-    const awaited = now - this.promisedAt < patience && now - this.progressAt < AWAITED_MAX * patience;
-    return !awaited && now - this.progressAt >= patience;
+    const awaited = now - this.promisedAt < timeout && now - this.progressAt < AWAITED_MAX * timeout;
+    return !awaited && now - this.progressAt >= timeout;
   }
 
   /** Notes the highest ballot that a voter has promised. */

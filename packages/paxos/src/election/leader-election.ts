@@ -60,7 +60,7 @@ export interface ElectionView {
 }
 
 /** The last answer of a member, and the round in which it was asked. */
-interface Answer {
+interface HeartbeatReply {
   readonly round: number;
   readonly standing: Standing;
 }
@@ -72,7 +72,7 @@ export class LeaderElection {
   private roundEndsAt: number;
   private roundNumber = 0;
   /** The answers that arrived during this round. */
-  private readonly replies = new Map<ReplicaId, Answer>();
+  private readonly replies = new Map<ReplicaId, HeartbeatReply>();
   /** Answers to earlier rounds may be older than the leader that this replica knows. */
   private lateFrom = 0;
   /** How many rounds after its question the last answer came. It halves in each round without any answer. */
@@ -289,9 +289,9 @@ export class LeaderElection {
     if (this.isHealthy || this.expecting || this.backoffRounds > 0) return false;
     const { options, self } = this.context;
     return configuration.voters.every((voter) => {
-      const answer = this.replies.get(voter);
-      if (answer?.round !== this.roundNumber) return voter === self;
-      const { standing } = answer;
+      const response = this.replies.get(voter);
+      if (response?.round !== this.roundNumber) return voter === self;
+      const { standing } = response;
       return !standing.healthy && !(standing.electable && standing.priority > options.priority);
     });
   }

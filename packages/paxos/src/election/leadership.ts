@@ -7,7 +7,7 @@
  */
 
 import { type Ballot, compareBallots, sameBallot, ZERO_BALLOT } from "../ballot.ts";
-import type { ImageTransfer } from "../checkpoint/image-transfer.ts";
+import type { CheckpointTransfer } from "../checkpoint/image-transfer.ts";
 import type { Context } from "../context.ts";
 import type { Entry } from "../log/entry.ts";
 import { slotAfter } from "../log/slot.ts";
@@ -41,7 +41,7 @@ export interface LeadershipRoles {
   readonly lease: Lease;
   readonly transfer: Transfer;
   readonly catchUp: CatchUp;
-  readonly images: ImageTransfer;
+  readonly images: CheckpointTransfer;
 }
 
 export class Leadership {

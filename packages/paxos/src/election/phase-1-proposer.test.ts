@@ -44,10 +44,10 @@ test("PX-6 the entry of the highest ballot reported is proposed, whatever the or
     fc.record({ at: fc.integer({ min: 1, max: 6 }), round: fc.integer({ min: 1, max: 8 }) }),
   );
   fc.assert(
-    fc.property(fc.tuple(reports, reports, reports), (answers) => {
+    fc.property(fc.tuple(reports, reports, reports), (responses) => {
       const proposer = new Proposer(OWN, slot(1));
       const highest = new Map<number, number>();
-      answers.forEach((list, i) => {
+      responses.forEach((list, i) => {
         const bySlot = new Map(list.map(({ at, round }) => [at, round]));
         for (const [at, round] of bySlot) highest.set(at, Math.max(highest.get(at) ?? 0, round));
         const entries = [...bySlot].sort(([a], [b]) => a - b).map(([at, round]) => accepted(at, round));
@@ -111,7 +111,7 @@ test("what an acceptor knows to be decided must be learned before anything is pr
 /**
  * The rule in its simplest form: the definite answers form a quorum, or the unreadable entries cannot matter.
  */
-function preparedByHand(
+function preparedManually(
   doubtful: readonly boolean[],
   reported: readonly number[],
   bound: number,
@@ -123,18 +123,18 @@ function preparedByHand(
 }
 
 test("PX-14 an acceptor in doubt counts only if a report is as high as anything it can have accepted", () => {
-  const answers = fc.array(fc.record({ doubt: fc.boolean(), round: fc.integer({ min: 0, max: 4 }) }), {
+  const responses = fc.array(fc.record({ doubt: fc.boolean(), round: fc.integer({ min: 0, max: 4 }) }), {
     maxLength: 5,
   });
   fc.assert(
-    fc.property(answers, fc.integer({ min: 1, max: 4 }), (list, bound) => {
+    fc.property(responses, fc.integer({ min: 1, max: 4 }), (list, bound) => {
       const proposer = new Proposer(OWN, slot(1));
       list.forEach(({ doubt, round }, i) => {
         const entries = !doubt && round > 0 ? [accepted(1, round)] : [];
         const doubtful: Slot[] = doubt ? [slot(1)] : [];
         proposer.onPromise(IDS[i] as ReplicaId, promise({ entries, doubtful, doubtBound: ballot(bound) }));
       });
-      const expected = preparedByHand(
+      const expected = preparedManually(
         list.map(({ doubt }) => doubt),
         list.map(({ round }) => round),
         bound,

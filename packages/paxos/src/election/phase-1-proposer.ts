@@ -16,7 +16,7 @@ import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
 /** What one acceptor has answered so far. */
-interface Answer {
+interface ReceivedPromise {
   /** The highest decided index that the acceptor reported. */
   decided: Slot;
   /** The first slot for which the acceptor has not answered; 0 once it has answered for all. */
@@ -34,7 +34,7 @@ export class Proposer {
   readonly ballot: Ballot;
   /** The first slot of this phase 1. */
   readonly from: Slot;
-  private readonly answers = new Map<ReplicaId, Answer>();
+  private readonly answers = new Map<ReplicaId, ReceivedPromise>();
   private readonly reports = new Map<Slot, Report>();
   private highest: Slot = NO_SLOT;
 
@@ -45,23 +45,23 @@ export class Proposer {
 
   /** The next slot to ask `acceptor` about; undefined once it has answered for all slots. */
   nextFor(acceptor: ReplicaId): Slot | undefined {
-    const answer = this.answers.get(acceptor);
-    if (answer === undefined) return this.from;
-    return answer.next === NO_SLOT ? undefined : answer.next;
+    const response = this.answers.get(acceptor);
+    if (response === undefined) return this.from;
+    return response.next === NO_SLOT ? undefined : response.next;
   }
 
   /** Handles a promise. Returns false for a promise that is repeated, outdated or out of order (PX-5). */
   onPromise(from: ReplicaId, message: MessageOf<"promise">): boolean {
     if (!sameBallot(message.ballot, this.ballot)) return false;
     const { decided, doubtBound } = message;
-    const answer = this.answers.get(from) ?? { decided, next: this.from, doubtful: new Set(), doubtBound };
-    if (answer.next === NO_SLOT || message.from !== answer.next) return false;
-    this.answers.set(from, answer);
-    if (decided > answer.decided) answer.decided = decided;
+    const response = this.answers.get(from) ?? { decided, next: this.from, doubtful: new Set(), doubtBound };
+    if (response.next === NO_SLOT || message.from !== response.next) return false;
+    this.answers.set(from, response);
+    if (decided > response.decided) response.decided = decided;
     for (const { slot, ballot, entry } of message.entries) this.report(slot, ballot, entry);
-    for (const at of message.doubtful) answer.doubtful.add(at);
+    for (const at of message.doubtful) response.doubtful.add(at);
     for (const at of message.doubtful) if (at > this.highest) this.highest = at;
-    answer.next = message.through === NO_SLOT ? NO_SLOT : slotAfter(message.through);
+    response.next = message.through === NO_SLOT ? NO_SLOT : slotAfter(message.through);
     return true;
   }
 
@@ -85,14 +85,14 @@ export class Proposer {
    */
   get decided(): Slot {
     let decided: Slot = NO_SLOT;
-    for (const answer of this.answers.values()) if (answer.decided > decided) decided = answer.decided;
+    for (const response of this.answers.values()) if (response.decided > decided) decided = response.decided;
     return decided;
   }
 
   /** The acceptors that reported a decided index of at least `at`, in ascending order. */
   knowing(at: Slot): ReplicaId[] {
     const knowing = [...this.answers]
-      .filter(([, answer]) => answer.decided >= at)
+      .filter(([, response]) => response.decided >= at)
       .map(([replica]) => replica);
     return knowing.sort((a, b) => a - b);
   }
@@ -114,9 +114,9 @@ export class Proposer {
     if (at <= this.decided) return false;
     const reported = this.reports.get(at)?.ballot ?? ZERO_BALLOT;
     const definite = new Set<ReplicaId>();
-    for (const [replica, answer] of this.answers) {
-      const answered = answer.next === NO_SLOT || at < answer.next;
-      const known = !answer.doubtful.has(at) || compareBallots(reported, answer.doubtBound) >= 0;
+    for (const [replica, response] of this.answers) {
+      const answered = response.next === NO_SLOT || at < response.next;
+      const known = !response.doubtful.has(at) || compareBallots(reported, response.doubtBound) >= 0;
       if (answered && known) definite.add(replica);
     }
     return isPrepareQuorum(configuration, definite);
@@ -125,7 +125,7 @@ export class Proposer {
   /** Whether phase 1 is complete for `first` and all later slots, if `configuration` governs them. */
   isPreparedFrom(first: Slot, configuration: Configuration): boolean {
     const clear = [...this.answers].filter(
-      ([, answer]) => answer.next === NO_SLOT && answer.doubtful.size === 0,
+      ([, response]) => response.next === NO_SLOT && response.doubtful.size === 0,
     );
     const quorum = isPrepareQuorum(configuration, new Set(clear.map(([replica]) => replica)));
     if (quorum) return first > this.decided;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Slot } from "../log/slot.ts";
 import { replicaId } from "../replica-id.ts";
 import { FollowerProgress } from "../replication/follower-progress.ts";
-import { patienceFor } from "./retry-pace.ts";
+import { timeoutFor } from "./retry-pace.ts";
 
 const slot = (at: number) => at as Slot;
 const MIB = 2 ** 20;
@@ -22,7 +22,7 @@ test.each([
 });
 
 test("patience grows with the size, up to a limit", () => {
-  expect([0, MIB / 4 - 1, MIB / 4, MIB, 99 * MIB].map((bytes) => patienceFor(bytes, 3))).toEqual([
+  expect([0, MIB / 4 - 1, MIB / 4, MIB, 99 * MIB].map((bytes) => timeoutFor(bytes, 3))).toEqual([
     3, 3, 6, 15, 96,
   ]);
 });

@@ -12,7 +12,7 @@ const STEADY_BYTES = 2 ** 18;
 const FACTOR_MAX = 32;
 
 /** Remembers which answers are on their way, so that a repeated question does not send a large one twice. */
-export class LargeAnswers {
+export class LargeResponses {
   private readonly context: Context;
   private readonly sent = new Map<ReplicaId, { readonly question: string; readonly until: number }>();
 
@@ -20,22 +20,22 @@ export class LargeAnswers {
     this.context = context;
   }
 
-  isOnItsWay(to: ReplicaId, question: string): boolean {
-    const answer = this.sent.get(to);
-    return answer?.question === question && this.context.now < answer.until;
+  isOnItsWay(to: ReplicaId, request: string): boolean {
+    const response = this.sent.get(to);
+    return response?.question === request && this.context.now < response.until;
   }
 
   /** @param bytes the size of the commands in the answer */
   note(to: ReplicaId, question: string, bytes: number): void {
     const { now, options } = this.context;
     // The other replica asks again after `retryTicks`.
-    const until = now + patienceFor(bytes, options.retryTicks) - options.retryTicks;
+    const until = now + timeoutFor(bytes, options.retryTicks) - options.retryTicks;
     if (until > now) this.sent.set(to, { question, until });
     else this.sent.delete(to);
   }
 }
 
 /** @param bytes the size of the commands that are not answered */
-export function patienceFor(bytes: number, retryTicks: number): number {
+export function timeoutFor(bytes: number, retryTicks: number): number {
   return retryTicks * Math.min(1 + Math.floor(bytes / STEADY_BYTES), FACTOR_MAX);
 }

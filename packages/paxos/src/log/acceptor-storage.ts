@@ -31,7 +31,7 @@ export interface RecoveredEntry {
 }
 
 /** An image of which only a part has been received so far. */
-export interface StagedImage {
+export interface StagedCheckpoint {
   readonly checkpoint: Checkpoint;
   /** How many bytes from the start of the image are durable. */
   readonly received: number;
@@ -68,7 +68,7 @@ export interface Recovered {
    * peers.
    */
   readonly entries: readonly RecoveredEntry[];
-  readonly staged: StagedImage | undefined;
+  readonly staged: StagedCheckpoint | undefined;
 }
 
 /**
@@ -114,7 +114,7 @@ export interface AcceptorStorage {
    * Stores an image that this replica made, and resolves once the image is durable. The image becomes the
    * current one with the `checkpoint` record of its slot.
    */
-  saveImage(slot: Slot, image: Uint8Array): Promise<void>;
+  saveImage(slot: Slot, checkpointData: Uint8Array): Promise<void>;
 
   /**
    * As `saveImage`, from pieces that come over time. The pieces do not change afterwards. If `pieces` fails,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { compareBallots, ZERO_BALLOT } from "../ballot.ts";
-import { ballotOf, commandAt, imageAt, randomStream } from "../testing/record-stream.ts";
+import { ballotOf, checkpointDataAt, commandAt, randomStream } from "../testing/record-stream.ts";
 import type { DurableRecord } from "./durable-record.ts";
 import { EMPTY_DISK, recover } from "./recovery.ts";
 import { type Slot, slot } from "./slot.ts";
@@ -52,7 +52,7 @@ test("PX-4 an entry above the promise is a corrupt disk: a promise is lost", () 
 
 test("PX-9 a log trimmed past the checkpoint is a corrupt disk", () => {
   expect(() => recover([{ kind: "trimmed", slot: slot(3) }], none)).toThrow(/PX-9/);
-  const { checkpoint } = imageAt(2, 20);
+  const { checkpoint } = checkpointDataAt(2, 20);
   expect(() => recover([{ kind: "checkpoint", checkpoint, trimmed: slot(3) }], none)).toThrow(/PX-9/);
 });
 

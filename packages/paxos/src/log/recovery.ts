@@ -10,7 +10,7 @@ import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import { PaxosError } from "../errors.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import type { ReplicaId } from "../replica-id.ts";
-import type { Recovered, RecoveredEntry, StagedImage } from "./acceptor-storage.ts";
+import type { Recovered, RecoveredEntry, StagedCheckpoint } from "./acceptor-storage.ts";
 import type { DurableRecord } from "./durable-record.ts";
 import type { Entry } from "./entry.ts";
 import { NO_SLOT, type Slot } from "./slot.ts";
@@ -66,7 +66,7 @@ class RecoveringState {
   private chain = 0;
   private trimmed: Slot = NO_SLOT;
   private checkpoint: Checkpoint | undefined;
-  private staged: StagedImage | undefined;
+  private staged: StagedCheckpoint | undefined;
   private readonly slots = new Map<Slot, RecoveredEntry>();
 
   apply(record: StoredRecord): void {

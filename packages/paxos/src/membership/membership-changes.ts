@@ -34,8 +34,8 @@ export class MembershipChanges {
     const problem = this.begin(change, leader);
     if (problem === undefined) return;
     const [code, reason] = problem;
-    const answer = refusal(code, `Cannot change the membership: ${reason}`, known);
-    this.context.outbox.emit({ kind: "membershipRefused", change, refusal: answer });
+    const response = refusal(code, `Cannot change the membership: ${reason}`, known);
+    this.context.outbox.emit({ kind: "membershipRefused", change, refusal: response });
   }
 
   /** Makes a voter of a learner that asks for promotion and has caught up. */

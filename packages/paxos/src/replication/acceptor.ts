@@ -8,7 +8,7 @@
  */
 import { type Ballot, compareBallots, ZERO_BALLOT } from "../ballot.ts";
 import type { Context } from "../context.ts";
-import { LargeAnswers } from "../election/retry-pace.ts";
+import { LargeResponses } from "../election/retry-pace.ts";
 import { invariant } from "../errors.ts";
 import { isIntact } from "../log/checksum.ts";
 import { type Entry, sizeOf } from "../log/entry.ts";
@@ -38,7 +38,7 @@ export class Acceptor {
    * Those of these slots whose entry is readable. That entry outranks an entry that another acceptor reports.
    */
   private readonly vouched = new Set<Slot>();
-  private readonly promises: LargeAnswers;
+  private readonly promises: LargeResponses;
 
   /** @param doubtful slots with unreadable entries, none of which has a ballot above `promised`. */
   constructor(
@@ -49,7 +49,7 @@ export class Acceptor {
     lostThrough: Slot = NO_SLOT,
   ) {
     this.context = context;
-    this.promises = new LargeAnswers(context);
+    this.promises = new LargeResponses(context);
     this.promisedBallot = promised;
     this.doubtBound = promised;
     this.certain = certain;
@@ -105,11 +105,11 @@ export class Acceptor {
       return;
     }
     if (order > 0) this.promise(message.ballot);
-    const question = `${message.ballot.round}/${message.from}`;
-    if (this.promises.isOnItsWay(from, question)) return;
+    const request = `${message.ballot.round}/${message.from}`;
+    if (this.promises.isOnItsWay(from, request)) return;
     const promise = this.promiseFrom(message.from, decided);
     const bytes = promise.entries.reduce((sum, { entry }) => sum + sizeOf(entry), 0);
-    this.promises.note(from, question, bytes);
+    this.promises.note(from, request, bytes);
     this.context.outbox.sendDurably(from, promise);
   }
 
@@ -279,7 +279,7 @@ export class Acceptor {
 
   answerAccept(from: ReplicaId, decided: Slot): void {
     const through = Math.max(this.acceptedThrough, decided) as Slot;
-    const answer: Message = { kind: "accepted", ballot: this.promisedBallot, through, decided };
-    this.context.outbox.sendDurably(from, answer);
+    const response: Message = { kind: "accepted", ballot: this.promisedBallot, through, decided };
+    this.context.outbox.sendDurably(from, response);
   }
 }

@@ -8,7 +8,7 @@
  */
 
 import type { Context } from "../context.ts";
-import { LargeAnswers } from "../election/retry-pace.ts";
+import { LargeResponses } from "../election/retry-pace.ts";
 import { PaxosError } from "../errors.ts";
 import { chainAfter, isIntact } from "../log/checksum.ts";
 import { type Entry, sizeOf } from "../log/entry.ts";
@@ -30,12 +30,12 @@ export class CatchUp {
    * another member.
    */
   private fruitless: ReplicaId | undefined;
-  private readonly answers: LargeAnswers;
+  private readonly answers: LargeResponses;
 
   constructor(context: Context, learner: Learner) {
     this.context = context;
     this.learner = learner;
-    this.answers = new LargeAnswers(context);
+    this.answers = new LargeResponses(context);
   }
 
   note(from: ReplicaId, decided: Slot): void {

@@ -1,6 +1,6 @@
 /** What the leader knows about one other member, and what it has sent to that member. */
 
-import { patienceFor } from "../election/retry-pace.ts";
+import { timeoutFor } from "../election/retry-pace.ts";
 import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
@@ -25,12 +25,12 @@ export class FollowerProgress {
   private readonly patience: number;
 
   /** @param patience after this many ticks of silence the leader sends the member no more entries. */
-  constructor(replica: ReplicaId, next: Slot, now: number, patience: number) {
+  constructor(replica: ReplicaId, next: Slot, now: number, timeout: number) {
     this.replica = replica;
     this.next = next;
     this.progressAt = now;
     this.heardAt = now;
-    this.patience = patience;
+    this.patience = timeout;
   }
 
   heard(now: number): void {
@@ -82,7 +82,7 @@ export class FollowerProgress {
     const confirmed = Math.max(this.answered, decided) as Slot;
     const silence = now - this.progressAt;
     if (confirmed >= last || silence < retryTicks) return;
-    if (silence < patienceFor(bytesOf(slotAfter(confirmed), this.next), retryTicks)) return;
+    if (silence < timeoutFor(bytesOf(slotAfter(confirmed), this.next), retryTicks)) return;
     this.progressAt = now;
     this.next = slotAfter(confirmed);
   }

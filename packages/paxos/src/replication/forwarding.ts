@@ -6,7 +6,7 @@
  * number of forwarded proposals is limited.
  */
 import type { Context } from "../context.ts";
-import { patienceFor } from "../election/retry-pace.ts";
+import { timeoutFor } from "../election/retry-pace.ts";
 import type { Refusal } from "../errors.ts";
 import type { Proposal, ProposalId } from "../log/entry.ts";
 import type { ReplicaId } from "../replica-id.ts";
@@ -84,14 +84,14 @@ export class Forwarding {
     const { batchBytesMax, batchEntriesMax, retryTicks } = this.context.options;
     let batch: Proposal[] = [];
     let bytes = 0;
-    let onWay = 0;
+    let inFlight = 0;
     for (const forwarded of this.pending.values()) {
       const { proposal, sentAt } = forwarded;
-      this.isFullOnWay = onWay > 0 && onWay + proposal.command.length > batchBytesMax;
+      this.isFullOnWay = inFlight > 0 && inFlight + proposal.command.length > batchBytesMax;
       if (this.isFullOnWay) break;
-      onWay += proposal.command.length;
-      const patience = patienceFor(proposal.command.length, retryTicks);
-      if (sentAt !== undefined && this.context.now - sentAt < patience) continue;
+      inFlight += proposal.command.length;
+      const timeout = timeoutFor(proposal.command.length, retryTicks);
+      if (sentAt !== undefined && this.context.now - sentAt < timeout) continue;
       if (
         batch.length >= batchEntriesMax ||
         (batch.length > 0 && bytes + proposal.command.length > batchBytesMax)

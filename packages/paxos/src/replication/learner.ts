@@ -5,7 +5,7 @@
  */
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
-import { ImagePace } from "../checkpoint/image-pace.ts";
+import { CheckpointPace } from "../checkpoint/image-pace.ts";
 import type { Context } from "../context.ts";
 import { invariant } from "../errors.ts";
 import { chainAfter } from "../log/checksum.ts";
@@ -15,7 +15,7 @@ import type { Configuration } from "../membership/configuration.ts";
 import { Sessions } from "./sessions.ts";
 
 /** An image that the state machine is making. */
-interface ImageUnderWay {
+interface PartialCheckpoint {
   readonly slot: Slot;
   readonly chain: number;
   readonly configuration: Configuration;
@@ -41,15 +41,15 @@ export class Learner {
    * The images that the driver has not reported yet, by slot. A driver may ignore a request, or take longer
    * for an image than the log takes until the next request.
    */
-  private readonly asked = new Map<Slot, ImageUnderWay>();
+  private readonly asked = new Map<Slot, PartialCheckpoint>();
   private restoringTo: Checkpoint | undefined;
-  private readonly pace: ImagePace;
+  private readonly pace: CheckpointPace;
 
   constructor(context: Context, genesis: Configuration | undefined, events: LearnerEvents) {
     this.context = context;
     this.events = events;
     this.sessions = new Sessions(context.options.sessionWindow, context.options.sessionsMax);
-    this.pace = new ImagePace(context.options);
+    this.pace = new CheckpointPace(context.options);
     this.current = genesis;
   }
 

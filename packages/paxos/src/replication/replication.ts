@@ -135,10 +135,10 @@ export class Replication {
     for (const replica of members.sort((a, b) => a - b)) {
       if (replica === this.context.self) continue;
       const next = slotAfter(this.learner.decided);
-      const patience = this.context.options.electionTimeoutTicks;
+      const timeout = this.context.options.electionTimeoutTicks;
       this.peers.set(
         replica,
-        known.get(replica) ?? new FollowerProgress(replica, next, this.context.now, patience),
+        known.get(replica) ?? new FollowerProgress(replica, next, this.context.now, timeout),
       );
     }
   }

@@ -40,7 +40,7 @@ const proposals = fc.array(
 
 test("PX-15 the table says what a table that remembers everything says, also after an image", () => {
   fc.assert(
-    fc.property(proposals, fc.nat(119), (list, imageAt) => {
+    fc.property(proposals, fc.nat(119), (list, checkpointDataAt) => {
       let sessions = new Sessions(8, 3);
       const oracle = new Oracle(8, 3);
       list.forEach(({ client, sequence }, i) => {
@@ -50,11 +50,11 @@ test("PX-15 the table says what a table that remembers everything says, also aft
         expect(verdict).toBe(oracle.apply(client, sequence, at));
         if (verdict === "new") expect(sessions.lookUp(client, sequence)).toBe(at);
         if (looked !== "new") expect(verdict).toBe(looked);
-        if (i === imageAt) {
-          const image = sessions.encode();
+        if (i === checkpointDataAt) {
+          const checkpointData = sessions.encode();
           sessions = new Sessions(8, 3);
-          sessions.decode(image);
-          expect(sessions.encode()).toEqual(image);
+          sessions.decode(checkpointData);
+          expect(sessions.encode()).toEqual(checkpointData);
         }
       });
     }),
@@ -64,7 +64,9 @@ test("PX-15 the table says what a table that remembers everything says, also aft
 test("an image of a group with other limits, or cut short, is refused", () => {
   const sessions = new Sessions(8, 3);
   sessions.apply(1, 1, slot(1));
-  const image = sessions.encode();
-  expect(() => new Sessions(9, 3).decode(image)).toThrow(/sessionWindow 9/);
-  expect(() => new Sessions(8, 3).decode(image.subarray(0, image.length - 8))).toThrow(/ends too soon/);
+  const checkpointData = sessions.encode();
+  expect(() => new Sessions(9, 3).decode(checkpointData)).toThrow(/sessionWindow 9/);
+  expect(() => new Sessions(8, 3).decode(checkpointData.subarray(0, checkpointData.length - 8))).toThrow(
+    /ends too soon/,
+  );
 });

@@ -16,9 +16,9 @@ import type { Slot } from "../log/slot.ts";
 import { replicaId } from "../replica-id.ts";
 import {
   ballotOf,
+  checkpointDataAt,
   chunksOf,
   commandAt,
-  imageAt,
   membershipAt,
   noOpAt,
   randomStream,
@@ -69,11 +69,11 @@ export function acceptorStorageSuite({ test, factory, supports }: AcceptorStorag
     });
   };
   basics(onDisk);
-  images(onDisk);
+  checkpointData(onDisk);
   streams(onDisk);
   if (supports.crash) crashes(onDisk);
   if (supports.corruptEntry) onDisk("a damaged entry is reported, and nothing else", damagedEntry);
-  if (supports.corruptImage) onDisk("a damaged image is reported", damagedImage);
+  if (supports.corruptImage) onDisk("a damaged image is reported", damagedCheckpoint);
   if (supports.failWrites) onDisk("after a write that failed every later one fails", failedWrite);
 }
 
@@ -128,11 +128,11 @@ class SuiteDisk {
   /** The state that must be recovered after `records`. */
   expected(records: readonly DurableRecord[] = this.acknowledged): Recovered {
     return recover(records, (checkpoint) =>
-      this.imageOf(checkpoint, records)?.slice(0, checkpoint.prefaceSize),
+      this.checkpointDataOf(checkpoint, records)?.slice(0, checkpoint.prefaceSize),
     );
   }
 
-  imageOf(checkpoint: Checkpoint, records: readonly DurableRecord[]): Uint8Array | undefined {
+  checkpointDataOf(checkpoint: Checkpoint, records: readonly DurableRecord[]): Uint8Array | undefined {
     const saved = this.saved.get(checkpoint.slot);
     if (saved !== undefined && crc32c(saved) === checkpoint.checksum) return saved;
     const pieces = records.filter(
@@ -212,11 +212,11 @@ function basics(onDisk: OnDisk): void {
   });
 }
 
-function images(onDisk: OnDisk): void {
+function checkpointData(onDisk: OnDisk): void {
   onDisk("a saved image becomes current with its record, and lets the log below go", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
-    const { checkpoint, image } = imageAt(6, 5000);
+    const { checkpoint, image } = checkpointDataAt(6, 5000);
     await disk.save(checkpoint.slot, image);
     await disk.write({ kind: "checkpoint", checkpoint, trimmed: 4 as Slot });
     const recovered = await disk.reopen();
@@ -225,24 +225,24 @@ function images(onDisk: OnDisk): void {
       recovered.entries.map(({ slot }) => slot),
       [5, 6, 7, 8, 9],
     );
-    await assertImage(disk, checkpoint, image);
+    await assertCheckpointData(disk, checkpoint, image);
   });
   onDisk("the image before the current one is gone", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1), accepted(1, 1, 9), decided(9));
     for (const at of [3, 7]) {
-      const { checkpoint, image } = imageAt(at, 100 + at);
+      const { checkpoint, image } = checkpointDataAt(at, 100 + at);
       await disk.save(checkpoint.slot, image);
       await disk.write({ kind: "checkpoint", checkpoint, trimmed: at as Slot });
     }
     assert.equal(await disk.current.readImage(3 as Slot, 0, 10), undefined);
-    await assertImage(disk, imageAt(7, 107).checkpoint, imageAt(7, 107).image);
+    await assertCheckpointData(disk, checkpointDataAt(7, 107).checkpoint, checkpointDataAt(7, 107).image);
     assertRecovered(await disk.reopen(), disk.expected());
     assert.equal(await disk.current.readImage(3 as Slot, 0, 10), undefined);
   });
   onDisk("an image is received in pieces, also across a restart", async (disk) => {
     await disk.open();
-    const { checkpoint, image } = imageAt(50, 1000);
+    const { checkpoint, image } = checkpointDataAt(50, 1000);
     const pieces = chunksOf(checkpoint, image, 300);
     await disk.write(identity, promised(1), pieces[0]!);
     await disk.write(pieces[1]!);
@@ -253,11 +253,11 @@ function images(onDisk: OnDisk): void {
     const recovered = await disk.reopen();
     assertRecovered(recovered, disk.expected());
     assert.equal(recovered.staged, undefined);
-    await assertImage(disk, checkpoint, image);
+    await assertCheckpointData(disk, checkpoint, image);
   });
   onDisk("the first piece of another image discards the pieces of the one before", async (disk) => {
     await disk.open();
-    const [before, after] = [imageAt(50, 400), imageAt(60, 500)];
+    const [before, after] = [checkpointDataAt(50, 400), checkpointDataAt(60, 500)];
     await disk.write(
       identity,
       promised(1),
@@ -267,11 +267,15 @@ function images(onDisk: OnDisk): void {
     const staged = (await disk.reopen()).staged;
     assert.deepEqual([staged?.checkpoint.slot, staged?.received], [60, 500]);
     await disk.write({ kind: "checkpoint", checkpoint: after.checkpoint, trimmed: 60 as Slot });
-    await assertImage(disk, after.checkpoint, after.image);
+    await assertCheckpointData(disk, after.checkpoint, after.image);
   });
 }
 
-async function assertImage(disk: SuiteDisk, { slot, size }: Checkpoint, image: Uint8Array): Promise<void> {
+async function assertCheckpointData(
+  disk: SuiteDisk,
+  { slot, size }: Checkpoint,
+  image: Uint8Array,
+): Promise<void> {
   const whole = await disk.current.readImage(slot, 0, size);
   assert(whole !== undefined && Buffer.compare(whole, image) === 0, "the image is what was stored");
   const middle = await disk.current.readImage(slot, 10, 20);
@@ -350,10 +354,10 @@ async function damagedEntry(disk: SuiteDisk): Promise<void> {
   );
 }
 
-async function damagedImage(disk: SuiteDisk): Promise<void> {
+async function damagedCheckpoint(disk: SuiteDisk): Promise<void> {
   await disk.open();
   await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
-  const { checkpoint, image } = imageAt(6, 500);
+  const { checkpoint, image } = checkpointDataAt(6, 500);
   await disk.save(checkpoint.slot, image);
   await disk.write({ kind: "checkpoint", checkpoint, trimmed: 6 as Slot });
   await disk.current.close();

@@ -7,9 +7,11 @@ export {
 export { MemoryDisk } from "./memory-storage.ts";
 export {
   ballotOf,
+  checkpointDataAt,
+  /** @deprecated Use `checkpointDataAt`. */
+  checkpointDataAt as imageAt,
   chunksOf,
   commandAt,
-  imageAt,
   membershipAt,
   noOpAt,
   randomStream,

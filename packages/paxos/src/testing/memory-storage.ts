@@ -76,10 +76,11 @@ export class MemoryDisk {
 
   /** Flips a bit in the image at `slot`. */
   corruptImage(slot: Slot): void {
-    const image = this.images.get(slot)?.slice();
-    if (image === undefined) throw new RangeError(`Cannot corrupt the image at slot ${slot}: there is none`);
-    image[image.length - 1]! ^= 1;
-    this.images.set(slot, image);
+    const checkpointData = this.images.get(slot)?.slice();
+    if (checkpointData === undefined)
+      throw new RangeError(`Cannot corrupt the image at slot ${slot}: there is none`);
+    checkpointData[checkpointData.length - 1]! ^= 1;
+    this.images.set(slot, checkpointData);
   }
 
   /** Deletes everything. */
@@ -128,8 +129,8 @@ export class MemoryDisk {
   }
 
   /** @internal */
-  saveImage(slot: Slot, image: Uint8Array): void {
-    this.images.set(slot, image.slice());
+  saveImage(slot: Slot, checkpointData: Uint8Array): void {
+    this.images.set(slot, checkpointData.slice());
   }
 
   /** @internal */
@@ -140,9 +141,9 @@ export class MemoryDisk {
   /** The durable state that a newly opened storage would recover. */
   recover(): Recovered {
     return recover(this.records, (checkpoint) => {
-      const image = this.images.get(checkpoint.slot);
-      if (image === undefined || crc32c(image) !== checkpoint.checksum) return undefined;
-      return image.slice(0, checkpoint.prefaceSize);
+      const checkpointData = this.images.get(checkpoint.slot);
+      if (checkpointData === undefined || crc32c(checkpointData) !== checkpoint.checksum) return undefined;
+      return checkpointData.slice(0, checkpoint.prefaceSize);
     });
   }
 }
@@ -172,9 +173,9 @@ class MemoryAcceptorStorage implements AcceptorStorage {
     await this.disk.write(batch.records);
   }
 
-  async saveImage(slot: Slot, image: Uint8Array): Promise<void> {
+  async saveImage(slot: Slot, checkpointData: Uint8Array): Promise<void> {
     this.requireOpen();
-    this.disk.saveImage(slot, image);
+    this.disk.saveImage(slot, checkpointData);
   }
 
   async readImage(slot: Slot, offset: number, length: number): Promise<Uint8Array | undefined> {

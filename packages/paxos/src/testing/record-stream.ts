@@ -36,7 +36,7 @@ export function membershipAt(at: number, configuration = SUITE_CONFIGURATION): E
 }
 
 /** A checkpoint and its image of `size` bytes, of which the first eight are the preface. */
-export function imageAt(
+export function checkpointDataAt(
   at: number,
   size: number,
 ): { readonly checkpoint: Checkpoint; readonly image: Uint8Array } {
@@ -141,7 +141,7 @@ class StreamBuilder {
   private checkpointStep(): StreamStep {
     if (this.decided <= this.checkpoint) return { records: [this.promise()] };
     this.checkpoint += 1 + this.random.below(this.decided - this.checkpoint);
-    const { checkpoint, image } = imageAt(this.checkpoint, 8 + this.random.below(100));
+    const { checkpoint, image } = checkpointDataAt(this.checkpoint, 8 + this.random.below(100));
     this.trimmed = Math.max(this.trimmed, this.checkpoint - this.random.below(6));
     const slot = checkpoint.slot;
     return {
@@ -157,7 +157,10 @@ class StreamBuilder {
 
   /** Receives some pieces of an image, or all of them. A complete image becomes current. */
   private receiveStep(): StreamStep {
-    const { checkpoint, image } = imageAt(this.last + 1 + this.random.below(3), 30 + this.random.below(60));
+    const { checkpoint, image } = checkpointDataAt(
+      this.last + 1 + this.random.below(3),
+      30 + this.random.below(60),
+    );
     const complete = this.random.below(2) === 0;
     const end = complete ? image.length : 1 + this.random.below(image.length - 1);
     const records = chunksOf(checkpoint, image.subarray(0, end), 1 + this.random.below(20));

@@ -22,7 +22,7 @@ import { type Base, fold, highestSlot, recordsOf, type Scalar, scalarsOf } from 
 import { envelop, enveloped, open } from "./envelope.ts";
 import type { FoundRecords, FoundWrite } from "./found-records.ts";
 import { addAll, type GroupCommit } from "./group-commit.ts";
-import { type FoundPiece, ImagePieces } from "./image-pieces.ts";
+import { CheckpointPieces, type FoundPiece } from "./image-pieces.ts";
 import { inPieces } from "./in-pieces.ts";
 import { baseKey, logKeysOf } from "./log-keys.ts";
 import { type PackedScalar, packRecords, packScalar, unpackRecords, unpackScalar } from "./record-codec.ts";
@@ -53,7 +53,7 @@ export class GroupLog implements AcceptorStorage {
   readonly #commit: GroupCommit;
   readonly #found: FoundRecords;
   readonly #logKey: (sequence: number) => Uint8Array;
-  readonly #images: ImagePieces;
+  readonly #checkpointData: CheckpointPieces;
   readonly #writes: LoggedWrite[] = [];
   /** The records for the next batch; `#landing` resolves once they are on the disk. */
   #pending: DurableRecord[] = [];
@@ -83,7 +83,7 @@ export class GroupLog implements AcceptorStorage {
     this.#found = found;
     this.#logKey = logKeysOf(group);
     this.#onClose = onClose;
-    this.#images = new ImagePieces(database, group, totals);
+    this.#checkpointData = new CheckpointPieces(database, group, totals);
   }
 
   async recover(): Promise<Recovered> {
@@ -92,7 +92,7 @@ export class GroupLog implements AcceptorStorage {
     const { writes, pieces } = await this.#found.take(this.#group);
     const records = [...(await this.#readBase()), ...this.#readStream(writes)];
     for (const record of records) this.#notice(record);
-    this.#images.restore(pieces);
+    this.#checkpointData.restore(pieces);
     const preface = await this.#readPreface(pieces);
     return recover(records, () => preface);
   }
@@ -109,21 +109,21 @@ export class GroupLog implements AcceptorStorage {
     this.#commit.start();
   }
 
-  saveImage(slot: Slot, image: Uint8Array): Promise<void> {
-    return this.saveImageFrom(slot, [image]);
+  saveImage(slot: Slot, checkpointData: Uint8Array): Promise<void> {
+    return this.saveImageFrom(slot, [checkpointData]);
   }
 
   async saveImageFrom(slot: Slot, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     this.#requireOpen();
     const operations: Operation[] = [];
-    this.#images.remove((other) => other === slot, operations);
+    this.#checkpointData.remove((other) => other === slot, operations);
     // The totals have changed, so the next batch needs the deletions. A failure also fails the writes below.
     this.#commit.write(addAll(operations.splice(0))).catch(() => {});
     let offset = 0;
     for await (const piece of inPieces(pieces, PIECE_BYTES)) {
       // A newer image has come from a peer meanwhile, and what was stored of this one is deleted.
       if (this.#current !== undefined && this.#current.slot > slot) return;
-      this.#images.put(slot, offset, piece, operations);
+      this.#checkpointData.put(slot, offset, piece, operations);
       offset += piece.byteLength;
       await this.#commit.write(addAll(operations.splice(0)));
     }
@@ -134,7 +134,7 @@ export class GroupLog implements AcceptorStorage {
     this.#requireOpen();
     if (this.#current?.slot !== slot) return undefined;
     try {
-      return await this.#images.read(slot, offset, length);
+      return await this.#checkpointData.read(slot, offset, length);
     } catch (error) {
       if (this.#current.slot !== slot) return undefined; // a newer image has replaced this one
       throw error;
@@ -182,12 +182,12 @@ export class GroupLog implements AcceptorStorage {
     if (record.kind === "chunk") {
       const { slot } = record.checkpoint;
       if (record.offset === 0)
-        this.#images.remove((other) => other === slot || other === this.#staged, operations);
-      this.#images.put(slot, record.offset, record.bytes, operations);
+        this.#checkpointData.remove((other) => other === slot || other === this.#staged, operations);
+      this.#checkpointData.put(slot, record.offset, record.bytes, operations);
     }
     this.#notice(record);
     if (record.kind === "checkpoint") {
-      this.#images.remove((slot) => slot < record.checkpoint.slot, operations);
+      this.#checkpointData.remove((slot) => slot < record.checkpoint.slot, operations);
     }
   }
 
@@ -270,9 +270,9 @@ export class GroupLog implements AcceptorStorage {
     if (this.#current === undefined) return undefined;
     const { slot, size, prefaceSize } = this.#current;
     if (pieces.some((piece) => piece.slot === slot && piece.isDamaged)) return undefined;
-    if (this.#images.size(slot) !== size) return undefined;
+    if (this.#checkpointData.size(slot) !== size) return undefined;
     try {
-      return await this.#images.read(slot, 0, prefaceSize);
+      return await this.#checkpointData.read(slot, 0, prefaceSize);
     } catch {
       return undefined; // the replica fetches a damaged image from its peers again
     }

@@ -9,7 +9,7 @@ import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
 import type { Operation } from "../write-batch.ts";
 import { envelop, type Opened, open } from "./envelope.ts";
-import { imageKey, integersIn } from "./log-keys.ts";
+import { checkpointKey, integersIn } from "./log-keys.ts";
 
 interface Piece {
   readonly offset: number;
@@ -44,12 +44,12 @@ export function foundPiece(
   return { slot, offset, length: said.length, checksum, bytes, isDamaged: said.content !== crc32(content) };
 }
 
-export class ImagePieces {
+export class CheckpointPieces {
   readonly #database: LevelDatabase;
   readonly #group: string;
   readonly #totals: Totals;
   /** The pieces of each image by its slot, in the order of their offsets, without a gap. */
-  readonly #images = new Map<number, Piece[]>();
+  readonly #checkpointData = new Map<number, Piece[]>();
 
   constructor(database: LevelDatabase, group: string, totals: Totals) {
     this.#database = database;
@@ -68,7 +68,7 @@ export class ImagePieces {
     while (pieces.length > 0 && pieces.at(-1)!.offset >= offset) this.#drop(slot, pieces.pop()!, operations);
     if (this.size(slot) !== offset)
       throw new RangeError(`a piece at ${offset} of an image of ${this.size(slot)} bytes`);
-    const key = imageKey(this.#group, slot, offset);
+    const key = checkpointKey(this.#group, slot, offset);
     const header: PieceHeader = { length: content.byteLength, content: crc32(content) };
     const { value, checksum } = envelop(key, JSON.stringify(header), content);
     pieces.push({ offset, length: content.byteLength, checksum, bytes: value.byteLength });
@@ -78,21 +78,21 @@ export class ImagePieces {
 
   /** Deletes the images for whose slots `isUnwanted` returns true. */
   remove(isUnwanted: (slot: number) => boolean, operations: Operation[]): void {
-    for (const [slot, pieces] of this.#images) {
+    for (const [slot, pieces] of this.#checkpointData) {
       if (!isUnwanted(slot)) continue;
       for (const piece of pieces) this.#drop(slot, piece, operations);
-      this.#images.delete(slot);
+      this.#checkpointData.delete(slot);
     }
   }
 
   #drop(slot: number, piece: Piece, operations: Operation[]): void {
     this.#totals.remove(piece.checksum, piece.bytes);
-    operations.push({ type: "del", key: imageKey(this.#group, slot, piece.offset) });
+    operations.push({ type: "del", key: checkpointKey(this.#group, slot, piece.offset) });
   }
 
   /** The number of bytes that are stored of the image at `slot`. */
   size(slot: number): number {
-    const last = this.#images.get(slot)?.at(-1);
+    const last = this.#checkpointData.get(slot)?.at(-1);
     return last === undefined ? 0 : last.offset + last.length;
   }
 
@@ -104,7 +104,7 @@ export class ImagePieces {
   async read(slot: number, offset: number, length: number): Promise<Uint8Array> {
     const end = Math.min(offset + length, this.size(slot));
     const parts: Uint8Array[] = [];
-    for (const piece of this.#images.get(slot) ?? []) {
+    for (const piece of this.#checkpointData.get(slot) ?? []) {
       if (piece.offset + piece.length <= offset || piece.offset >= end) continue;
       const content = await this.#content(slot, piece);
       parts.push(content.subarray(Math.max(0, offset - piece.offset), end - piece.offset));
@@ -114,7 +114,7 @@ export class ImagePieces {
   }
 
   async #content(slot: number, piece: Piece): Promise<Uint8Array> {
-    const key = imageKey(this.#group, slot, piece.offset);
+    const key = checkpointKey(this.#group, slot, piece.offset);
     const [value] = await this.#database.getMany([key]);
     const opened = value === undefined ? undefined : open(key, value);
     if (opened !== undefined) {
@@ -127,10 +127,10 @@ export class ImagePieces {
   }
 
   #pieces(slot: number): Piece[] {
-    let pieces = this.#images.get(slot);
+    let pieces = this.#checkpointData.get(slot);
     if (pieces === undefined) {
       pieces = [];
-      this.#images.set(slot, pieces);
+      this.#checkpointData.set(slot, pieces);
     }
     return pieces;
   }

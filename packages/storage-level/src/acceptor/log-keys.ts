@@ -27,7 +27,7 @@ export function logKeysOf(group: string): (sequence: number) => Uint8Array {
 }
 
 /** The key of the piece at `offset` of the group's image at `slot`. */
-export function imageKey(group: string, slot: number, offset: number): Uint8Array {
+export function checkpointKey(group: string, slot: number, offset: number): Uint8Array {
   return keyOf(LOG_TAG.image, group, slot, offset);
 }
 

@@ -5,7 +5,7 @@
  */
 import { type CommitTimestamp, concatBatches } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
-import type { Contents, Segment } from "../contents.ts";
+import type { Segment, StoreContents } from "../contents.ts";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { KeyChange } from "../group.ts";
@@ -27,11 +27,11 @@ export interface MergedSegments {
 
 export class SegmentMerger {
   readonly #database: LevelDatabase;
-  readonly #contents: Contents;
+  readonly #contents: StoreContents;
   /** Keys whose segments had to be merged when they were last written. */
   readonly #due = new Set<string>();
 
-  constructor(database: LevelDatabase, contents: Contents) {
+  constructor(database: LevelDatabase, contents: StoreContents) {
     this.#database = database;
     this.#contents = contents;
     for (const key of contents.keys()) this.notice(key, contents.segments(key));

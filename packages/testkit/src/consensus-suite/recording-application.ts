@@ -9,7 +9,7 @@ import type { LogApplication } from "@khonsu/cluster";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-interface Image {
+interface CheckpointData {
   readonly commands: readonly string[];
   readonly last: number;
 }
@@ -47,17 +47,17 @@ export class RecordingApplication implements LogApplication {
   save(): Iterable<Uint8Array> {
     return this.#alone(() => {
       this.saved++;
-      const image = encoder.encode(
-        JSON.stringify({ commands: this.commands, last: this.#last } satisfies Image),
+      const checkpointData = encoder.encode(
+        JSON.stringify({ commands: this.commands, last: this.#last } satisfies CheckpointData),
       );
       // The image is returned in pieces, which the log must join.
-      return [image.subarray(0, 1), image.subarray(1)];
+      return [checkpointData.subarray(0, 1), checkpointData.subarray(1)];
     });
   }
 
-  restore(image: Uint8Array): void {
+  restore(checkpointData: Uint8Array): void {
     this.#alone(() => {
-      const { commands, last } = JSON.parse(decoder.decode(image)) as Image;
+      const { commands, last } = JSON.parse(decoder.decode(checkpointData)) as CheckpointData;
       assert.ok(last >= this.#last, `Restored to ${last} at ${this.#last}: the state never goes back`);
       this.restored++;
       this.commands.splice(0, this.commands.length, ...commands);

@@ -10,7 +10,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
-  shifts: async () => (await import("../../mutants/shifts.ts")).shiftsMutants,
+  shifts: async () => (await import("../../mutants/shifts.ts")).migrationsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,

@@ -7,7 +7,7 @@ import { FaultAtlas } from "./fault-atlas.ts";
 import { FaultInjector, type FaultSurface } from "./fault-injector.ts";
 import { ALL_FAULT_WEIGHTS, planFaults, swarm } from "./fault-plan.ts";
 import { Network, type NodeName } from "./network.ts";
-import { NodeClock } from "./node-clock.ts";
+import { SimulatedNodeClock } from "./node-clock.ts";
 import { Prng } from "./prng.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Trace } from "./trace.ts";
@@ -27,7 +27,7 @@ function setup(seed: string | number) {
       tearsBatches: true,
     });
   const disks = new Map<NodeName, Disk<string>>(NODES.map((node) => [node, disk(node)]));
-  const clocks = new Map(NODES.map((node) => [node as NodeName, new NodeClock(scheduler)]));
+  const clocks = new Map(NODES.map((node) => [node as NodeName, new SimulatedNodeClock(scheduler)]));
   const down = new Set<NodeName>();
   const paused = new Map<NodeName, number>();
   const atlas = new FaultAtlas(prng.split("atlas"), { nodes: NODES, damagedMax: 2, wipes: true });

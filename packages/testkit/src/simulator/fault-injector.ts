@@ -5,7 +5,7 @@
 import type { Disk } from "./disk.ts";
 import { describeFault, type Fault, type FaultEvent, type Victim } from "./fault.ts";
 import type { Network, NodeName } from "./network.ts";
-import type { NodeClock } from "./node-clock.ts";
+import type { SimulatedNodeClock } from "./node-clock.ts";
 import { linksOf, partitionLinks } from "./partition.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -27,7 +27,7 @@ export interface FaultSurface {
   /** The current leader, as far as it can be seen from outside. */
   leader(): NodeName | undefined;
   disk(node: NodeName): FaultyDisk;
-  clock(node: NodeName): Pick<NodeClock, "jump" | "drift">;
+  clock(node: NodeName): Pick<SimulatedNodeClock, "jump" | "drift">;
   isDown(node: NodeName): boolean;
   /** Stops the node after `afterEffects` more effects, or at once for 0, and then calls `stopped`. */
   crash(node: NodeName, afterEffects: number, stopped: () => void): void;

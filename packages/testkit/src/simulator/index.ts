@@ -28,7 +28,11 @@ export {
   type NetworkQuality,
   type NodeName,
 } from "./network.ts";
-export { NodeClock } from "./node-clock.ts";
+export {
+  SimulatedNodeClock,
+  /** @deprecated Use `SimulatedNodeClock`. */
+  SimulatedNodeClock as NodeClock,
+} from "./node-clock.ts";
 export { linksOf, PARTITION_SHAPES, type PartitionShape, partitionLinks } from "./partition.ts";
 export { Prng } from "./prng.ts";
 export { type FailureReport, type RunnerOptions, type RunTotals, runSeeds } from "./runner.ts";

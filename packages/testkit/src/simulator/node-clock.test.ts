@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { NodeClock } from "./node-clock.ts";
+import { SimulatedNodeClock } from "./node-clock.ts";
 import { Scheduler } from "./scheduler.ts";
 
 describe("node clock", () => {
   test("skew, drift and jumps add up and never touch virtual time", () => {
     const scheduler = new Scheduler();
-    const clock = new NodeClock(scheduler, 500, 100_000);
+    const clock = new SimulatedNodeClock(scheduler, 500, 100_000);
     expect(clock.nowUs).toBe(500);
     scheduler.runUntil(1_000);
     expect(clock.nowUs).toBeCloseTo(1_600);
@@ -19,6 +19,6 @@ describe("node clock", () => {
   });
 
   test("a clock never stands still or runs back by drift", () => {
-    expect(() => new NodeClock(new Scheduler(), 0, -1_000_000)).toThrow(RangeError);
+    expect(() => new SimulatedNodeClock(new Scheduler(), 0, -1_000_000)).toThrow(RangeError);
   });
 });

@@ -4,7 +4,7 @@
 import type { Scheduler } from "./scheduler.ts";
 
 /** The time as one node sees it. */
-export class NodeClock {
+export class SimulatedNodeClock {
   readonly #scheduler: Scheduler;
   #originUs = 0;
   #localOriginUs: number;

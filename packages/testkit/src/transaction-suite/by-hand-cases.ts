@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { one, rowsIn, valueIn } from "./batches.ts";
 import { type Cases, look, rejectsWith, setUp } from "./steps.ts";
 
-export const BY_HAND_CASES: Cases = {
+export const MANUAL_CASES: Cases = {
   "a transaction begun by hand commits once, and says when": async (stores) => {
     const tx = stores.first.begin();
     tx.write("a", one(1));

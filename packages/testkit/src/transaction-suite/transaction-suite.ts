@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import type { TransactionContext } from "@khonsu/core";
 import { one, rows, rowsIn, valueIn } from "./batches.ts";
-import { BY_HAND_CASES } from "./by-hand-cases.ts";
+import { MANUAL_CASES } from "./by-hand-cases.ts";
 import { ENDING_CASES } from "./ending-cases.ts";
 import { interleave } from "./interleave.ts";
 import { LOST_UPDATE_CASES } from "./lost-update-cases.ts";
@@ -34,7 +34,7 @@ export interface TransactionSuiteOptions {
 export function transactionSuite({ test, open }: TransactionSuiteOptions): void {
   for (const [name, run] of Object.entries({
     ...CASES,
-    ...BY_HAND_CASES,
+    ...MANUAL_CASES,
     ...MISUSE_CASES,
     ...ENDING_CASES,
     ...READ_COMMITTED_CASES,

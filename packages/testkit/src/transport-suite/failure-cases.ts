@@ -3,27 +3,27 @@
  * rejection, and other questions must not be affected.
  */
 import assert from "node:assert/strict";
-import { encodeShardAnswer, type ShardAnswer } from "@khonsu/cluster";
+import { encodeShardResponse, type ShardResponse } from "@khonsu/cluster";
 import type { Cases } from "./harness.ts";
-import { answerTo, echo, gate, numberIn, question } from "./question-cases.ts";
+import { echo, gate, numberIn, request, responseTo } from "./question-cases.ts";
 
-const same = (a: ShardAnswer, b: ShardAnswer) =>
-  assert.deepEqual(Buffer.from(encodeShardAnswer(a)), Buffer.from(encodeShardAnswer(b)));
+const same = (a: ShardResponse, b: ShardResponse) =>
+  assert.deepEqual(Buffer.from(encodeShardResponse(a)), Buffer.from(encodeShardResponse(b)));
 
 export const FAILURE_CASES: Cases = {
   "whoever is not there cannot be asked, and that is told": async (network) => {
     const asking = await network.start(1, echo);
-    await assert.rejects(asking.ask(2, 0, question(1)));
+    await assert.rejects(asking.ask(2, 0, request(1)));
   },
 
   "whoever has gone away cannot be asked, and can when it is back": async (network) => {
     const asking = await network.start(1, echo);
     await network.start(2, echo);
-    same(await asking.ask(2, 0, question(1)), answerTo(1));
+    same(await asking.ask(2, 0, request(1)), responseTo(1));
     await network.stop(2);
-    await assert.rejects(asking.ask(2, 0, question(2)));
+    await assert.rejects(asking.ask(2, 0, request(2)));
     await network.start(2, echo);
-    same(await eventually(() => asking.ask(2, 0, question(3))), answerTo(3));
+    same(await eventually(() => asking.ask(2, 0, request(3))), responseTo(3));
   },
 
   "a question to a node that goes away before it answers is rejected": async (network) => {
@@ -33,7 +33,7 @@ export const FAILURE_CASES: Cases = {
       arrived.open();
       return new Promise(() => {});
     });
-    const asked = asking.ask(2, 0, question(1));
+    const asked = asking.ask(2, 0, request(1));
     asked.catch(() => {});
     await arrived.opened;
     await network.stop(2);
@@ -48,11 +48,11 @@ export const FAILURE_CASES: Cases = {
       await isGone.opened;
       return echo(shard, request);
     });
-    const slow = asking.ask(3, 0, question(3));
-    same(await asking.ask(2, 0, question(2)), answerTo(2));
+    const slow = asking.ask(3, 0, request(3));
+    same(await asking.ask(2, 0, request(2)), responseTo(2));
     await network.stop(2);
     isGone.open();
-    same(await slow, answerTo(3));
+    same(await slow, responseTo(3));
   },
 
   "answers of a node's former life are not taken for those of its new one": async (network) => {
@@ -62,9 +62,9 @@ export const FAILURE_CASES: Cases = {
     await network.start(2, async () => {
       arrived.open();
       await held.opened;
-      return answerTo(1000);
+      return responseTo(1000);
     });
-    const before = asking.ask(2, 0, question(1));
+    const before = asking.ask(2, 0, request(1));
     before.catch(() => {});
     await arrived.opened;
     await network.stop(2);
@@ -72,7 +72,7 @@ export const FAILURE_CASES: Cases = {
     await network.start(2, echo);
     held.open();
     for (let number = 1; number < 20; number++) {
-      same(await eventually(() => asking.ask(2, 0, question(number))), answerTo(number));
+      same(await eventually(() => asking.ask(2, 0, request(number))), responseTo(number));
     }
   },
 
@@ -82,19 +82,19 @@ export const FAILURE_CASES: Cases = {
     await network.start(2, async (_shard, request) => {
       const number = numberIn(request);
       if (number === 0) await held.opened;
-      return answerTo(number);
+      return responseTo(number);
     });
     let isLate = true;
-    const late = asking.ask(2, 0, question(0)).then((answer) => {
+    const late = asking.ask(2, 0, request(0)).then((response) => {
       isLate = false;
-      return answer;
+      return response;
     });
     for (let number = 1; number < 50; number++) {
-      same(await asking.ask(2, 0, question(number)), answerTo(number));
+      same(await asking.ask(2, 0, request(number)), responseTo(number));
     }
     assert.equal(isLate, true);
     held.open();
-    same(await late, answerTo(0));
+    same(await late, responseTo(0));
   },
 
   "what fails at the node that is asked is told, and it continues": async (network) => {
@@ -103,9 +103,9 @@ export const FAILURE_CASES: Cases = {
       if (numberIn(request) === 0) throw new Error("the disk is on fire");
       return echo(shard, request);
     });
-    const failed = await asking.ask(2, 0, question(0)).catch(() => undefined);
+    const failed = await asking.ask(2, 0, request(0)).catch(() => undefined);
     assert.ok(failed === undefined || failed.kind === "unavailable", "an answer out of nothing");
-    same(await asking.ask(2, 0, question(1)), answerTo(1));
+    same(await asking.ask(2, 0, request(1)), responseTo(1));
   },
 };
 

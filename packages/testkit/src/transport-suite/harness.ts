@@ -1,10 +1,10 @@
 /**
  * The interfaces that the transport suite needs from the implementation under test and from the test runner.
  */
-import type { ShardAnswer, ShardRequest, Transport } from "@khonsu/cluster";
+import type { ShardRequest, ShardResponse, Transport } from "@khonsu/cluster";
 
 /** Answers a request to a shard. It never rejects, but may take any time. */
-export type Serve = (shard: number, request: ShardRequest) => Promise<ShardAnswer>;
+export type Serve = (shard: number, request: ShardRequest) => Promise<ShardResponse>;
 
 /** Nodes that can reach each other. The network starts empty, and nodes are numbered from 1. */
 export interface TransportNetwork {

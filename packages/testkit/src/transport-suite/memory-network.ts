@@ -1,10 +1,10 @@
 // A simple correct transport, with which the suite itself is tested. It passes bytes between nodes within one
 // process.
 import {
-  decodeShardAnswer,
   decodeShardRequest,
-  encodeShardAnswer,
+  decodeShardResponse,
   encodeShardRequest,
+  encodeShardResponse,
   type Transport,
 } from "@khonsu/cluster";
 import type { Serve, TransportNetwork } from "./harness.ts";
@@ -67,14 +67,14 @@ export class MemoryNetwork implements TransportNetwork {
       throw new Error(`Node ${to} is not there`);
     }
     const before = this.#queue;
-    const answering = this.#answer(node, shard, request, before);
-    this.#queue = Promise.allSettled([before, answering]);
-    const answer = await Promise.race([answering, node.gone]);
+    const responding = this.#respond(node, shard, request, before);
+    this.#queue = Promise.allSettled([before, responding]);
+    const response = await Promise.race([responding, node.gone]);
     if (this.#fault === "gives answers in the order of questions") await before;
-    return decodeShardAnswer(answer);
+    return decodeShardResponse(response);
   }
 
-  async #answer(
+  async #respond(
     node: Node,
     shard: number,
     request: Uint8Array,
@@ -85,12 +85,12 @@ export class MemoryNetwork implements TransportNetwork {
     const isCut = this.#fault === "cuts large messages" && request.length > 65_536;
     const asked = decodeShardRequest(isCut ? request.slice(0, 65_536) : request);
     try {
-      const answer = await node.serve(this.#fault === "mixes up shards" ? 0 : shard, asked);
+      const response = await node.serve(this.#fault === "mixes up shards" ? 0 : shard, asked);
       if (node.isStopped && this.#fault === "keeps answers for the next of that number") {
         const successor = [...this.#nodes.values()].at(-1)!;
-        this.#nodes.set(2, { ...successor, serve: async () => answer });
+        this.#nodes.set(2, { ...successor, serve: async () => response });
       }
-      return encodeShardAnswer(answer);
+      return encodeShardResponse(response);
     } catch (error) {
       if (this.#fault === "stops at the first failure") this.#isBroken = true;
       throw error;

@@ -3,14 +3,19 @@
  * small and large ones work.
  */
 import assert from "node:assert/strict";
-import { encodeShardAnswer, encodeShardRequest, type ShardAnswer, type ShardRequest } from "@khonsu/cluster";
+import {
+  encodeShardRequest,
+  encodeShardResponse,
+  type ShardRequest,
+  type ShardResponse,
+} from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 import type { Cases, Serve } from "./harness.ts";
-import { ANSWERS, prepareOf, REQUESTS, shardValueOf } from "./samples.ts";
+import { prepareOf, REQUESTS, RESPONSES, shardValueOf } from "./samples.ts";
 
 /** A question that contains a number, and the answer to it. */
-export const question = (number: number): ShardRequest => ({ kind: "identities", keys: [`key/${number}`] });
-export const answerTo = (number: number): ShardAnswer => ({
+export const request = (number: number): ShardRequest => ({ kind: "identities", keys: [`key/${number}`] });
+export const responseTo = (number: number): ShardResponse => ({
   kind: "identities",
   identities: [{ key: `key/${number}`, version: (number + 1) as CommitTimestamp }],
 });
@@ -18,7 +23,7 @@ export const answerTo = (number: number): ShardAnswer => ({
 export const numberIn = (request: ShardRequest): number =>
   request.kind === "identities" ? Number(request.keys[0]!.slice("key/".length)) : Number.NaN;
 
-export const echo: Serve = async (_shard, request) => answerTo(numberIn(request));
+export const echo: Serve = async (_shard, request) => responseTo(numberIn(request));
 
 /** A promise that the caller resolves with `open`. */
 export function gate(): { readonly opened: Promise<void>; open(): void } {
@@ -29,25 +34,25 @@ export function gate(): { readonly opened: Promise<void>; open(): void } {
   return { opened, open: () => open() };
 }
 
-const same = (a: ShardAnswer, b: ShardAnswer) =>
-  assert.deepEqual(Buffer.from(encodeShardAnswer(a)), Buffer.from(encodeShardAnswer(b)));
+const same = (a: ShardResponse, b: ShardResponse) =>
+  assert.deepEqual(Buffer.from(encodeShardResponse(a)), Buffer.from(encodeShardResponse(b)));
 
-export const QUESTION_CASES: Cases = {
+export const REQUEST_CASES: Cases = {
   "requests and answers of every kind arrive as they were, at the right shard": async (network) => {
     const asked: { shard: number; bytes: Buffer }[] = [];
     const asking = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
       asked.push({ shard, bytes: Buffer.from(encodeShardRequest(request)) });
-      return ANSWERS[shard % ANSWERS.length]!;
+      return RESPONSES[shard % RESPONSES.length]!;
     });
-    const count = Math.max(REQUESTS.length, ANSWERS.length);
+    const count = Math.max(REQUESTS.length, RESPONSES.length);
     for (let i = 0; i < count; i++) {
       const request = REQUESTS[i % REQUESTS.length]!;
-      const shard = i === 0 ? 2 ** 20 - (2 ** 20 % ANSWERS.length) : i;
-      const answer = await asking.ask(2, shard, request);
+      const shard = i === 0 ? 2 ** 20 - (2 ** 20 % RESPONSES.length) : i;
+      const response = await asking.ask(2, shard, request);
       assert.equal(asked.at(-1)!.shard, shard);
       assert.deepEqual(asked.at(-1)!.bytes, Buffer.from(encodeShardRequest(request)));
-      same(answer, ANSWERS[i % ANSWERS.length]!);
+      same(response, RESPONSES[i % RESPONSES.length]!);
     }
   },
 
@@ -59,12 +64,12 @@ export const QUESTION_CASES: Cases = {
         shard === 0 ? transports[to]!.ask(to, 1, request) : echo(shard, request);
     transports[2] = await network.start(1, forward(2));
     transports[1] = await network.start(2, forward(1));
-    const answers = await Promise.all([
-      transports[2].ask(2, 0, question(12)),
-      transports[1].ask(1, 0, question(21)),
+    const responses = await Promise.all([
+      transports[2].ask(2, 0, request(12)),
+      transports[1].ask(1, 0, request(21)),
     ]);
-    same(answers[0], answerTo(12));
-    same(answers[1], answerTo(21));
+    same(responses[0], responseTo(12));
+    same(responses[1], responseTo(21));
   },
 
   "answers find their questions, in whatever order they are given": async (network) => {
@@ -73,13 +78,13 @@ export const QUESTION_CASES: Cases = {
     await network.start(2, async (_shard, request) => {
       const number = numberIn(request);
       await gates[number]!.opened;
-      return answerTo(number);
+      return responseTo(number);
     });
     const told: number[] = [];
     const asked = gates.map(async (_, number) => {
-      const answer = await asking.ask(2, 0, question(number));
+      const response = await asking.ask(2, 0, request(number));
       told.push(number);
-      same(answer, answerTo(number));
+      same(response, responseTo(number));
     });
     for (const number of [2, 0, 1]) {
       gates[number]!.open();
@@ -100,9 +105,9 @@ export const QUESTION_CASES: Cases = {
       });
     }
     const asked = Array.from({ length: 500 }, (_, number) =>
-      asking.ask(2 + (number % 2), 0, question(number)),
+      asking.ask(2 + (number % 2), 0, request(number)),
     );
-    for (const [number, answer] of (await Promise.all(asked)).entries()) same(answer, answerTo(number));
+    for (const [number, response] of (await Promise.all(asked)).entries()) same(response, responseTo(number));
   },
 
   "large messages arrive whole, either way, and small ones beside them": async (network, largestBytes) => {
@@ -128,11 +133,11 @@ export const QUESTION_CASES: Cases = {
       };
     });
     const large = async (bytes: number, fill: number) => {
-      const answer = await asking.ask(2, 0, prepareOf(new Uint8Array(bytes).fill(fill)));
-      assert.ok(answer.kind === "read");
-      assert.equal(answer.entries[0]!.value!.hash, shardValueOf(bytes, fill).hash);
+      const response = await asking.ask(2, 0, prepareOf(new Uint8Array(bytes).fill(fill)));
+      assert.ok(response.kind === "read");
+      assert.equal(response.entries[0]!.value!.hash, shardValueOf(bytes, fill).hash);
     };
-    const small = async (number: number) => same(await asking.ask(2, 0, question(number)), answerTo(number));
+    const small = async (number: number) => same(await asking.ask(2, 0, request(number)), responseTo(number));
     for (const bytes of [1, 65_535, 65_536, largestBytes]) await large(bytes, bytes % 251);
     await Promise.all([large(largestBytes, 1), small(1), large(100_000, 2), small(2), small(3)]);
   },

@@ -1,5 +1,5 @@
 /** One request and one answer of every kind that shards have. */
-import { type ShardAnswer, type ShardRequest, ShardValue } from "@khonsu/cluster";
+import { type ShardRequest, type ShardResponse, ShardValue } from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
@@ -56,7 +56,7 @@ export const REQUESTS: readonly ShardRequest[] = [
   { kind: "turn", request: { token: 2 ** 52, since: at(3), written: ["k"], read: ["a\u0000"] } },
 ];
 
-export const ANSWERS: readonly ShardAnswer[] = [
+export const RESPONSES: readonly ShardResponse[] = [
   {
     kind: "status",
     status: { kind: "committed", value: { timestamp: at(11), ignored: ["k"] } },

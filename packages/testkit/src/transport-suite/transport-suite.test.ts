@@ -6,7 +6,7 @@ import { FAULTS, type Fault, MemoryNetwork } from "./memory-network.ts";
 describe("a network in memory", () => transportSuite({ test, factory: () => new MemoryNetwork() }));
 
 /** A case that takes longer than this has failed. Successful ones take a few milliseconds. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 /** The first case of the suite that fails or hangs with this fault. */
 async function firstFailure(fault: Fault): Promise<string | undefined> {
@@ -20,7 +20,7 @@ async function firstFailure(fault: Fault): Promise<string | undefined> {
       () => true,
       () => false,
     );
-    const hangs = new Promise<boolean>((resolve) => setTimeout(resolve, PATIENCE_MS, false));
+    const hangs = new Promise<boolean>((resolve) => setTimeout(resolve, TIMEOUT_MS, false));
     if (!(await Promise.race([passed, hangs]))) return name;
   }
   return undefined;

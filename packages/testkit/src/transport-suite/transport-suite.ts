@@ -7,13 +7,13 @@
  */
 import { FAILURE_CASES } from "./failure-cases.ts";
 import type { TransportSuiteOptions } from "./harness.ts";
-import { QUESTION_CASES } from "./question-cases.ts";
+import { REQUEST_CASES } from "./question-cases.ts";
 
 const LARGEST_BYTES = 2 ** 21;
 
 /** Registers all cases with `options.test`. */
 export function transportSuite({ test, factory, largestBytes = LARGEST_BYTES }: TransportSuiteOptions): void {
-  for (const [name, body] of Object.entries({ ...QUESTION_CASES, ...FAILURE_CASES })) {
+  for (const [name, body] of Object.entries({ ...REQUEST_CASES, ...FAILURE_CASES })) {
     test(name, async () => {
       const network = await factory();
       try {

@@ -37,7 +37,7 @@ const CHASED_ENTRIES_MAX = 64;
 /** A request for a checkpoint is repeated after this many polls, and then ever less often. */
 const POLLS_BEFORE_REPEAT = 8;
 
-export class Replica extends ReplicaHost {
+export class ThreadReplica extends ReplicaHost {
   readonly #log: SharedLog;
   readonly #priority: Priority;
   readonly #wakeups: Wakeups;

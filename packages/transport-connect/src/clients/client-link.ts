@@ -6,7 +6,7 @@ import type { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 
 /** A question, which may go over several links in turn. */
-export interface ClientQuestion {
+export interface ClientRequest {
   /** Undefined if the node's coordinator answers it. */
   readonly shard: number | undefined;
   /** A `ShardRequest` or a `CoordinatorRequest`. */
@@ -26,7 +26,7 @@ export interface ClientLink {
    * Sends the question. Rejects with `KHONSU_PEER_UNREACHABLE` if the link breaks before the answer, and with
    * `KHONSU_PEER_TIMEOUT` if there is none within `limitMs` milliseconds.
    */
-  ask(asked: ClientQuestion, limitMs: number): Promise<Uint8Array>;
+  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array>;
   /** Ends the link once all open questions are answered. */
   retire(reason: TransportError): void;
   /** Ends the link and its open questions. */

@@ -4,6 +4,7 @@
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import {
+  AdvisoryLockTable,
   ClusterSession,
   type ClusterTransaction,
   type ClusterTransactionOptions,
@@ -13,7 +14,6 @@ import {
   decodeKeyLayout,
   HybridClock,
   LiveKeyMap,
-  TurnBoard,
 } from "@khonsu/cluster";
 import type { LiveOptions, LiveQuery, Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
@@ -23,7 +23,7 @@ import { Connections } from "./connections.ts";
 import { NodeClock } from "./node-clock.ts";
 import { outcomeOf, parseOutcomeId, type TransactionOutcome } from "./outcome.ts";
 import { probesOf } from "./protocol.ts";
-import { DEFAULT_REMOTE_PATIENCE, RemoteCluster, type RemotePatience } from "./remote-cluster.ts";
+import { DEFAULT_REMOTE_TIMEOUTS, RemoteCluster, type RemoteTimeouts } from "./remote-cluster.ts";
 import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */
@@ -34,7 +34,7 @@ export interface ClientOptions {
   readonly token?: string | (() => string) | undefined;
   /** How long an attempt to connect to one node may take, in milliseconds. Default 2,000. */
   readonly connectMs?: number;
-  readonly patience?: Partial<RemotePatience>;
+  readonly patience?: Partial<RemoteTimeouts>;
   /** Default: that of the machine. */
   readonly runtime?: Runtime;
 }
@@ -51,7 +51,7 @@ export class ClusterClient {
   readonly #remote: RemoteCluster;
   readonly #clock: HybridClock;
   readonly #runtime: Runtime;
-  readonly #turnBoard = new TurnBoard();
+  readonly #turnBoard = new AdvisoryLockTable();
   readonly #session: ClusterSession;
   readonly #description: DescribeResponse;
 
@@ -80,17 +80,17 @@ export class ClusterClient {
       runtime,
       connectMs: options.connectMs ?? 2000,
     });
-    const patience = { ...DEFAULT_REMOTE_PATIENCE, ...options.patience };
+    const timeouts = { ...DEFAULT_REMOTE_TIMEOUTS, ...options.patience };
     try {
-      const { description } = await connections.link(runtime.now() + patience.totalMs);
+      const { description } = await connections.link(runtime.now() + timeouts.totalMs);
       const { shardCount, delimiter, keyLayout, probes } = description;
-      const founded = { shardCount, delimiter };
-      const placement = new LiveKeyMap(keyLayout === undefined ? founded : decodeKeyLayout(keyLayout));
+      const bootstrapped = { shardCount, delimiter };
+      const placement = new LiveKeyMap(keyLayout === undefined ? bootstrapped : decodeKeyLayout(keyLayout));
       if (probesOf(placement).join() !== probes.join()) {
         const message = "Cannot connect: the cluster places keys by another hash function than this client";
         throw new TransportError("KHONSU_PROTOCOL_VERSION", message);
       }
-      const remote = new RemoteCluster(placement, connections, runtime, patience);
+      const remote = new RemoteCluster(placement, connections, runtime, timeouts);
       return new ClusterClient(connections, remote, new HybridClock(nodeClock.read), runtime, description);
     } catch (error) {
       connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client could not connect"));

@@ -10,7 +10,7 @@ import { NodeDeparture } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
-import { NodePatience } from "./node-patience.ts";
+import { NodeTimeouts } from "./node-patience.ts";
 import { SESSION_PATH } from "./protocol.ts";
 import { SessionLink } from "./session-link.ts";
 
@@ -68,7 +68,7 @@ export async function connectCluster(options: ConnectOptions): Promise<ClusterCl
 function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOpener {
   const secure = secureOptions(tls);
   return (runtime, clock, onLeaders) => {
-    const patience = new NodePatience(silenceMs, runtime);
+    const timeouts = new NodeTimeouts(silenceMs, runtime);
     return async (address, signal) => {
       const baseUrl = `${tls === undefined ? "http" : "https"}://${address}`;
       const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
@@ -90,8 +90,8 @@ function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOp
           runtime,
           idleMs: IDLE_MS,
           askMs: silenceMs / 4,
-          silenceMs: patience.of(address),
-          onSilent: () => patience.onSilent(address),
+          silenceMs: timeouts.of(address),
+          onSilent: () => timeouts.onSilent(address),
           departure: new NodeDeparture(),
           onClock: (milliseconds) => clock.set(milliseconds),
           onLeaders,

@@ -16,8 +16,8 @@ import {
   QuestionSchema,
   type Reply,
 } from "../gen/khonsu/client/v1/client_pb.ts";
-import type { ClientLink, ClientQuestion } from "./client-link.ts";
-import { linkLost, Questions } from "./questions.ts";
+import type { ClientLink, ClientRequest } from "./client-link.ts";
+import { ClientRequests, linkLost } from "./questions.ts";
 import { type SocketOptions, WaitSocket } from "./wait-socket.ts";
 
 export interface ExchangeLinkOptions {
@@ -40,13 +40,13 @@ export class ExchangeLink implements ClientLink {
   readonly description: DescribeResponse;
   readonly broken: Promise<TransportError>;
   readonly #options: ExchangeLinkOptions;
-  readonly #questions: Questions;
+  readonly #requests: ClientRequests;
   readonly #abort = new AbortController();
   #turn: Sized[] = [];
   /** Questions that wait for a change and have no reply yet. */
   readonly #waits = new Map<number, Sized>();
   #waiting = new AbortController();
-  #isAskingAgain = false;
+  #isResending = false;
   /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
   #socket: WaitSocket | undefined;
   #onBroken: (error: TransportError) => void = () => {};
@@ -59,16 +59,16 @@ export class ExchangeLink implements ClientLink {
       this.#onBroken = resolve;
     });
     const { address, description: limits, runtime } = options;
-    const send = (number: number, asked: ClientQuestion) =>
-      this.#send(toQuestion(number, asked), asked.body.length, asked.isWait);
-    this.#questions = new Questions({ address, limits, runtime, send });
+    const send = (number: number, asked: ClientRequest) =>
+      this.#send(toRequest(number, asked), asked.body.length, asked.isWait);
+    this.#requests = new ClientRequests({ address, limits, runtime, send });
     this.#socket =
       options.socket &&
       new WaitSocket(options.socket, runtime, {
         onReply: (reply) => this.#onReply(reply),
         onRefused: () => {
           this.#socket = undefined;
-          this.#askAgain();
+          this.#resend();
         },
         onClosed: (cause) => {
           if (this.#waits.size > 0) this.close(linkLost(address, cause));
@@ -76,12 +76,12 @@ export class ExchangeLink implements ClientLink {
       });
   }
 
-  ask(asked: ClientQuestion, limitMs: number): Promise<Uint8Array> {
-    return this.#questions.ask(asked, limitMs);
+  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
+    return this.#requests.ask(asked, limitMs);
   }
 
   retire(reason: TransportError): void {
-    this.#questions.whenIdle(() => this.close(reason));
+    this.#requests.whenIdle(() => this.close(reason));
   }
 
   close(reason: TransportError): void {
@@ -89,7 +89,7 @@ export class ExchangeLink implements ClientLink {
     this.#abort.abort(reason);
     this.#waiting.abort(reason);
     this.#socket?.close();
-    this.#questions.end(reason);
+    this.#requests.end(reason);
     this.#onBroken(reason);
     this.#options.onEnd();
   }
@@ -97,7 +97,7 @@ export class ExchangeLink implements ClientLink {
   #send(question: Question, bytes: number, isWait: boolean): void {
     if (isWait) {
       this.#waits.set(question.number, { question, bytes });
-      if (this.#socket === undefined) this.#askAgain();
+      if (this.#socket === undefined) this.#resend();
       else this.#socket.send(question);
       return;
     }
@@ -112,33 +112,33 @@ export class ExchangeLink implements ClientLink {
   }
 
   /** Sends all questions that wait for a change in a new request, which replaces the last one. */
-  #askAgain(): void {
-    if (this.#isAskingAgain) return;
-    this.#isAskingAgain = true;
+  #resend(): void {
+    if (this.#isResending) return;
+    this.#isResending = true;
     queueMicrotask(() => {
-      this.#isAskingAgain = false;
+      this.#isResending = false;
       if (this.#waits.size === 0 || this.#abort.signal.aborted) return;
       this.#waiting.abort();
       this.#waiting = new AbortController();
-      for (const number of this.#waits.keys()) this.#questions.restart(number);
+      for (const number of this.#waits.keys()) this.#requests.restart(number);
       this.#exchangeAll([...this.#waits.values()], this.#waiting.signal);
     });
   }
 
   /** Sends the questions in as few requests as the node accepts. */
   #exchangeAll(all: readonly Sized[], signal: AbortSignal): void {
-    let questions: Question[] = [];
+    let requests: Question[] = [];
     let size = 0;
     for (const { question, bytes } of all) {
-      if (size + bytes > this.description.questionBytesMax && questions.length > 0) {
-        void this.#exchange(questions, signal);
-        questions = [];
+      if (size + bytes > this.description.questionBytesMax && requests.length > 0) {
+        void this.#exchange(requests, signal);
+        requests = [];
         size = 0;
       }
-      questions.push(question);
+      requests.push(question);
       size += bytes;
     }
-    if (questions.length > 0) void this.#exchange(questions, signal);
+    if (requests.length > 0) void this.#exchange(requests, signal);
   }
 
   async #exchange(questions: Question[], signal: AbortSignal): Promise<void> {
@@ -162,13 +162,13 @@ export class ExchangeLink implements ClientLink {
 
   #onReply({ number, reply }: Reply): void {
     if (reply.case !== "part") this.#waits.delete(number);
-    if (reply.case === "answer") this.#questions.onAnswer(number, reply.value);
-    else if (reply.case === "part") this.#questions.onPart(number, reply.value);
-    else this.#questions.onFailure(number, reply.value);
+    if (reply.case === "answer") this.#requests.onAnswer(number, reply.value);
+    else if (reply.case === "part") this.#requests.onPart(number, reply.value);
+    else this.#requests.onFailure(number, reply.value);
   }
 }
 
-function toQuestion(number: number, { shard, body, patienceMs }: ClientQuestion): Question {
+function toRequest(number: number, { shard, body, patienceMs }: ClientRequest): Question {
   if (shard === undefined) {
     return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
   }

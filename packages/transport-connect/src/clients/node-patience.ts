@@ -9,7 +9,7 @@ const FACTOR_MAX = 16;
 /** After so long without silence, a node is treated like others again. */
 const FORGOTTEN_MS = 60_000;
 
-export class NodePatience {
+export class NodeTimeouts {
   readonly #silenceMs: number;
   readonly #runtime: Pick<Runtime, "now">;
   readonly #silent = new Map<string, { readonly factor: number; readonly at: number }>();

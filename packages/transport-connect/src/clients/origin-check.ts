@@ -25,7 +25,7 @@ export async function explainingOrigin<T>(call: () => Promise<T>, check: OriginC
     return await call();
   } catch (error) {
     const isCrossOrigin = origin !== undefined && origin !== new URL(baseUrl).origin;
-    if (!isCrossOrigin || !isFetchFailure(error) || !(await answers(check))) throw error;
+    if (!isCrossOrigin || !isFetchFailure(error) || !(await responses(check))) throw error;
   }
   // The node may have started between the two requests.
   try {
@@ -44,7 +44,7 @@ function isFetchFailure(error: unknown): boolean {
   return cause instanceof ConnectError && cause.cause instanceof TypeError;
 }
 
-async function answers({ baseUrl, signal, fetch = globalThis.fetch }: OriginCheck): Promise<boolean> {
+async function responses({ baseUrl, signal, fetch = globalThis.fetch }: OriginCheck): Promise<boolean> {
   const options = { method: "HEAD", mode: "no-cors", cache: "no-store", signal } as const;
   return fetch(baseUrl, options).then(
     () => true,

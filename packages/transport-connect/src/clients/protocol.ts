@@ -10,7 +10,7 @@ import type { KeyPlacement } from "@khonsu/cluster";
  */
 export const PROTOCOL_VERSION_MIN = 1;
 export const PROTOCOL_VERSION_MAX = 2;
-export const SHIFTS_VERSION = 2;
+export const MIGRATIONS_VERSION = 2;
 
 /**
  * Client and node compare the shards of these keys. With different hash functions, the client would look for

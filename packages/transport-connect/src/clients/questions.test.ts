@@ -7,12 +7,12 @@ import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { TransportError } from "../errors.ts";
-import type { ClientQuestion } from "./client-link.ts";
-import { Questions } from "./questions.ts";
+import type { ClientRequest } from "./client-link.ts";
+import { ClientRequests } from "./questions.ts";
 
 const LATE_MS = 1000;
 
-const asking = (isWait = false, bytes = 1): ClientQuestion => ({
+const asking = (isWait = false, bytes = 1): ClientRequest => ({
   shard: undefined,
   body: new Uint8Array(bytes),
   patienceMs: 0,
@@ -24,7 +24,7 @@ const asking = (isWait = false, bytes = 1): ClientQuestion => ({
 function open(questionsMax: number, waitsMax: number) {
   const sent: { number: number; isWait: boolean }[] = [];
   const clock = new ManualClock();
-  const questions = new Questions({
+  const questions = new ClientRequests({
     address: "a:1",
     limits: { questionsMax, waitsMax, questionBytesMax: 1000 },
     runtime: clock,
@@ -46,7 +46,7 @@ test("each question is answered once, with its own answer, in whatever order and
   });
   const property = fc.asyncProperty(plan, async ({ kinds, order, parts, questionsMax, waitsMax }) => {
     const { questions, sent } = open(questionsMax, waitsMax);
-    const answers = kinds.map((isWait) => questions.ask(asking(isWait), LATE_MS));
+    const responses = kinds.map((isWait) => questions.ask(asking(isWait), LATE_MS));
     const numbers: number[] = [];
     for (let step = 0; sent.length > 0; step++) {
       for (const isWait of [false, true]) {
@@ -61,7 +61,7 @@ test("each question is answered once, with its own answer, in whatever order and
       // Once more: nobody is there any more.
       questions.onAnswer(number, bytesOf(99));
     }
-    const got = await Promise.all(answers);
+    const got = await Promise.all(responses);
     expect(got.map((bytes) => bytes.at(-1)).sort((a, b) => a! - b!)).toEqual(numbers.sort((a, b) => a - b));
     expect(questions.underWay).toBe(0);
   });
@@ -70,23 +70,23 @@ test("each question is answered once, with its own answer, in whatever order and
 
 test("an answer that begins again forgets the parts from before", async () => {
   const { questions, sent } = open(1, 1);
-  const answer = questions.ask(asking(true), LATE_MS);
+  const response = questions.ask(asking(true), LATE_MS);
   const { number } = sent[0]!;
   questions.onPart(number, bytesOf(1));
   questions.restart(number);
   questions.onPart(number, bytesOf(2));
   questions.onAnswer(number, bytesOf(3));
-  expect(await answer).toEqual(bytesOf(2, 3));
+  expect(await response).toEqual(bytesOf(2, 3));
 });
 
 test("the end rejects what is in progress, what waits, and what comes later; who waits was not sent", async () => {
   const { questions } = open(1, 1);
   const asked = [asking(), asking(), asking()];
-  const answers = asked.slice(0, 2).map((each) => questions.ask(each, LATE_MS));
+  const responses = asked.slice(0, 2).map((each) => questions.ask(each, LATE_MS));
   const reason = new TransportError("KHONSU_PEER_UNREACHABLE", "gone");
   questions.end(reason);
-  answers.push(questions.ask(asked[2]!, LATE_MS));
-  for (const answer of answers) await expect(answer).rejects.toBe(reason);
+  responses.push(questions.ask(asked[2]!, LATE_MS));
+  for (const response of responses) await expect(response).rejects.toBe(reason);
   expect(asked.map(({ isSent }) => isSent)).toEqual([true, false, false]);
   expect(questions.bytes).toBe(0);
 });
@@ -104,7 +104,7 @@ test("each question is late by its own time; one that waits is not sent then, on
   const errors: unknown[] = [];
   const settled = asked.map((each, i) =>
     questions.ask(each, [300, 100, 500][i]!).then(
-      (answer) => answer,
+      (response) => response,
       (error: { code: string }) => errors.push(`${i} ${error.code}`),
     ),
   );
@@ -129,9 +129,9 @@ test("a thousand questions that are answered in time take one timer", async () =
   const { questions, sent, clock } = open(10, 10);
   for (let i = 0; i < 1000; i++) {
     clock.pass(1);
-    const answer = questions.ask(asking(), LATE_MS);
+    const response = questions.ask(asking(), LATE_MS);
     questions.onAnswer(sent[i]!.number, bytesOf(1));
-    await answer;
+    await response;
   }
   expect(clock.scheduled).toBeLessThanOrEqual(2);
 });

@@ -8,29 +8,29 @@ import type { Runtime } from "@khonsu/core";
 import { messageOf, TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { Failure } from "../gen/khonsu/client/v1/failure_pb.ts";
-import type { ClientQuestion } from "./client-link.ts";
+import type { ClientRequest } from "./client-link.ts";
 import { fromFailure } from "./failure.ts";
 
 interface Pending {
   /** 0 while the question waits here. */
   number: number;
-  readonly asked: ClientQuestion;
+  readonly asked: ClientRequest;
   readonly limitMs: number;
   /** Later with each part of the answer. */
   lateAt: number;
-  readonly resolve: (answer: Uint8Array) => void;
+  readonly resolve: (response: Uint8Array) => void;
   readonly reject: (error: unknown) => void;
   parts: Uint8Array[] | undefined;
   /** The client no longer waits for the answer, but the node still works on it. */
   isLate: boolean;
 }
 
-export interface QuestionsOptions {
+export interface ClientRequestsOptions {
   readonly address: string;
   readonly limits: Pick<DescribeResponse, "questionsMax" | "waitsMax" | "questionBytesMax">;
   readonly runtime: Pick<Runtime, "now" | "schedule">;
   /** Sends a question. */
-  readonly send: (number: number, asked: ClientQuestion) => void;
+  readonly send: (number: number, asked: ClientRequest) => void;
 }
 
 /** The most bytes that a frame adds to a question. */
@@ -41,9 +41,9 @@ const OVERHEAD_BYTES = 64;
  */
 const RENEWED_EVERY = 1024;
 
-export class Questions {
-  readonly #options: QuestionsOptions;
-  #underWay = new Map<number, Pending>();
+export class ClientRequests {
+  readonly #options: ClientRequestsOptions;
+  #inProgress = new Map<number, Pending>();
   readonly #waiting = { questions: [] as Pending[], waits: [] as Pending[] };
   readonly #counts = { questions: 0, waits: 0 };
   #number = 0;
@@ -53,14 +53,14 @@ export class Questions {
   #ended: TransportError | undefined;
   readonly #timer: EarliestTimer;
 
-  constructor(options: QuestionsOptions) {
+  constructor(options: ClientRequestsOptions) {
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#expireLate(now));
   }
 
   /** How many questions are sent and not answered. */
   get underWay(): number {
-    return this.#underWay.size;
+    return this.#inProgress.size;
   }
 
   /** The size of the questions that are sent or waiting. */
@@ -68,7 +68,7 @@ export class Questions {
     return this.#bytes;
   }
 
-  ask(asked: ClientQuestion, limitMs: number): Promise<Uint8Array> {
+  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
     const { limits, runtime } = this.#options;
     const bytes = asked.body.length;
     if (bytes + OVERHEAD_BYTES > limits.questionBytesMax) {
@@ -92,7 +92,7 @@ export class Questions {
   }
 
   onPart(number: number, body: Uint8Array): void {
-    const pending = this.#underWay.get(number);
+    const pending = this.#inProgress.get(number);
     if (pending === undefined || pending.isLate) return;
     pending.parts ??= [];
     pending.parts.push(body);
@@ -110,14 +110,14 @@ export class Questions {
 
   /** Forgets the received parts of an answer, because the question is sent again. */
   restart(number: number): void {
-    const pending = this.#underWay.get(number);
+    const pending = this.#inProgress.get(number);
     if (pending !== undefined) pending.parts = undefined;
   }
 
   /** Calls `run` once no question is open. */
   whenIdle(run: () => void): void {
     this.#onIdle = run;
-    if (this.#underWay.size === 0) run();
+    if (this.#inProgress.size === 0) run();
   }
 
   /** Rejects all questions. */
@@ -126,7 +126,7 @@ export class Questions {
     this.#ended = error;
     this.#timer.clear();
     const all = this.#all();
-    this.#underWay.clear();
+    this.#inProgress.clear();
     this.#waiting.questions.length = 0;
     this.#waiting.waits.length = 0;
     this.#bytes = 0;
@@ -135,7 +135,7 @@ export class Questions {
 
   #all(): Pending[] {
     const { questions, waits } = this.#waiting;
-    return [...this.#underWay.values(), ...questions, ...waits];
+    return [...this.#inProgress.values(), ...questions, ...waits];
   }
 
   #hasRoom(isWait: boolean): boolean {
@@ -147,14 +147,14 @@ export class Questions {
    * Ends a question, and sends the next waiting one. Returns undefined if the client no longer waits for it.
    */
   #settle(number: number): Pending | undefined {
-    const pending = this.#underWay.get(number);
+    const pending = this.#inProgress.get(number);
     if (pending === undefined) return undefined;
     const { body, isWait } = pending.asked;
-    this.#underWay.delete(number);
+    this.#inProgress.delete(number);
     this.#counts[isWait ? "waits" : "questions"]--;
     this.#bytes -= body.length;
     this.#next(isWait);
-    if (this.#underWay.size === 0) this.#onIdle();
+    if (this.#inProgress.size === 0) this.#onIdle();
     return pending.isLate ? undefined : pending;
   }
 
@@ -167,8 +167,8 @@ export class Questions {
   #dispatch(pending: Pending): void {
     const { asked } = pending;
     pending.number = this.#nextNumber();
-    if (pending.number % RENEWED_EVERY === 0) this.#underWay = new Map(this.#underWay);
-    this.#underWay.set(pending.number, pending);
+    if (pending.number % RENEWED_EVERY === 0) this.#inProgress = new Map(this.#inProgress);
+    this.#inProgress.set(pending.number, pending);
     this.#counts[asked.isWait ? "waits" : "questions"]++;
     asked.isSent = true;
     this.#options.send(pending.number, asked);

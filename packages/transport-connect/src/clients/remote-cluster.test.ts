@@ -1,5 +1,10 @@
 import { create } from "@bufbuild/protobuf";
-import { type CommitResult, encodeCommitResult, encodeShardAnswer, type ShardAnswer } from "@khonsu/cluster";
+import {
+  type CommitResult,
+  encodeCommitResult,
+  encodeShardResponse,
+  type ShardResponse,
+} from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
@@ -7,13 +12,13 @@ import { TransportError, type TransportErrorCode } from "../errors.ts";
 import { DescribeResponseSchema } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { ClientLink } from "./client-link.ts";
 import { Connections } from "./connections.ts";
-import { DEFAULT_REMOTE_PATIENCE, RemoteCluster } from "./remote-cluster.ts";
+import { DEFAULT_REMOTE_TIMEOUTS, RemoteCluster } from "./remote-cluster.ts";
 
 const ID = { birth: 5, random: 7, home: 0 };
 const ABORTED: CommitResult = { kind: "aborted", reason: { kind: "timeout" } };
 
 /** What the nodes answer to the same question in turn. The last answer is repeated. */
-type Answers = readonly (TransportErrorCode | Uint8Array)[];
+type Replies = readonly (TransportErrorCode | Uint8Array)[];
 
 /**
  * Asks two nodes that give these answers, and lets time pass until there is a result.
@@ -21,8 +26,8 @@ type Answers = readonly (TransportErrorCode | Uint8Array)[];
  * @param missing the addresses at which no node answers
  * @returns the result or the error, the nodes that were asked, and how long it took in milliseconds
  */
-async function askWith(
-  answers: Answers,
+async function callWith(
+  responses: Replies,
   ask: (cluster: RemoteCluster) => Promise<unknown>,
   missing: readonly string[] = [],
 ): Promise<{ result: unknown; asked: string[]; tookMs: number }> {
@@ -34,12 +39,12 @@ async function askWith(
     broken: new Promise(() => {}),
     retire: () => {},
     close: () => {},
-    ask: async (question) => {
-      question.isSent = true;
-      const answer = answers[Math.min(asked.length, answers.length - 1)]!;
+    ask: async (request) => {
+      request.isSent = true;
+      const response = responses[Math.min(asked.length, responses.length - 1)]!;
       asked.push(address);
-      if (typeof answer === "string") throw new TransportError(answer, "the answer of the test");
-      return answer;
+      if (typeof response === "string") throw new TransportError(response, "the answer of the test");
+      return response;
     },
   });
   const open = async (address: string): Promise<ClientLink> => {
@@ -48,7 +53,7 @@ async function askWith(
   };
   const connections = new Connections({ addresses: ["a:1", "a:2"], open, runtime: clock, connectMs: 100 });
   const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0] };
-  const cluster = new RemoteCluster(placement, connections, clock, DEFAULT_REMOTE_PATIENCE);
+  const cluster = new RemoteCluster(placement, connections, clock, DEFAULT_REMOTE_TIMEOUTS);
   let result: unknown;
   const settled = ask(cluster).then(
     (value) => {
@@ -74,7 +79,7 @@ const NOTHING_APPLIED = {
   message: expect.stringMatching(/nothing was applied/),
   retryable: true,
 };
-const CASES: readonly [string, Answers, unknown][] = [
+const CASES: readonly [string, Replies, unknown][] = [
   ["nothing was applied if all nodes refuse it", ["KHONSU_OVERLOADED"], NOTHING_APPLIED],
   [
     "in doubt if a link broke before all nodes refuse it",
@@ -93,26 +98,26 @@ const CASES: readonly [string, Answers, unknown][] = [
   ],
 ];
 
-test.each(CASES)("CL-2 a commit is reported as: %s", async (_name, answers, expected) => {
-  expect((await askWith(answers, commit)).result).toMatchObject(expected as object);
+test.each(CASES)("CL-2 a commit is reported as: %s", async (_name, responses, expected) => {
+  expect((await callWith(responses, commit)).result).toMatchObject(expected as object);
 });
 
-test.each<[string, Answers[0], string[]]>([
+test.each<[string, Replies[0], string[]]>([
   ["another node after a link broke", "KHONSU_PEER_UNREACHABLE", ["a:1", "a:2"]],
   ["another node if the first one does not know the decision", IN_DOUBT, ["a:1", "a:2"]],
   ["the same node if it had too much to do", "KHONSU_OVERLOADED", ["a:1", "a:1"]],
 ])("a commit is repeated at %s", async (_name, first, nodes) => {
-  expect(await askWith([first, encodeCommitResult(ABORTED)], commit)).toMatchObject({
+  expect(await callWith([first, encodeCommitResult(ABORTED)], commit)).toMatchObject({
     result: ABORTED,
     asked: nodes,
   });
 });
 
-test.each<ShardAnswer>([
+test.each<ShardResponse>([
   { kind: "unavailable", message: "the shard has no leader" },
   { kind: "clock-skew", clock: 5 as CommitTimestamp },
-])("the answer $kind of a shard is an error after which a transaction runs again", async (answer) => {
-  const { result } = await askWith([encodeShardAnswer(answer)], (cluster) =>
+])("the answer $kind of a shard is an error after which a transaction runs again", async (response) => {
+  const { result } = await callWith([encodeShardResponse(response)], (cluster) =>
     cluster.ask(0, { kind: "identities", keys: ["a"] }),
   );
   expect(result).toMatchObject({ code: "KHONSU_UNAVAILABLE", retryable: true });
@@ -120,7 +125,7 @@ test.each<ShardAnswer>([
 
 test("the error names the nodes that are missing once no other one has answered in time", async () => {
   const read = (cluster: RemoteCluster) => cluster.ask(0, { kind: "identities", keys: ["a"] });
-  const { result } = await askWith(["KHONSU_PEER_TIMEOUT"], read, ["a:2"]);
+  const { result } = await callWith(["KHONSU_PEER_TIMEOUT"], read, ["a:2"]);
   expect(result).toMatchObject({
     code: "KHONSU_UNAVAILABLE",
     message: "The cluster did not answer in time: the answer of the test; no node answers at a:2",
@@ -129,9 +134,9 @@ test("the error names the nodes that are missing once no other one has answered 
 
 test("a question that may wait for a change is repeated for longer than others", async () => {
   const identities = { kind: "identities", keys: ["a"] } as const;
-  const take = (patienceMs: number) =>
-    askWith(["KHONSU_OVERLOADED"], (cluster) => cluster.ask(0, identities, patienceMs));
-  const { answerMs, totalMs } = DEFAULT_REMOTE_PATIENCE;
+  const take = (timeoutMs: number) =>
+    callWith(["KHONSU_OVERLOADED"], (cluster) => cluster.ask(0, identities, timeoutMs));
+  const { answerMs, totalMs } = DEFAULT_REMOTE_TIMEOUTS;
   const [usual, patient] = [await take(0), await take(15_000)];
   expect(Math.floor(usual.tookMs / 1000) * 1000).toBe(totalMs);
   expect(Math.floor(patient.tookMs / 1000) * 1000).toBe(15_000 + answerMs);
@@ -152,10 +157,10 @@ test("a final deadline ends the last attempt, and a slow request is reported onc
   });
   const connections = new Connections({ addresses: ["a:1"], open, runtime: clock, connectMs: 100 });
   const slowAt: number[] = [];
-  const patience = { ...DEFAULT_REMOTE_PATIENCE, isFinal: true, onSlow: () => slowAt.push(clock.now()) };
+  const timeouts = { ...DEFAULT_REMOTE_TIMEOUTS, isFinal: true, onSlow: () => slowAt.push(clock.now()) };
   const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0] };
   let endedAt: number | undefined;
-  new RemoteCluster(placement, connections, clock, patience)
+  new RemoteCluster(placement, connections, clock, timeouts)
     .ask(0, { kind: "identities", keys: [] })
     .catch(() => {
       endedAt = clock.now();

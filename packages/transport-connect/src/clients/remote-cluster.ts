@@ -7,7 +7,6 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import {
-  type Answer,
   backoff,
   ClusterError,
   type ClusterErrorCode,
@@ -15,11 +14,12 @@ import {
   type CommitResult,
   type CoordinatorRequest,
   decodeCommitResult,
-  decodeShardAnswer,
+  decodeShardResponse,
   encodeCoordinatorRequest,
   encodeShardRequest,
   type KeyPlacement,
   pause,
+  type ServedResponse,
   type ShardAccess,
   type ShardRequest,
   type ShardTransaction,
@@ -27,12 +27,12 @@ import {
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "../errors.ts";
-import { wholeAnswer } from "../wire/held-answers.ts";
-import type { ClientLink, ClientQuestion } from "./client-link.ts";
+import { wholeResponse } from "../wire/held-answers.ts";
+import type { ClientLink, ClientRequest } from "./client-link.ts";
 import type { Connections } from "./connections.ts";
 import { isCoded } from "./failure.ts";
 
-export interface RemotePatience {
+export interface RemoteTimeouts {
   /** How long one node may take to answer, in milliseconds. Default 3,000. */
   readonly answerMs: number;
   /** How long one node may take to commit, in milliseconds. Default 5,000. */
@@ -48,7 +48,7 @@ export interface RemotePatience {
   readonly onSlow?: () => void;
 }
 
-export const DEFAULT_REMOTE_PATIENCE: RemotePatience = Object.freeze({
+export const DEFAULT_REMOTE_TIMEOUTS: RemoteTimeouts = Object.freeze({
   answerMs: 3000,
   commitMs: 5000,
   totalMs: 10_000,
@@ -73,7 +73,7 @@ const UNTOUCHED: ReadonlySet<string> = new Set([
   "KHONSU_STORAGE_FULL",
 ]);
 
-const NO_ANSWER = "The cluster did not answer in time";
+const NO_RESPONSE = "The cluster did not answer in time";
 /** A low estimate of how fast a shard combines and indexes uploaded rows. */
 const APPLIED_BYTES_PER_MS = 2000;
 const SLOW_MS = 2000;
@@ -84,63 +84,68 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   readonly placement: KeyPlacement;
   readonly #connections: Connections;
   readonly #runtime: Runtime;
-  readonly #patience: RemotePatience;
+  readonly #timeouts: RemoteTimeouts;
 
-  constructor(placement: KeyPlacement, connections: Connections, runtime: Runtime, patience: RemotePatience) {
+  constructor(placement: KeyPlacement, connections: Connections, runtime: Runtime, timeouts: RemoteTimeouts) {
     this.placement = placement;
     this.#connections = connections;
     this.#runtime = runtime;
-    this.#patience = patience;
+    this.#timeouts = timeouts;
   }
 
-  ask(shard: number, request: ShardRequest, patienceMs = 0): Promise<Answer> {
+  ask(shard: number, request: ShardRequest, timeoutMs = 0): Promise<ServedResponse> {
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
-    const answer = this.#ask(shard, request, patienceMs, isWait);
+    const response = this.#ask(shard, request, timeoutMs, isWait);
     // Renewals continue while the shard applies a large commit, and nobody waits for them.
     const isRenewal = request.kind === "upload" && request.step === "renew";
-    return isWait || isRenewal ? answer : this.#watched(answer);
+    return isWait || isRenewal ? response : this.#watched(response);
   }
 
   #watched<T>(work: Promise<T>): Promise<T> {
-    const { onSlow } = this.#patience;
+    const { onSlow } = this.#timeouts;
     return onSlow === undefined ? work : work.finally(this.#runtime.schedule(SLOW_MS, onSlow));
   }
 
   /** The timeout of an attempt. If the deadline is final, the last attempt ends with it. */
   #limitWithin(limitMs: number, deadline: number): number {
-    if (!this.#patience.isFinal) return limitMs;
+    if (!this.#timeouts.isFinal) return limitMs;
     return Math.max(1, Math.min(limitMs, Math.ceil(deadline - this.#runtime.now())));
   }
 
-  async #ask(shard: number, request: ShardRequest, patienceMs: number, isWait: boolean): Promise<Answer> {
-    const asked: ClientQuestion = {
+  async #ask(
+    shard: number,
+    request: ShardRequest,
+    patienceMs: number,
+    isWait: boolean,
+  ): Promise<ServedResponse> {
+    const asked: ClientRequest = {
       shard,
       body: encodeShardRequest(request),
       patienceMs,
       isWait,
       isSent: false,
     };
-    const { answerMs, totalMs } = this.#patience;
+    const { answerMs, totalMs } = this.#timeouts;
     const limitMs = answerMs + patienceMs;
     const fromNow = () => this.#runtime.now() + Math.max(totalMs, limitMs);
     let deadline = fromNow();
     for (let attempt = 0; ; attempt++) {
       const link = this.#connections.linkTo(shard) ?? (await this.#anyLink(deadline));
       try {
-        const askPiece = async (body: Uint8Array) => {
+        const fetchPiece = async (body: Uint8Array) => {
           const piece = await link.ask({ ...asked, body, isWait: false }, limitMs);
           deadline = fromNow();
           return piece;
         };
         const first = await link.ask(asked, isWait ? limitMs : this.#limitWithin(limitMs, deadline));
-        return toAnswer(await wholeAnswer(first, askPiece));
+        return toResponse(await wholeResponse(first, fetchPiece));
       } catch (error) {
         // A node that cannot reach a replica says so at once, and the transaction reads the other shards.
         // One that knows no rows says so too, and the transaction changes whole tables.
         const isOnce = request.kind === "reach" || request.kind === "rules";
-        const isAnswer = isOnce && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
-        if (isAnswer || !this.#goesElsewhere(error, link)) throw toClusterError(error);
-        if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_ANSWER, error);
+        const isResponse = isOnce && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
+        if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
+        if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
       }
       await pause(this.#runtime, backoff(this.#runtime, attempt, PAUSE_MIN_MS, PAUSE_MAX_MS));
     }
@@ -150,8 +155,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
     try {
       return await this.#connections.link(deadline);
     } catch (error) {
-      if (!this.#patience.isFinal || !isCoded(error) || !ELSEWHERE.has(error.code)) throw error;
-      throw await this.#unavailable(NO_ANSWER, error);
+      if (!this.#timeouts.isFinal || !isCoded(error) || !ELSEWHERE.has(error.code)) throw error;
+      throw await this.#unavailable(NO_RESPONSE, error);
     }
   }
 
@@ -169,14 +174,14 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   /** @param extraMs the time that the shards may need for uploaded rows */
   async #coordinate(request: CoordinatorRequest, extraMs = 0): Promise<CommitResult> {
     const body = encodeCoordinatorRequest(request);
-    const asked: ClientQuestion = { shard: undefined, body, patienceMs: 0, isWait: false, isSent: false };
-    const deadline = this.#runtime.now() + this.#patience.totalMs + extraMs;
+    const asked: ClientRequest = { shard: undefined, body, patienceMs: 0, isWait: false, isSent: false };
+    const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs;
     for (let attempt = 0; ; attempt++) {
       const wasSent = asked.isSent;
       let link: ClientLink | undefined;
       try {
         link = this.#connections.linkTo(request.id.home) ?? (await this.#connections.link(deadline));
-        const limitMs = this.#limitWithin(this.#patience.commitMs + Math.ceil(extraMs), deadline);
+        const limitMs = this.#limitWithin(this.#timeouts.commitMs + Math.ceil(extraMs), deadline);
         const result = decodeCommitResult(await link.ask(asked, limitMs));
         if (result.kind !== "inDoubt" || this.#runtime.now() >= deadline) return result;
         this.#connections.leave(link);
@@ -208,16 +213,16 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   async #unavailable(what: string, cause: unknown, transactionId?: TransactionId): Promise<ClusterError> {
     const missing = await this.#connections.missing();
     const which = missing.length === 0 ? "" : `; no node answers at ${missing.join(", ")}`;
-    const retryable = !this.#patience.isFinal;
+    const retryable = !this.#timeouts.isFinal;
     const details = { retryable, cause, ...(transactionId !== undefined && { transactionId }) };
     return new ClusterError("KHONSU_UNAVAILABLE", `${what}: ${messageOf(cause)}${which}`, details);
   }
 }
 
-function toAnswer(bytes: Uint8Array): Answer {
-  const answer = decodeShardAnswer(bytes);
-  if (answer.kind !== "unavailable" && answer.kind !== "clock-skew") return answer;
-  throw new ClusterError("KHONSU_UNAVAILABLE", `A node answered ${answer.kind}`, { retryable: true });
+function toResponse(bytes: Uint8Array): ServedResponse {
+  const response = decodeShardResponse(bytes);
+  if (response.kind !== "unavailable" && response.kind !== "clock-skew") return response;
+  throw new ClusterError("KHONSU_UNAVAILABLE", `A node answered ${response.kind}`, { retryable: true });
 }
 
 /**

@@ -16,17 +16,17 @@ import {
 import { FailureSchema } from "../gen/khonsu/client/v1/failure_pb.ts";
 import {
   encodeResponse,
-  type ReceivedQuestion,
+  type ReceivedRequest,
   type ReplyItem,
   readRequest,
   readResponse,
-  writeQuestion,
+  writeRequest,
 } from "./session-codec.ts";
 
 const uint32 = fc.nat({ max: 0xffff_ffff });
 const body = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.constant(new Uint8Array(300).fill(7)));
 
-const question: fc.Arbitrary<ReceivedQuestion & { body: Uint8Array }> = fc.oneof(
+const request: fc.Arbitrary<ReceivedRequest & { body: Uint8Array }> = fc.oneof(
   fc.record({ number: uint32, shard: fc.nat({ max: 70_000 }), body, patienceMs: uint32 }),
   fc.record({ number: uint32, shard: fc.constant(undefined), body, patienceMs: fc.constant(0) }),
 );
@@ -43,7 +43,7 @@ const reply: fc.Arbitrary<ReplyItem> = fc.oneof(
   fc.record({ kind: fc.constant("failure" as const), number: uint32, failure }),
 );
 
-function toMessage({ number, shard, body, patienceMs }: ReceivedQuestion & { body: Uint8Array }) {
+function toMessage({ number, shard, body, patienceMs }: ReceivedRequest & { body: Uint8Array }) {
   if (shard === undefined)
     return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
   return create(QuestionSchema, {
@@ -74,16 +74,15 @@ function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number }
 }
 
 test("questions have the bytes of the generated code, and are read from them", () => {
-  const property = fc.property(fc.array(question, { maxLength: 10 }), (questions) => {
+  const property = fc.property(fc.array(request, { maxLength: 10 }), (requests) => {
     const writer = new WireWriter();
-    for (const each of questions)
-      writeQuestion(writer, each.number, { ...each, isWait: false, isSent: false });
+    for (const each of requests) writeRequest(writer, each.number, { ...each, isWait: false, isSent: false });
     const bytes = toBinary(
       SessionRequestSchema,
-      create(SessionRequestSchema, { questions: questions.map(toMessage) }),
+      create(SessionRequestSchema, { questions: requests.map(toMessage) }),
     );
     expect(Buffer.from(writer.finish())).toEqual(Buffer.from(bytes));
-    expect(readRequest(bytes)).toEqual(questions);
+    expect(readRequest(bytes)).toEqual(requests);
   });
   fc.assert(property, { numRuns: howMany(50, 500) });
 });

@@ -7,10 +7,10 @@ import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { type WireReader, WireWriter } from "@khonsu/cluster/wire";
 import { type Failure, FailureSchema } from "../gen/khonsu/client/v1/failure_pb.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
-import type { ClientQuestion } from "./client-link.ts";
+import type { ClientRequest } from "./client-link.ts";
 
 /** A question that a node has received. */
-export interface ReceivedQuestion {
+export interface ReceivedRequest {
   readonly number: number;
   /** Undefined if the coordinator answers it. */
   readonly shard: number | undefined;
@@ -48,13 +48,13 @@ const BEYOND = "an integer has more than 32 bits";
 /** The most bytes around the body of a question or reply. */
 const OVERHEAD = 32;
 
-export function writeQuestion(
+export function writeRequest(
   writer: WireWriter,
   number: number,
-  { shard, body, patienceMs }: ClientQuestion,
+  { shard, body, patienceMs }: ClientRequest,
 ): void {
   const lengthMax = body.length + OVERHEAD;
-  const question = writer.begin(1, lengthMax);
+  const request = writer.begin(1, lengthMax);
   writer.uint(1, number);
   if (shard === undefined) writePresent(writer, 3, body);
   else {
@@ -64,7 +64,7 @@ export function writeQuestion(
     writer.uint(3, patienceMs);
     writer.end(inner, lengthMax);
   }
-  writer.end(question, lengthMax);
+  writer.end(request, lengthMax);
 }
 
 /**
@@ -72,17 +72,17 @@ export function writeQuestion(
  *
  * @throws TransportError `KHONSU_FRAME_MALFORMED`
  */
-export function readRequest(bytes: Uint8Array): ReceivedQuestion[] {
+export function readRequest(bytes: Uint8Array): ReceivedRequest[] {
   const reader = readerOf(bytes);
-  const questions: ReceivedQuestion[] = [];
+  const requests: ReceivedRequest[] = [];
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) questions.push(reader.nested(readQuestion));
+    if (field === 1) requests.push(reader.nested(readQuestion));
     else reader.skip();
   }
-  return questions;
+  return requests;
 }
 
-function readQuestion(reader: WireReader): ReceivedQuestion {
+function readQuestion(reader: WireReader): ReceivedRequest {
   let number = 0;
   let asked = {
     shard: undefined as number | undefined,
@@ -91,14 +91,14 @@ function readQuestion(reader: WireReader): ReceivedQuestion {
   };
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) number = uint32(reader);
-    else if (field === 2) asked = reader.nested(readShardQuestion);
+    else if (field === 2) asked = reader.nested(readShardRequest);
     else if (field === 3) asked = { shard: undefined, body: reader.bytes(), patienceMs: 0 };
     else reader.skip();
   }
   return { number, ...asked };
 }
 
-function readShardQuestion(reader: WireReader) {
+function readShardRequest(reader: WireReader) {
   let shard = 0;
   let body: Uint8Array = new Uint8Array();
   let patienceMs = 0;

@@ -33,7 +33,7 @@ function silentLink() {
   return { link, clock };
 }
 
-const askingWith = (bytes: number) => ({
+const callingWith = (bytes: number) => ({
   shard: undefined,
   body: new Uint8Array(bytes),
   patienceMs: 0,
@@ -42,18 +42,18 @@ const askingWith = (bytes: number) => ({
 });
 
 test("a node that is silent while an answer is awaited is given up on; what is large may take its time to get there", async () => {
-  for (const [bytes, patienceMs] of [
+  for (const [bytes, timeoutMs] of [
     [100, 1000],
     [5 * MIB, 6000],
   ] as const) {
     const { link, clock } = silentLink();
     clock.pass(60_000);
     let error: unknown;
-    const asked = link.ask(askingWith(bytes), 1e6);
+    const asked = link.ask(callingWith(bytes), 1e6);
     const settled = asked.catch((reason: unknown) => {
       error = reason;
     });
-    clock.pass(patienceMs);
+    clock.pass(timeoutMs);
     await Promise.resolve();
     expect(error).toBeUndefined();
     clock.pass(1000);
@@ -65,7 +65,7 @@ test("a node that is silent while an answer is awaited is given up on; what is l
 test("a client that was busy does not take the node for silent", async () => {
   const { link, clock } = silentLink();
   let error: unknown;
-  link.ask(askingWith(100), 1e6).catch((reason: unknown) => {
+  link.ask(callingWith(100), 1e6).catch((reason: unknown) => {
     error = reason;
   });
   for (let pause = 0; pause < 2; pause++) {

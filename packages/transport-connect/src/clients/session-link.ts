@@ -10,11 +10,11 @@ import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
 import { prefixed } from "../grpc/message-reader.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
-import type { ClientLink, ClientQuestion } from "./client-link.ts";
+import type { ClientLink, ClientRequest } from "./client-link.ts";
 import { FRAME_BYTES } from "./protocol.ts";
-import { linkLost, Questions } from "./questions.ts";
+import { ClientRequests, linkLost } from "./questions.ts";
 import { SendQueue } from "./send-queue.ts";
-import { type LeaderHints, type ResponseHandlers, readResponse, writeQuestion } from "./session-codec.ts";
+import { type LeaderHints, type ResponseHandlers, readResponse, writeRequest } from "./session-codec.ts";
 
 export interface SessionLinkOptions {
   readonly address: string;
@@ -55,7 +55,7 @@ const SIGN_OF_LIFE = prefixed(new Uint8Array());
 
 interface Numbered {
   readonly number: number;
-  readonly asked: ClientQuestion;
+  readonly asked: ClientRequest;
 }
 
 export class SessionLink implements ClientLink {
@@ -64,7 +64,7 @@ export class SessionLink implements ClientLink {
   readonly broken: Promise<TransportError>;
   readonly #options: SessionLinkOptions;
   readonly #queue: SendQueue<Numbered>;
-  readonly #questions: Questions;
+  readonly #requests: ClientRequests;
   readonly #handlers: ResponseHandlers;
   #writer = new WireWriter(1024);
   #heardAt: number;
@@ -83,14 +83,14 @@ export class SessionLink implements ClientLink {
     });
     const encode = (items: readonly Numbered[]) => this.#encode(items);
     this.#queue = new SendQueue({ frameBytes: FRAME_BYTES, departure, stream, encode });
-    const send = (number: number, asked: ClientQuestion) =>
+    const send = (number: number, asked: ClientRequest) =>
       this.#queue.put({ number, asked }, asked.body.length + OVERHEAD_BYTES);
-    const questions = new Questions({ address, limits: description, runtime, send });
-    this.#questions = questions;
+    const requests = new ClientRequests({ address, limits: description, runtime, send });
+    this.#requests = requests;
     this.#handlers = {
-      onAnswer: (number, body) => questions.onAnswer(number, body),
-      onPart: (number, body) => questions.onPart(number, body),
-      onFailure: (number, failure) => questions.onFailure(number, failure),
+      onAnswer: (number, body) => requests.onAnswer(number, body),
+      onPart: (number, body) => requests.onPart(number, body),
+      onFailure: (number, failure) => requests.onFailure(number, failure),
       onClock: options.onClock,
       onLeaders: options.onLeaders,
     };
@@ -100,14 +100,14 @@ export class SessionLink implements ClientLink {
     this.#watch();
   }
 
-  ask(asked: ClientQuestion, limitMs: number): Promise<Uint8Array> {
+  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
     // An idle client does not expect signs of life, so the time of silence starts now.
-    if (this.#questions.underWay === 0) this.#heardAt = this.#options.runtime.now();
-    return this.#questions.ask(asked, limitMs);
+    if (this.#requests.underWay === 0) this.#heardAt = this.#options.runtime.now();
+    return this.#requests.ask(asked, limitMs);
   }
 
   retire(reason: TransportError): void {
-    this.#questions.whenIdle(() => this.close(reason));
+    this.#requests.whenIdle(() => this.close(reason));
   }
 
   close(reason: TransportError): void {
@@ -115,7 +115,7 @@ export class SessionLink implements ClientLink {
     this.#isBroken = true;
     this.#cancel();
     this.#queue.end();
-    this.#questions.end(reason);
+    this.#requests.end(reason);
     this.#options.stream.end();
     this.#onBroken(reason);
     this.#options.onEnd();
@@ -138,7 +138,7 @@ export class SessionLink implements ClientLink {
   #encode(items: readonly Numbered[]): Uint8Array {
     const writer = this.#writer;
     writer.reset();
-    for (const { number, asked } of items) writeQuestion(writer, number, asked);
+    for (const { number, asked } of items) writeRequest(writer, number, asked);
     if (writer.capacity > SPARE_BYTES_MAX) this.#writer = new WireWriter(1024);
     return prefixed(writer.finish());
   }
@@ -150,12 +150,12 @@ export class SessionLink implements ClientLink {
       const now = runtime.now();
       // A process that was busy has not read yet what the node sent meanwhile.
       this.#heardAt = Math.min(now, this.#heardAt + Math.max(0, now - dueAt));
-      const isAwaited = this.#questions.underWay > 0;
+      const isAwaited = this.#requests.underWay > 0;
       // The sign of life comes after the answers to everything that was sent before it.
-      const patienceMs = silenceMs + this.#questions.bytes / SLOW_BYTES_PER_MS;
-      if (isAwaited && now - this.#heardAt > patienceMs) {
+      const timeoutMs = silenceMs + this.#requests.bytes / SLOW_BYTES_PER_MS;
+      if (isAwaited && now - this.#heardAt > timeoutMs) {
         this.#options.onSilent();
-        this.close(linkLost(address, `the node was silent for ${Math.round(patienceMs)} ms`));
+        this.close(linkLost(address, `the node was silent for ${Math.round(timeoutMs)} ms`));
         return;
       }
       const isQuiet = now - this.#heardAt >= askMs;

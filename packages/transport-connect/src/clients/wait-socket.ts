@@ -44,7 +44,7 @@ export class WaitSocket {
     this.#events = events;
   }
 
-  send(question: Question): void {
+  send(request: Question): void {
     try {
       this.#socket ??= this.#open();
     } catch {
@@ -52,10 +52,10 @@ export class WaitSocket {
       this.#events.onRefused();
       return;
     }
-    if (this.#unsent !== undefined) this.#unsent.push(question);
+    if (this.#unsent !== undefined) this.#unsent.push(request);
     else
       this.#socket.send(
-        toBinary(SessionRequestSchema, create(SessionRequestSchema, { questions: [question] })),
+        toBinary(SessionRequestSchema, create(SessionRequestSchema, { questions: [request] })),
       );
   }
 
@@ -78,7 +78,7 @@ export class WaitSocket {
       const unsent = this.#unsent!;
       this.#unsent = undefined;
       this.#cancelTimer();
-      for (const question of unsent) this.send(question);
+      for (const request of unsent) this.send(request);
     };
     socket.onmessage = ({ data }) => this.#receive(data as ArrayBuffer);
     socket.onclose = socket.onerror = () => this.#end("the WebSocket was closed");

@@ -39,7 +39,7 @@ export interface IntroducedCluster extends ClusterIntroduction {
  *   one; `KHONSU_PEER_FAILED` if the node does not know its cluster yet; `KHONSU_PEER_MISMATCH` if it is of
  *   an older release, which gives no introductions; `KHONSU_PEER_UNREACHABLE`, `KHONSU_TLS_INVALID`
  */
-export async function askIntroduction(options: IntroductionOptions): Promise<IntroducedCluster> {
+export async function fetchIntroduction(options: IntroductionOptions): Promise<IntroducedCluster> {
   const { address, secret, timeoutMs = DEFAULT_PEER_LIMITS.dialTimeoutMs, tls } = options;
   if (tls !== undefined) assertUsable(tls);
   const what = `Cannot reach a node at ${address}`;

@@ -10,7 +10,7 @@ import type { FrameQueue } from "./frame-queue.ts";
 import { type Batch, readFrames } from "./frames.ts";
 import type { Agreed } from "./handshake.ts";
 import type { PeerLimits } from "./options.ts";
-import type { Outbox } from "./outbox.ts";
+import type { PeerOutbox } from "./outbox.ts";
 import type { PeerStream } from "./peer-stream.ts";
 import type { TrafficCounter } from "./status.ts";
 
@@ -29,7 +29,7 @@ export interface LinkOptions {
   readonly dialledBy: number;
   /** The id of the handshake, in hexadecimal. */
   readonly id: string;
-  readonly outbox: Outbox;
+  readonly outbox: PeerOutbox;
   readonly limits: PeerLimits;
   readonly runtime: Runtime;
   readonly received: TrafficCounter;
@@ -40,7 +40,7 @@ export class Link {
   readonly remote: Agreed;
   readonly dialledBy: number;
   readonly id: string;
-  readonly outbox: Outbox;
+  readonly outbox: PeerOutbox;
   readonly #options: LinkOptions;
   /** Aborted when the link has ended. */
   readonly ended = new AbortController();
@@ -173,7 +173,7 @@ export class Link {
     handlers
       .onAsk(channel, body)
       .then(
-        (answer) => this.outbox.answer(number, answer),
+        (response) => this.outbox.answer(number, response),
         (error: unknown) => this.outbox.failure(number, { code: codeOf(error), message: messageOf(error) }),
       )
       .finally(() => this.#serving--);

@@ -2,7 +2,7 @@
 import type { Runtime } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { TransportError } from "../errors.ts";
-import { OpenQuestions } from "./open-questions.ts";
+import { OpenRequests } from "./open-questions.ts";
 
 /** A clock that is moved by hand. */
 class ManualClock implements Pick<Runtime, "now" | "schedule"> {
@@ -33,7 +33,7 @@ class ManualClock implements Pick<Runtime, "now" | "schedule"> {
 
 function asking() {
   const clock = new ManualClock();
-  const asks = new OpenQuestions(clock as unknown as Runtime);
+  const asks = new OpenRequests(clock as unknown as Runtime);
   const told: string[] = [];
   const ask = (name: string, timeoutMs: number) => {
     const { answer, number } = asks.open(name, timeoutMs);

@@ -14,7 +14,7 @@ interface Pending {
   readonly lateAt: number;
 }
 
-export class OpenQuestions {
+export class OpenRequests {
   readonly #runtime: Runtime;
   readonly #pending = new Map<number, Pending>();
   #last = 0;

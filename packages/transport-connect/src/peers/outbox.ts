@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { FrameQueue } from "./frame-queue.ts";
-import { OpenQuestions } from "./open-questions.ts";
+import { OpenRequests } from "./open-questions.ts";
 import type { PeerLimits } from "./options.ts";
 import type { Dropped, TrafficCounter } from "./status.ts";
 
@@ -23,17 +23,17 @@ export interface OutboxOptions {
   readonly dropped: Dropped;
 }
 
-export class Outbox {
+export class PeerOutbox {
   readonly main: FrameQueue;
   readonly bulk: FrameQueue;
-  readonly asks: OpenQuestions;
+  readonly asks: OpenRequests;
   readonly #options: OutboxOptions;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
     this.main = new FrameQueue(options.limits, options.sent);
     this.bulk = new FrameQueue(options.limits, options.sent);
-    this.asks = new OpenQuestions(options.runtime);
+    this.asks = new OpenRequests(options.runtime);
   }
 
   get queuedBytes(): number {

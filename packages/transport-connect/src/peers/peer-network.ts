@@ -45,7 +45,7 @@ export class PeerNetwork {
     const { memory } = options;
     const context = {
       ...{ limits, runtime, tls, secret, memory, identity, onMessage, onEvent },
-      onAsk: answering(onAsk),
+      onAsk: responding(onAsk),
     };
     this.#context = context;
     const service: PeerServiceOptions = {
@@ -192,7 +192,7 @@ export class PeerNetwork {
 }
 
 /** Turns an error that a handler throws into a rejection. */
-function answering(onAsk: PeerNetworkOptions["onAsk"]): PeerNetworkOptions["onAsk"] {
+function responding(onAsk: PeerNetworkOptions["onAsk"]): PeerNetworkOptions["onAsk"] {
   return async (from, channel, body) => onAsk(from, channel, body);
 }
 

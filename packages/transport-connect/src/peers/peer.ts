@@ -13,7 +13,7 @@ import type { Agreed } from "./handshake.ts";
 import { KnownAddresses } from "./known-addresses.ts";
 import { Link } from "./link.ts";
 import type { PeerIdentity, PeerLimits, StartMemory } from "./options.ts";
-import { Outbox } from "./outbox.ts";
+import { PeerOutbox } from "./outbox.ts";
 import { type Dropped, type LinkState, type PeerEvent, type PeerStatus, TrafficCounter } from "./status.ts";
 
 /** What a peer needs of its network. */
@@ -41,7 +41,7 @@ export class Peer {
   /** Replaced links, which stay until their open questions are answered. */
   readonly #yielding = new Set<Link>();
   /** Collects messages for the next link, while it is likely to come soon. */
-  #outbox: Outbox | undefined;
+  #outbox: PeerOutbox | undefined;
   #attempt: AbortController | undefined;
   #cancelTimer: () => void = () => {};
   #failures = 0;
@@ -346,12 +346,12 @@ export class Peer {
     this.#redial();
   }
 
-  #newOutbox(): Outbox {
+  #newOutbox(): PeerOutbox {
     const { limits, runtime } = this.#context;
-    return new Outbox({ node: this.node, limits, runtime, sent: this.#sent, dropped: this.#dropped });
+    return new PeerOutbox({ node: this.node, limits, runtime, sent: this.#sent, dropped: this.#dropped });
   }
 
-  #takeOutbox(): Outbox | undefined {
+  #takeOutbox(): PeerOutbox | undefined {
     const outbox = this.#outbox;
     this.#outbox = undefined;
     return outbox;

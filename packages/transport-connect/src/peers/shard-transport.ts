@@ -3,16 +3,16 @@
  * also answers them.
  */
 import {
-  decodeShardAnswer,
   decodeShardRequest,
-  encodeShardAnswer,
+  decodeShardResponse,
   encodeShardRequest,
+  encodeShardResponse,
   type Serve,
   type Transport,
-  WATCH_PATIENCE_MS,
+  WATCH_TIMEOUT_MS,
 } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
-import { type HeldAnswers, wholeAnswer } from "../wire/held-answers.ts";
+import { type HeldResponses, wholeResponse } from "../wire/held-answers.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 
@@ -36,21 +36,21 @@ export function shardTransport(
     async ask(node, shard, request, onProgress = () => {}) {
       const isWatch = request.kind === "changes" || request.kind === "awaitChange";
       // A little longer than the shard waits, so that its own answer comes first.
-      const patienceMs = isWatch ? WATCH_PATIENCE_MS + 1000 : askTimeoutMs;
-      const question = encodeQuestion(shard, encodeShardRequest(request));
-      const answer = await network.ask(node, SHARD_CHANNEL, question, patienceMs);
-      const askPiece = (piece: Uint8Array) => {
+      const timeoutMs = isWatch ? WATCH_TIMEOUT_MS + 1000 : askTimeoutMs;
+      const question = encodeRequest(shard, encodeShardRequest(request));
+      const response = await network.ask(node, SHARD_CHANNEL, question, timeoutMs);
+      const fetchPiece = (piece: Uint8Array) => {
         onProgress();
-        return network.ask(node, SHARD_CHANNEL, encodeQuestion(shard, piece), askTimeoutMs);
+        return network.ask(node, SHARD_CHANNEL, encodeRequest(shard, piece), askTimeoutMs);
       };
-      return decodeShardAnswer(await wholeAnswer(answer, askPiece));
+      return decodeShardResponse(await wholeResponse(response, fetchPiece));
     },
   };
 }
 
 /** Holds the answers of this node that are too large for a message between nodes. */
-export interface LargeAnswers {
-  readonly held: HeldAnswers;
+export interface LargeResponses {
+  readonly held: HeldResponses;
   /** `messageBytesMax` of the network. */
   readonly messageBytesMax: number;
 }
@@ -61,23 +61,29 @@ export interface LargeAnswers {
  * @param large Default: a node that asks for something too large is refused
  * @throws TransportError `KHONSU_FRAME_MALFORMED`, ClusterError `KHONSU_REQUEST_MALFORMED`: nothing was done
  */
-export async function answerShard(serve: Serve, body: Uint8Array, large?: LargeAnswers): Promise<Uint8Array> {
-  const { request, shard } = decodeQuestion(body);
+export async function serveShardRequest(
+  serve: Serve,
+  body: Uint8Array,
+  large?: LargeResponses,
+): Promise<Uint8Array> {
+  const { request, shard } = decodeRequest(body);
   const piece = large?.held.pieceFor(request);
   if (piece !== undefined) return piece;
-  const answer = encodeShardAnswer(await serve(shard, decodeShardRequest(request)));
-  return large === undefined || answer.length <= large.messageBytesMax ? answer : large.held.hold(answer);
+  const response = encodeShardResponse(await serve(shard, decodeShardRequest(request)));
+  return large === undefined || response.length <= large.messageBytesMax
+    ? response
+    : large.held.hold(response);
 }
 
 /** @param bytes a request to the shard */
-function encodeQuestion(shard: number, bytes: Uint8Array): Uint8Array {
+function encodeRequest(shard: number, bytes: Uint8Array): Uint8Array {
   const writer = new WireWriter(bytes.length + 32);
   writer.uint(1, shard);
   writer.bytes(2, bytes);
   return writer.finish();
 }
 
-function decodeQuestion(body: Uint8Array): { shard: number; request: Uint8Array } {
+function decodeRequest(body: Uint8Array): { shard: number; request: Uint8Array } {
   const reader = readerOf(body);
   let shard = 0;
   let bytes: Uint8Array | undefined;

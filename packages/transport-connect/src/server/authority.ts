@@ -5,12 +5,12 @@
 import { isIPv6 } from "node:net";
 import type { NodeRequest } from "./connection-info.ts";
 
-const AUTHORITY = ":authority";
+const TEST_CA = ":authority";
 
 /** Puts an IPv6 address in the authority into brackets. All other authorities stay as they are. */
 export function correctAuthority({ headers }: NodeRequest): void {
-  const authority = headers[AUTHORITY];
-  if (typeof authority === "string") headers[AUTHORITY] = bracketed(authority);
+  const authority = headers[TEST_CA];
+  if (typeof authority === "string") headers[TEST_CA] = bracketed(authority);
 }
 
 function bracketed(authority: string): string {

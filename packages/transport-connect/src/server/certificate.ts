@@ -64,14 +64,14 @@ function chainOf(socket: TLSSocket): X509Certificate[] {
   return chain;
 }
 
-/** Whether signatures lead from the first certificate of `chain` to one of `authorities`. */
+/** Whether signatures lead from the first certificate of `chain` to one of `caCertificates`. */
 export function isSignedBy(
   chain: readonly X509Certificate[],
-  authorities: readonly X509Certificate[],
+  caCertificates: readonly X509Certificate[],
 ): boolean {
   for (const [index, current] of chain.entries()) {
-    if (authorities.some((authority) => authority.fingerprint256 === current.fingerprint256)) return true;
-    if (authorities.some((authority) => isIssued(current, authority))) return true;
+    if (caCertificates.some((authority) => authority.fingerprint256 === current.fingerprint256)) return true;
+    if (caCertificates.some((authority) => isIssued(current, authority))) return true;
     const next = chain[index + 1];
     if (next === undefined || !next.ca || !isIssued(current, next)) return false;
   }

@@ -30,10 +30,10 @@ test("a client that goes away in the middle of an answer is no failure of the se
   const baseUrl = `http://127.0.0.1:${server.port}`;
   const sessionManager = new Http2SessionManager(baseUrl);
   const client = createClient(Health, createConnectTransport({ httpVersion: "2", baseUrl, sessionManager }));
-  const answers = client.watch({})[Symbol.asyncIterator]();
-  await answers.next();
+  const responses = client.watch({})[Symbol.asyncIterator]();
+  await responses.next();
   sessionManager.abort();
-  await expect(answers.next()).rejects.toThrow();
+  await expect(responses.next()).rejects.toThrow();
   // The server sees the end of the connection in one of the next turns.
   for (let turn = 0; turn < 20; turn++) await setImmediate();
   gone.resolve();

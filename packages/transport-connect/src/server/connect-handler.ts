@@ -150,7 +150,7 @@ async function respond(
   answered: UniversalServerResponse,
 ): Promise<void> {
   if (response instanceof Http2ServerResponse && answered.header?.has("grpc-status"))
-    answerTrailersOnly(response, answered);
+    sendTrailersOnly(response, answered);
   else await universalResponseToNodeResponse(answered, response);
   if (!request.complete) setTimeout(abandon, LINGER_MS, request).unref();
 }
@@ -166,10 +166,7 @@ function abandon(request: NodeRequest): void {
  * Sends an error that comes before the first message. gRPC wants it as one block of headers that also ends
  * the stream. Clients find no status where an empty body follows.
  */
-function answerTrailersOnly(
-  response: Http2ServerResponse,
-  { status, header }: UniversalServerResponse,
-): void {
+function sendTrailersOnly(response: Http2ServerResponse, { status, header }: UniversalServerResponse): void {
   response.stream.respond({ ":status": status, ...Object.fromEntries(header ?? []) }, { endStream: true });
 }
 

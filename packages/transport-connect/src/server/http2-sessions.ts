@@ -67,13 +67,13 @@ export class Http2Sessions {
 
   #look(): void {
     for (const [session, watched] of this.#sessions) {
-      if (watched.streams > 0 || inUse.get(session)?.() === true) this.#askForLife(session, watched);
+      if (watched.streams > 0 || inUse.get(session)?.() === true) this.#probeLiveness(session, watched);
       else if (watched.wasIdle) session.close();
       else watched.wasIdle = true;
     }
   }
 
-  #askForLife(session: ServerHttp2Session, watched: Watched): void {
+  #probeLiveness(session: ServerHttp2Session, watched: Watched): void {
     if (watched.isAsked || session.destroyed) return;
     watched.isAsked = true;
     const timer = setTimeout(() => session.destroy(), this.#limits.headerTimeoutMs);

@@ -10,7 +10,7 @@ import { certifier, keepChains } from "./certificate.ts";
 import { answer, type NodeHandler } from "./connect-handler.ts";
 import { Http2Sessions } from "./http2-sessions.ts";
 import type { ServerLimits } from "./limits.ts";
-import { authoritiesOf, secureContextOf, type TlsIdentity } from "./tls.ts";
+import { caCertificatesOf, secureContextOf, type TlsIdentity } from "./tls.ts";
 import type { Upgrades } from "./web-sockets.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
@@ -130,10 +130,10 @@ export class Listener {
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_MS,
       // A certificate is optional here. Each route checks whether there is one, and of which authority.
-      ...(authoritiesOf(identity).length > 0 && { requestCert: true, rejectUnauthorized: false }),
+      ...(caCertificatesOf(identity).length > 0 && { requestCert: true, rejectUnauthorized: false }),
     });
     this.#tls = server;
-    if (authoritiesOf(identity).length > 0) keepChains(server);
+    if (caCertificatesOf(identity).length > 0) keepChains(server);
     server.on("secureConnection", (socket: TLSSocket) => {
       this.#certify(socket);
       this.#serve(socket, socket.alpnProtocol === "h2");

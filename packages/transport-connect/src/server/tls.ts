@@ -61,18 +61,18 @@ export function assertUsable(identity: TlsIdentity): void {
 /** The options of a listener that depend on the certificates. */
 export function secureContextOf(identity: TlsIdentity): SecureContextOptions {
   const { certificate, key } = identity;
-  const authorities = authoritiesOf(identity);
+  const caCertificates = caCertificatesOf(identity);
   return {
     cert: certificate,
     key,
     minVersion: "TLSv1.2",
     // A resumed session has no chain of certificates, and would outlive a CA that was withdrawn.
-    ...(authorities.length > 0 && { ca: authorities, secureOptions: constants.SSL_OP_NO_TICKET }),
+    ...(caCertificates.length > 0 && { ca: caCertificates, secureOptions: constants.SSL_OP_NO_TICKET }),
   };
 }
 
 /** The authorities whose certificates a listener accepts. */
-export function authoritiesOf({ clientAuthority, peerAuthority }: TlsIdentity): string[] {
+export function caCertificatesOf({ clientAuthority, peerAuthority }: TlsIdentity): string[] {
   return [peerAuthority, clientAuthority].filter((authority) => authority !== undefined);
 }
 

@@ -13,7 +13,7 @@ import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import { malformed, readerOf } from "./malformed.ts";
 
-export interface HeldAnswersOptions {
+export interface HeldResponsesOptions {
   readonly runtime: Pick<Runtime, "now" | "random" | "schedule">;
   /** The most bytes of all held answers. One that is alone may have more. Default 256 MiB. */
   readonly bytesMax?: number;
@@ -28,7 +28,7 @@ export interface HeldAnswersOptions {
 
 /** Numbers of fields in `ShardRequest` and `ShardAnswer`. */
 const PIECE_REQUEST = 9;
-const HELD_ANSWER = 11;
+const HELD_RESPONSE = 11;
 const PIECE = 12;
 const DEFAULT_BYTES_MAX = 256 * 1024 * 1024;
 const DEFAULT_PIECE_BYTES = 1024 * 1024;
@@ -40,8 +40,8 @@ interface Held {
   until: number;
 }
 
-export class HeldAnswers {
-  readonly #runtime: HeldAnswersOptions["runtime"];
+export class HeldResponses {
+  readonly #runtime: HeldResponsesOptions["runtime"];
   readonly #bytesMax: number;
   readonly #pieceBytes: number;
   readonly #keepMs: number;
@@ -49,7 +49,7 @@ export class HeldAnswers {
   readonly #timer: EarliestTimer;
   #bytes = 0;
 
-  constructor(options: HeldAnswersOptions) {
+  constructor(options: HeldResponsesOptions) {
     const { runtime } = options;
     this.#runtime = runtime;
     this.#bytesMax = options.bytesMax ?? DEFAULT_BYTES_MAX;
@@ -79,7 +79,7 @@ export class HeldAnswers {
     this.#held.set(number, { bytes, owner, until });
     this.#bytes += bytes.length;
     this.#timer.setFor(until);
-    return message(HELD_ANSWER, number, bytes.length);
+    return message(HELD_RESPONSE, number, bytes.length);
   }
 
   /**
@@ -150,12 +150,12 @@ export class HeldAnswers {
  * @param ask sends a request to the node that gave `answer`
  * @throws TransportError `KHONSU_FRAME_MALFORMED`; what `ask` throws
  */
-export async function wholeAnswer(
-  answer: Uint8Array,
+export async function wholeResponse(
+  response: Uint8Array,
   ask: (request: Uint8Array) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
-  const held = readPair(answer, HELD_ANSWER);
-  if (held === undefined) return answer;
+  const held = readPair(response, HELD_RESPONSE);
+  if (held === undefined) return response;
   const [number, length] = held;
   const whole = new Uint8Array(length);
   for (let from = 0; from < length; ) {

@@ -5,14 +5,14 @@
 import { generate } from "selfsigned";
 import type { TlsIdentity } from "../../src/index.ts";
 
-export interface Authority {
+export interface TestCa {
   readonly certificate: string;
   readonly key: string;
 }
 
 const BASE = { keyType: "ec", algorithm: "sha256" } as const;
 
-export async function makeAuthority(name: string): Promise<Authority> {
+export async function makeCa(name: string): Promise<TestCa> {
   const pems = await generate([{ name: "commonName", value: name }], {
     ...BASE,
     extensions: [
@@ -27,7 +27,7 @@ export async function makeAuthority(name: string): Promise<Authority> {
  * A certificate for 127.0.0.1 that holds for both ends of a connection, and the authority of the peers beside
  * it.
  */
-export async function signedBy(authority: Authority, name = "node"): Promise<TlsIdentity> {
+export async function signedBy(authority: TestCa, name = "node"): Promise<TlsIdentity> {
   const pems = await generate([{ name: "commonName", value: name }], {
     ...BASE,
     ca: { key: authority.key, cert: authority.certificate },

@@ -9,7 +9,7 @@ import type { AbortCause, Attempt } from "./attempt.ts";
 import { recording } from "./recording.ts";
 
 /** A store whose transactions are begun by hand: an embedded store, or a session of a cluster. */
-export interface ByHand {
+export interface Manual {
   begin(options: TransactOptions): Begun;
   /** How long to wait before an attempt, in milliseconds. The first attempt has number 0. */
   pauseBefore(attempt: number): number;
@@ -27,19 +27,19 @@ export class Recorder {
   #time = 0;
 
   /** A store that records its transactions as ones of `kind`. */
-  storeFor(byHand: ByHand, kind: string): TransactionStore {
-    return { transact: (body, options = {}) => this.#transact(byHand, kind, body, options) };
+  storeFor(manual: Manual, kind: string): TransactionStore {
+    return { transact: (body, options = {}) => this.#transact(manual, kind, body, options) };
   }
 
   async #transact<R>(
-    byHand: ByHand,
+    manual: Manual,
     kind: string,
     body: (tx: TransactionContext) => Promise<R>,
     options: TransactOptions,
   ): Promise<R> {
     for (let number = 0; ; number++) {
-      await pause(number === 0 ? 0 : byHand.pauseBefore(number));
-      const { tx, snapshot } = byHand.begin(options);
+      await pause(number === 0 ? 0 : manual.pauseBefore(number));
+      const { tx, snapshot } = manual.begin(options);
       const attempt = newAttempt(kind);
       try {
         const result = await body(recording(tx, attempt));

@@ -2,7 +2,7 @@
  * Runs the clients of a benchmark in a process of their own. Their work then does not count as the suite's,
  * and they get a core if there is a free one.
  */
-import { answerParent } from "../child.ts";
+import { replyToParent } from "../child.ts";
 import { concurrently } from "../concurrently.ts";
 import { BATCH, SEALED } from "../one-row.ts";
 import { pickKeys } from "../workload.ts";
@@ -60,7 +60,7 @@ async function persistently(operation: () => Promise<unknown>): Promise<void> {
   }
 }
 
-async function answer(message: ToClient): Promise<FromClient> {
+async function respond(message: ToClient): Promise<FromClient> {
   if (message.kind === "open") {
     const { cluster: kind, addresses } = message;
     client = await openKeyClient({ kind, addresses, batch: BATCH, bytes: SEALED });
@@ -97,4 +97,4 @@ async function answer(message: ToClient): Promise<FromClient> {
   return { kind: "done" };
 }
 
-answerParent(answer);
+replyToParent(respond);

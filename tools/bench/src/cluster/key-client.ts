@@ -83,7 +83,7 @@ function etcdKeyClient({ addresses, bytes }: KeyClientOptions): KeyClient {
 async function updateBoth(client: Etcd3, a: string, b: string, value: Buffer): Promise<void> {
   for (;;) {
     const [before, also] = await Promise.all([client.get(a).exec(), client.get(b).exec()]);
-    const revision = (answer: typeof before) => answer.kvs[0]?.mod_revision ?? "0";
+    const revision = (response: typeof before) => response.kvs[0]?.mod_revision ?? "0";
     const { succeeded } = await client
       .if(a, "Mod", "==", Number(revision(before)))
       .and(b, "Mod", "==", Number(revision(also)))

@@ -56,8 +56,8 @@ export async function untilReady(cluster: TestCluster, index: number): Promise<v
 export async function until<T>(ask: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + LIMIT_MS;
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
+    const response = await ask();
+    if (response !== undefined) return response;
     if (performance.now() > deadline) throw new Error(`Not within ${LIMIT_MS} ms`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

@@ -5,13 +5,13 @@
 import type { ClusterError, ClusterSession } from "@khonsu/cluster";
 import type { TransactionContext, TransactOptions } from "@khonsu/core";
 import type { ClusterClient } from "@khonsu/transport-connect";
-import type { Begun, ByHand } from "../aborts/attempts.ts";
+import type { Begun, Manual } from "../aborts/attempts.ts";
 import type { TransactionStore } from "../workloads/workload.ts";
 import type { WorkloadStore } from "./workload-store.ts";
 
 const MAX_RETRIES = 10_000;
 /** How often the store asks the cluster for an outcome. Each attempt may take 10 s. */
-const ASK_MAX = 18;
+const REQUESTS_MAX = 18;
 /** The same limit as in a session's `transact`. */
 const BACKOFF_CAP_MS = 200;
 
@@ -32,7 +32,7 @@ export class ClusterStore implements WorkloadStore {
     return store;
   }
 
-  byHand(caller: number): ByHand {
+  manual(caller: number): Manual {
     return this.forCaller(caller);
   }
 
@@ -41,7 +41,7 @@ export class ClusterStore implements WorkloadStore {
   }
 }
 
-class CallerStore implements TransactionStore, ByHand {
+class CallerStore implements TransactionStore, Manual {
   readonly #client: ClusterClient;
   readonly #session: ClusterSession;
 
@@ -90,7 +90,7 @@ class CallerStore implements TransactionStore, ByHand {
   async #hasCommitted(error: unknown): Promise<boolean> {
     const { code, transactionId } = error as Partial<ClusterError>;
     if (code !== "KHONSU_IN_DOUBT" || transactionId === undefined) throw error;
-    for (let asked = 0; asked < ASK_MAX; asked++) {
+    for (let asked = 0; asked < REQUESTS_MAX; asked++) {
       const { outcome } = await this.#client.outcomeOf(transactionId);
       if (outcome === "committed" || outcome === "not-applied") return outcome === "committed";
     }

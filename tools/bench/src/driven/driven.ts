@@ -65,7 +65,7 @@ export class Driven {
     const { store } = this.#bound;
     if (store === undefined) throw new Error("Only transactions of Khonsu are recorded");
     const recorder = new Recorder();
-    const storeOf = (unit: BoundUnit, caller: number) => recorder.storeFor(store.byHand(caller), unit.kind);
+    const storeOf = (unit: BoundUnit, caller: number) => recorder.storeFor(store.manual(caller), unit.kind);
     await callers(this.#bound, width, async (unit, caller) => unit.runIn?.(storeOf(unit, caller)))(count, []);
     return { kind: "recorded", details: abortReport(what, recorder.attempts) };
   }

@@ -1,12 +1,12 @@
 /** Runs a workload in its own process, in an embedded store or against a cluster. */
-import { answerParent } from "../child.ts";
+import { replyToParent } from "../child.ts";
 import type { Driven } from "./driven.ts";
 import type { FromDriver, ToDriver } from "./messages.ts";
 import { openDriven } from "./open-driven.ts";
 
 let driven: Driven | undefined;
 
-async function answer(message: ToDriver): Promise<FromDriver> {
+async function respond(message: ToDriver): Promise<FromDriver> {
   if (message.kind === "open") {
     driven = await openDriven(message.store, message.workload);
     return { kind: "done" };
@@ -22,4 +22,4 @@ async function answer(message: ToDriver): Promise<FromDriver> {
   return { kind: "done" };
 }
 
-answerParent(answer);
+replyToParent(respond);

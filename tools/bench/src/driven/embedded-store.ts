@@ -18,7 +18,7 @@ export class EmbeddedStore implements WorkloadStore {
     return this.#db;
   }
 
-  byHand(): this {
+  manual(): this {
     return this;
   }
 

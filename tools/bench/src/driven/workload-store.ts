@@ -2,12 +2,12 @@
  * A store that several callers of a workload can share, and whose transactions can be begun by hand to record
  * them.
  */
-import type { ByHand } from "../aborts/attempts.ts";
+import type { Manual } from "../aborts/attempts.ts";
 import type { TransactionStore } from "../workloads/workload.ts";
 
 export interface WorkloadStore {
   /** The store for one caller. The same caller always gets the same one. */
   forCaller(caller: number): TransactionStore;
-  byHand(caller: number): ByHand;
+  manual(caller: number): Manual;
   close(): Promise<void>;
 }

@@ -4,7 +4,7 @@ import type { Goal, GoalsOf } from "./goal.ts";
 const PAUSE_MS = 100;
 const RESTART_SECONDS = 10;
 
-export const dividingGoals: GoalsOf = ({ details, rows }): Goal[] => {
+export const splitGoals: GoalsOf = ({ details, rows }): Goal[] => {
   const pauses = rows
     .filter((row) => row.case.endsWith("during the division"))
     .map((row) => row.p50_us / 1000);

@@ -18,14 +18,14 @@ const LIMIT = 1.3;
 
 /** The goal is for `transact`. The result of a transaction that is begun by hand stands beside it. */
 export const coreGoals: GoalsOf = ({ rows }) => {
-  const byHand = rowOf(rows, CORE_CASE, "khonsu serializable, begin");
+  const manual = rowOf(rows, CORE_CASE, "khonsu serializable, begin");
   return CORE_PEERS.flatMap(([subject, spoken, bound]): Goal[] => {
     const peer = rowOf(rows, CORE_CASE, subject);
-    if (peer === undefined || byHand === undefined) return [];
+    if (peer === undefined || manual === undefined) return [];
     const least = bound < 1 ? `1/${1 / bound} of` : `${bound} ×`;
     const goal = `transactions per second: at least ${least} ${spoken}`;
     const made = ratioGoal(goal, peer.ratio_to_khonsu, { atLeast: bound });
-    const ratio = Number((byHand.ops_per_s / peer.ops_per_s).toPrecision(3));
+    const ratio = Number((manual.ops_per_s / peer.ops_per_s).toPrecision(3));
     return [{ ...made, figure: `${made.figure}; by hand ${ratio} ×` }];
   });
 };

@@ -109,16 +109,16 @@ class EtcdRecords<S extends Columns> implements Records<S> {
   }
 
   /** The first read gets the newest data. The later ones read at its revision. */
-  async #atOneRevision(request: Request): Promise<Answer> {
+  async #atOneRevision(request: Request): Promise<TxnResult> {
     if (this.#revision !== undefined) return request.revision(await this.#revision).exec();
-    const answer = request.exec();
-    this.#revision = answer.then(({ header }) => header.revision);
-    return answer;
+    const response = request.exec();
+    this.#revision = response.then(({ header }) => header.revision);
+    return response;
   }
 }
 
 type Request = ReturnType<Etcd3["get"]> | ReturnType<Etcd3["getAll"]>;
-type Answer = Awaited<ReturnType<Request["exec"]>>;
+type TxnResult = Awaited<ReturnType<Request["exec"]>>;
 
 function recordIn<S extends Columns>({ value }: IKeyValue): RecordOf<S> {
   return JSON.parse(value.toString()) as RecordOf<S>;

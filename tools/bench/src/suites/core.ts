@@ -56,7 +56,7 @@ function readWrite(isolation: IsolationLevel): Subject {
   });
 }
 
-const byHand = khonsu("khonsu serializable, begin and commit by hand", (db) => {
+const manual = khonsu("khonsu serializable, begin and commit by hand", (db) => {
   const next = pickKeys(keys);
   return async (operations) => {
     for (let i = 0; i < operations; i++) {
@@ -157,7 +157,7 @@ export function coreCases(scale: number): BenchCase[] {
       operations: many,
       subjects: [
         readWrite("serializable"),
-        byHand,
+        manual,
         readWrite("repeatable-read"),
         readWrite("read-committed"),
         effectSubject(peers),

@@ -36,7 +36,7 @@ const LARGE: Shape = { suite: "dividing", columnBytes: 65_536, valueBytes: 65_53
 const SMALL: Shape = { suite: "dividing-keys", columnBytes: 700, valueBytes: 1000, valuesPerCommit: 128 };
 
 export const dividing = (options: SuiteOptions): Promise<SuiteResult> => measure(LARGE, options);
-export const dividingKeys = (options: SuiteOptions): Promise<SuiteResult> => measure(SMALL, options);
+export const splitKeys = (options: SuiteOptions): Promise<SuiteResult> => measure(SMALL, options);
 
 async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const megabytes = quick ? 100 : 1000;
@@ -135,12 +135,12 @@ async function pausesDuring(cluster: TestCluster, work: () => Promise<void>): Pr
 }
 
 async function divide({ addresses }: TestCluster): Promise<void> {
-  const answer = await fetch(`http://${addresses[0]}/admin/directory`, {
+  const response = await fetch(`http://${addresses[0]}/admin/directory`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ kind: "split", shard: 0 }),
   });
-  if (!answer.ok) throw new Error(`The shard is not divided: ${await answer.text()}`);
+  if (!response.ok) throw new Error(`The shard is not divided: ${await response.text()}`);
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     const status = await fetch(`http://${addresses[0]}/status.json`, { signal: AbortSignal.timeout(5000) });

@@ -1,7 +1,7 @@
 /** All suites by name. */
 
 import { clusterGoals, clusterGrowthGoals } from "../goals/cluster.ts";
-import { dividingGoals } from "../goals/dividing.ts";
+import { splitGoals } from "../goals/dividing.ts";
 import { coreGoals, durableGoals, growthGoals } from "../goals/embedded.ts";
 import { failoverGoals } from "../goals/failover.ts";
 import { filesGoals } from "../goals/files.ts";
@@ -18,7 +18,7 @@ import { checkers } from "./checkers.ts";
 import { cluster } from "./cluster.ts";
 import { clusterGrowth } from "./cluster-growth.ts";
 import { core } from "./core.ts";
-import { dividing, dividingKeys } from "./dividing.ts";
+import { dividing, splitKeys } from "./dividing.ts";
 import { durable } from "./durable.ts";
 import { failover } from "./failover.ts";
 import { files } from "./files.ts";
@@ -74,8 +74,8 @@ export const suites: Readonly<Record<string, Suite>> = {
   tpcc: suite(tpcc, 9, 2),
   cluster: suite(cluster, 12, 4, clusterGoals),
   "cluster-growth": suite(clusterGrowth, 8, 1, clusterGrowthGoals),
-  dividing: suite(dividing, 5, 1, dividingGoals),
-  "dividing-keys": suite(dividingKeys, 5, 1, dividingGoals),
+  dividing: suite(dividing, 5, 1, splitGoals),
+  "dividing-keys": suite(splitKeys, 5, 1, splitGoals),
   failover: {
     measure: failover,
     goalsOf: failoverGoals,

@@ -2,7 +2,7 @@
 import { CommandError, reasonOf } from "../../failure.ts";
 import type { AdminCommand, AdminRefusal } from "../../node/http/admin-route.ts";
 import { reach } from "../reach.ts";
-import { type Answer, fetchKnownCluster, type StatusConnection } from "./fetch-status.ts";
+import { fetchKnownCluster, type StatusConnection, type StatusResponse } from "./fetch-status.ts";
 import { send } from "./send.ts";
 
 /** The time limit for a change, in milliseconds. It is longer than a node's own attempts take. */
@@ -52,16 +52,16 @@ function refused(text: string, otherwise: string): CommandError {
  */
 export async function waitFor(
   connection: StatusConnection,
-  holds: (answers: readonly Answer[]) => boolean,
+  holds: (responses: readonly StatusResponse[]) => boolean,
   what: string,
   seconds: number,
-): Promise<readonly Answer[]> {
+): Promise<readonly StatusResponse[]> {
   const deadline = performance.now() + seconds * 1000;
   let last: unknown;
   do {
     try {
-      const answers = await fetchKnownCluster(connection);
-      if (holds(answers)) return answers;
+      const responses = await fetchKnownCluster(connection);
+      if (holds(responses)) return responses;
     } catch (error) {
       last = error;
     }

@@ -7,7 +7,7 @@ import type { ClusterReport } from "../../report/cluster-report.ts";
 import { makeReport } from "../../report/make-report.ts";
 import { digestOf } from "../../report/node-digest.ts";
 import { reach } from "../reach.ts";
-import { type Answer, fetchFrom, refusalOf, type StatusConnection } from "./fetch-status.ts";
+import { fetchFrom, refusalOf, type StatusConnection, type StatusResponse } from "./fetch-status.ts";
 import { send } from "./send.ts";
 
 /**
@@ -41,13 +41,13 @@ async function reportOf(address: string, connection: StatusConnection): Promise<
 }
 
 /** @param answers the first one must have a status */
-export function reportFrom(answers: readonly Answer[]): ClusterReport {
-  const own = answers[0]!.status!;
+export function reportFrom(responses: readonly StatusResponse[]): ClusterReport {
+  const own = responses[0]!.status!;
   return makeReport(
     own,
     own.members.map(({ address, node }) => {
-      const answer = answers.find((each) => each.status?.node === node || each.address === address);
-      const { problem, status } = answer ?? {};
+      const response = responses.find((each) => each.status?.node === node || each.address === address);
+      const { problem, status } = response ?? {};
       return { node, problem, digest: status === undefined ? undefined : digestOf(status, []) };
     }),
   );

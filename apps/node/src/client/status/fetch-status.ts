@@ -11,7 +11,7 @@ export interface StatusConnection extends NodeConnection {
 }
 
 /** The answer of one node, or the reason why there is none. */
-export type Answer = { readonly address: string } & (
+export type StatusResponse = { readonly address: string } & (
   | { readonly status: NodeStatus; readonly problem?: undefined }
   | { readonly status?: undefined; readonly problem: string }
 );
@@ -23,14 +23,14 @@ export type Answer = { readonly address: string } & (
  * @returns an answer for each member, by address; at least one has a status
  * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses answers
  */
-export async function fetchCluster(connection: StatusConnection): Promise<readonly Answer[]> {
+export async function fetchCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
   const problems: string[] = [];
-  let starting: readonly Answer[] | undefined;
+  let starting: readonly StatusResponse[] | undefined;
   for (const address of await reach(connection.addresses, connection.timeoutMs)) {
     try {
-      const answers = await fetchFrom(address, connection);
-      if (knowsCluster(answers)) return answers;
-      starting ??= answers;
+      const responses = await fetchFrom(address, connection);
+      if (knowsCluster(responses)) return responses;
+      starting ??= responses;
     } catch (error) {
       problems.push(`${address}: ${reasonOf(error)}`);
     }
@@ -40,35 +40,38 @@ export async function fetchCluster(connection: StatusConnection): Promise<readon
 }
 
 /** As `fetchCluster`, for callers that act on the answers. It also throws if no node knows its cluster. */
-export async function fetchKnownCluster(connection: StatusConnection): Promise<readonly Answer[]> {
-  const answers = await fetchCluster(connection);
-  if (knowsCluster(answers)) return answers;
+export async function fetchKnownCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
+  const responses = await fetchCluster(connection);
+  if (knowsCluster(responses)) return responses;
   throw new CommandError("The node does not know its cluster yet: try again", { code: "KHONSU_UNAVAILABLE" });
 }
 
-function knowsCluster(answers: readonly Answer[]): boolean {
-  return newestOf(answers).placement.version > 0;
+function knowsCluster(responses: readonly StatusResponse[]): boolean {
+  return newestOf(responses).placement.version > 0;
 }
 
 /** The status with the newest directory. A node that has just started may know an old one. */
-export function newestOf(answers: readonly Answer[]): NodeStatus {
-  return answers
+export function newestOf(responses: readonly StatusResponse[]): NodeStatus {
+  return responses
     .flatMap(({ status }) => status ?? [])
     .reduce((newest, status) => (status.placement.version > newest.placement.version ? status : newest));
 }
 
 /** Asks one node, then all members that it knows. @throws Error that says why the node has no status */
-export async function fetchFrom(address: string, connection: NodeConnection): Promise<readonly Answer[]> {
+export async function fetchFrom(
+  address: string,
+  connection: NodeConnection,
+): Promise<readonly StatusResponse[]> {
   const { problem, status } = await ask(address, connection);
   if (status === undefined) throw new Error(problem);
   return withOthers(address, status, connection);
 }
 
 /** Asks all addresses at once. */
-export function askNodes(
+export function queryNodes(
   addresses: readonly string[],
   connection: NodeConnection,
-): Promise<readonly Answer[]> {
+): Promise<readonly StatusResponse[]> {
   return Promise.all(addresses.map((address) => ask(address, connection)));
 }
 
@@ -76,7 +79,7 @@ async function withOthers(
   address: string,
   status: NodeStatus,
   connection: NodeConnection,
-): Promise<readonly Answer[]> {
+): Promise<readonly StatusResponse[]> {
   const members = status.members.filter(({ state }) => state === "active" || state === "leaving");
   const others = members
     .filter(({ node }) => node !== status.node)
@@ -84,7 +87,7 @@ async function withOthers(
   return [{ address, status }, ...(await Promise.all(others))];
 }
 
-async function ask(address: string, connection: NodeConnection): Promise<Answer> {
+async function ask(address: string, connection: NodeConnection): Promise<StatusResponse> {
   try {
     const status = JSON.parse(await get(address, connection)) as Partial<NodeStatus>;
     if (status.format !== 1) throw new Error(`its status has format ${status.format}; this version knows 1`);

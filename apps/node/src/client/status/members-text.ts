@@ -3,7 +3,7 @@ import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
 import colors from "picocolors";
 import type { MemberStatus } from "../../node/node-status.ts";
-import type { Answer } from "./fetch-status.ts";
+import type { StatusResponse } from "./fetch-status.ts";
 
 const STATES: Readonly<Record<MemberStatus["state"], (text: string) => string>> = {
   active: colors.green,
@@ -11,9 +11,9 @@ const STATES: Readonly<Record<MemberStatus["state"], (text: string) => string>> 
   gone: colors.dim,
 };
 
-/** @param answers the first one must have a status */
-export function membersText(answers: readonly Answer[]): string {
-  const { members, shards } = answers[0]!.status!;
+/** @param responses the first one must have a status */
+export function membersText(responses: readonly StatusResponse[]): string {
+  const { members, shards } = responses[0]!.status!;
   const table = new Table({
     head: ["Node", "Address", "Zone", "Weight", "Replicas", "State", "Answers"].map((name) =>
       colors.bold(name),
@@ -23,9 +23,9 @@ export function membersText(answers: readonly Answer[]): string {
   });
   for (const { node, address, zone, weight, state } of members) {
     const replicas = shards.filter((shard) => shard.replicas.includes(node)).length;
-    const answer = answers.find((each) => each.status?.node === node || each.address === address);
+    const response = responses.find((each) => each.status?.node === node || each.address === address);
     const isThere =
-      state === "gone" ? "–" : answer?.status !== undefined ? colors.green("yes") : colors.red("no");
+      state === "gone" ? "–" : response?.status !== undefined ? colors.green("yes") : colors.red("no");
     table.push([
       node,
       printable(address),

@@ -3,7 +3,7 @@ import type { Outlook } from "@khonsu/cluster";
 import Table from "cli-table3";
 import colors from "picocolors";
 import type { NodeStatus } from "../../node/node-status.ts";
-import { type Answer, newestOf } from "./fetch-status.ts";
+import { newestOf, type StatusResponse } from "./fetch-status.ts";
 import { bytes as bytesText } from "./status-text.ts";
 
 const OUTLOOKS: Readonly<Record<Outlook, string>> = {
@@ -18,9 +18,9 @@ const OUTLOOKS: Readonly<Record<Outlook, string>> = {
 };
 
 /** What `khonsu shards list --json` prints. Size, load and outlook of a shard are those at its leader. */
-export function shardsList(answers: readonly Answer[]) {
-  const { placement, shards } = newestOf(answers);
-  const led = answers.flatMap(({ status }) =>
+export function shardsList(responses: readonly StatusResponse[]) {
+  const { placement, shards } = newestOf(responses);
+  const led = responses.flatMap(({ status }) =>
     (status?.shards ?? [])
       .filter(({ here }) => here?.role === "leader")
       .map(({ leader, shard, usage }) => [shard, { leader, ...usage }] as const),
@@ -42,7 +42,7 @@ export function shardsText({ growth, shards, shift }: ReturnType<typeof shardsLi
     colAligns: ["right", "right", "right", "right", "right", "left"],
     style: { head: [], border: [], compact: true },
   });
-  const notes = [shiftText(shift), ...(growth === null ? [] : [growthText(growth)])];
+  const notes = [migrationText(shift), ...(growth === null ? [] : [growthText(growth)])];
   for (const { bytes, keyShare, leader, load, outlook, replicas, shard } of shards) {
     const figures = [percent(keyShare, 1), bytesText(bytes), percent(load, 0)];
     table.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
@@ -63,8 +63,8 @@ function growthText({ bytesMax, isAutomatic }: NonNullable<NodeStatus["placement
     : "Shards are divided and merged by hand only.";
 }
 
-function shiftText(shift: NodeStatus["placement"]["shift"]): string {
-  if (shift === null) return "No keys are moving.";
-  const { from, isCancelled, to } = shift;
+function migrationText(migration: NodeStatus["placement"]["shift"]): string {
+  if (migration === null) return "No keys are moving.";
+  const { from, isCancelled, to } = migration;
   return `Keys move from shard ${from} to shard ${to}.${isCancelled ? " This is to be given up." : ""}`;
 }

@@ -22,7 +22,7 @@ const BUSY_LOAD = 3;
 const ATTEMPTS = 3;
 const POLL_MS = 20;
 /** The limit is generous, because everything takes long on a busy machine. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 export class DemoCluster implements AsyncDisposable {
   readonly nodes: readonly NodeProcess[];
@@ -64,7 +64,7 @@ export class DemoCluster implements AsyncDisposable {
     what: string,
     holds: (statuses: readonly NodeStatus[]) => boolean,
   ): Promise<readonly NodeStatus[]> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const told = await Promise.all(this.nodes.map((node) => node.status()));
       const known = told.filter((status) => status !== undefined);

@@ -10,7 +10,7 @@ import type { Acknowledged, Traffic } from "./traffic.ts";
 
 const POLL_MS = 10;
 /** A shard that does not serve within this time counts as lost. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 export interface Failover {
   readonly node: number;
@@ -113,7 +113,7 @@ async function untilServed(traffic: Traffic, shards: readonly number[], killedAt
     traffic.check();
     const served = shards.map((shard) => firstAfter(traffic.acknowledged, shard, killedAt));
     if (served.every((at) => at !== undefined)) return Math.max(0, ...served) - killedAt;
-    if (performance.now() - killedAt > PATIENCE_MS) {
+    if (performance.now() - killedAt > TIMEOUT_MS) {
       const lost = shards.filter((_, index) => served[index] === undefined);
       const since = traffic.acknowledged.filter(({ at }) => at > killedAt).length;
       const message = `Shards ${lost.join(", ")} are not served after their leader was killed`;

@@ -175,8 +175,8 @@ test("a variable that is misspelt is named with the right one, and those of othe
 });
 
 test("a node listens where it is told to, or where the founders know it, or at the port of its number", () => {
-  const founder = { ...SMALL, found: [{ node: 1, address: "127.0.0.1:6000" }] };
-  expect(portOf(resolveConfig({ ...founder, listen: { port: 7000 } }))).toBe(7000);
-  expect(portOf(resolveConfig(founder))).toBe(6000);
+  const initialMember = { ...SMALL, found: [{ node: 1, address: "127.0.0.1:6000" }] };
+  expect(portOf(resolveConfig({ ...initialMember, listen: { port: 7000 } }))).toBe(7000);
+  expect(portOf(resolveConfig(initialMember))).toBe(6000);
   expect(portOf(resolveConfig({ node: 4, cluster: "c", data: "d", join: ["1@a:1"] }))).toBe(50_055);
 });

@@ -18,8 +18,9 @@ const SESSIONS = { sessionWindow: 4096, sessionsMax: 64 };
  * default for its number.
  */
 export function portOf({ found, listen, node }: NodeConfig): number {
-  const founder = found?.find((member) => member.node === node);
-  const known = founder && Number(founder.address.slice(founder.address.lastIndexOf(":") + 1));
+  const initialMember = found?.find((member) => member.node === node);
+  const known =
+    initialMember && Number(initialMember.address.slice(initialMember.address.lastIndexOf(":") + 1));
   return listen.port ?? known ?? DEFAULT_PORT_BASE + node;
 }
 

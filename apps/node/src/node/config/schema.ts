@@ -3,9 +3,9 @@
  * `khonsu.config.schema.json` is generated from it, and docs/operations.md explains the settings.
  */
 import {
+  COOLDOWN_MS_DEFAULT,
   REPLICAS_DEFAULT,
   REPLICAS_MAX,
-  REST_MS_DEFAULT,
   SHARD_BYTES_DEFAULT,
   SHARDS_DEFAULT,
   SHARDS_MAX,
@@ -83,7 +83,7 @@ const consensus = z.strictObject({
     ),
 });
 
-const founder = z.strictObject({ node: nodeId, address }).describe("A founding member.");
+const initialMember = z.strictObject({ node: nodeId, address }).describe("A founding member.");
 
 const tls = z
   .strictObject({
@@ -121,7 +121,7 @@ export const configSchema = z
       .describe("The name of the cluster, for people: it is in the log and in the status."),
     data: path.describe("The directory of everything that is durable; relative to the configuration file."),
     found: z
-      .array(founder)
+      .array(initialMember)
       .min(1)
       .max(64)
       .optional()
@@ -180,7 +180,7 @@ export const configSchema = z
           .min(1000)
           .max(86_400_000)
           .optional()
-          .meta({ default: REST_MS_DEFAULT })
+          .meta({ default: COOLDOWN_MS_DEFAULT })
           .describe("The time without a shift before one begins by itself, in milliseconds."),
         replicas: z
           .int()

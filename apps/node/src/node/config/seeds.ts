@@ -2,7 +2,7 @@
 import type { NodeConfig } from "./schema.ts";
 
 export function seedsOf({ found = [], join = [], node }: NodeConfig): ReadonlyMap<number, string> {
-  const founders = found.map((founder) => [founder.node, founder.address] as const);
+  const founders = found.map((initialMember) => [initialMember.node, initialMember.address] as const);
   const members = join.map((text) => {
     const at = text.indexOf("@");
     return [Number(text.slice(0, at)), text.slice(at + 1)] as const;

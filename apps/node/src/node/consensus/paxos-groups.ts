@@ -6,8 +6,8 @@
 import type { Consensus, LogApplication, ReplicaStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import {
+  bootstrapConfiguration,
   type Envelope,
-  foundingConfiguration,
   nodeOf,
   type PaxosError,
   type Recovered,
@@ -92,7 +92,7 @@ export class PaxosGroups implements HostedGroups {
           self: replicaId(self.node, self.incarnation),
           start:
             start.kind === "found"
-              ? { kind: "found", configuration: foundingConfiguration(start.voters) }
+              ? { kind: "found", configuration: bootstrapConfiguration(start.voters) }
               : start,
           seed: Math.floor(runtime.random() * 2 ** 31),
         },

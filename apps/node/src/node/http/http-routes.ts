@@ -49,13 +49,13 @@ export function httpRoutes(
 
 function ownRoute({ metrics, report, status }: HttpRoutesOptions): HttpRoute {
   const json = "application/json";
-  const answers: Readonly<Record<ReportPath, readonly [type: string, text: () => Promise<string>]>> = {
+  const responses: Readonly<Record<ReportPath, readonly [type: string, text: () => Promise<string>]>> = {
     "/status.json": [json, async () => `${JSON.stringify(status())}\n`],
     "/cluster.json": [json, async () => `${JSON.stringify(await report())}\n`],
     "/metrics": [metrics.contentType, () => metrics.text()],
   };
   return (path, _request, response) => {
-    const [type, text] = Object.hasOwn(answers, path) ? answers[path as ReportPath] : [];
+    const [type, text] = Object.hasOwn(responses, path) ? responses[path as ReportPath] : [];
     if (type === undefined || text === undefined) return false;
     text().then(
       (body) => respond(response, 200, type, body),

@@ -2,7 +2,7 @@
  * Counts the results of transactions. The meter wraps the coordinator and the shards of a node, which all
  * sessions use, local ones and those of remote clients.
  */
-import type { Answer, CommitCoordinator, CommitResult, ShardAccess } from "@khonsu/cluster";
+import type { CommitCoordinator, CommitResult, ServedResponse, ShardAccess } from "@khonsu/cluster";
 import type { TransactionCounters } from "../node-status.ts";
 import { RecentQuantiles } from "./recent-quantiles.ts";
 import { RecentRate } from "./recent-rate.ts";
@@ -51,10 +51,10 @@ export class TransactionMeter {
   shards(inner: ShardAccess): ShardAccess {
     return {
       placement: inner.placement,
-      ask: async (shard, request, patienceMs) => {
-        const answer = await inner.ask(shard, request, patienceMs);
-        if (request.kind === "validate") this.#noteValidation(answer);
-        return answer;
+      ask: async (shard, request, timeoutMs) => {
+        const response = await inner.ask(shard, request, timeoutMs);
+        if (request.kind === "validate") this.#noteValidation(response);
+        return response;
       },
     };
   }
@@ -80,8 +80,8 @@ export class TransactionMeter {
     } else this.#refuse(name);
   }
 
-  #noteValidation(answer: Answer): void {
-    const isValid = answer.kind === "valid";
+  #noteValidation(response: ServedResponse): void {
+    const isValid = response.kind === "valid";
     this.#events.onValidation(isValid);
     if (isValid) this.#readOnly++;
     else this.#refuse("outdated");

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterSecret } from "@khonsu/transport-connect";
 import { afterAll, expect, test } from "vitest";
-import { SecretRenewal } from "./secret-renewal.ts";
+import { SecretReloader } from "./secret-renewal.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -15,7 +15,7 @@ test("a change is taken once two checks have found it; a file that cannot be use
   const renewed: (ClusterSecret | undefined)[] = [];
   const lines: string[] = [];
   const line = (kind: string) => (_: object, text: string) => void lines.push(`${kind}: ${text}`);
-  const renewal = new SecretRenewal({
+  const renewal = new SecretReloader({
     config: { secretFile },
     secret: { texts: [first] },
     log: { error: line("error"), info: line("info") } as never,

@@ -9,7 +9,7 @@ import type { Telemetry } from "../metrics/telemetry.ts";
 /** The time between two checks, in milliseconds. */
 const CHECK_MS = 2000;
 
-export interface SecretRenewalOptions {
+export interface SecretReloaderOptions {
   readonly config: SecretSettings;
   /** The secret that the node has read at its start. */
   readonly secret: ClusterSecret | undefined;
@@ -23,13 +23,13 @@ interface Finding {
   readonly problem?: string;
 }
 
-export class SecretRenewal {
-  readonly #options: SecretRenewalOptions;
+export class SecretReloader {
+  readonly #options: SecretReloaderOptions;
   /** What is in use, or has been logged as a problem. */
   #handled: string;
   #last: string;
 
-  constructor(options: SecretRenewalOptions) {
+  constructor(options: SecretReloaderOptions) {
     this.#options = options;
     this.#handled = textOf({ secret: options.secret });
     this.#last = this.#handled;

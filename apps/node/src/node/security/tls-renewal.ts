@@ -12,7 +12,7 @@ const CHECK_MS = 10_000;
 const DAY_MS = 86_400_000;
 const SOON_MS = 14 * DAY_MS;
 
-export interface TlsRenewalOptions {
+export interface TlsReloaderOptions {
   readonly files: NonNullable<NodeConfig["tls"]>;
   /** The certificates that the node has read at its start. */
   readonly identity: TlsIdentity;
@@ -22,14 +22,14 @@ export interface TlsRenewalOptions {
   readonly now?: () => number;
 }
 
-export class TlsRenewal {
-  readonly #options: TlsRenewalOptions;
+export class TlsReloader {
+  readonly #options: TlsReloaderOptions;
   #identity: TlsIdentity;
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** The error of the last check, and whether it is in the log. */
   #problem: { readonly message: string; readonly isLogged: boolean } | undefined;
 
-  constructor(options: TlsRenewalOptions) {
+  constructor(options: TlsReloaderOptions) {
     this.#options = options;
     this.#identity = options.identity;
     this.#warn();

@@ -4,7 +4,7 @@ import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import type { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";
 import type { Span } from "../../ports/key-layout.ts";
-import type { Asked } from "../../replica/load-sampler.ts";
+import type { SampledRequest } from "../../replica/load-sampler.ts";
 import type { Versions } from "../../shard/versions.ts";
 
 /** Hashes are counted in so many steps. */
@@ -12,7 +12,7 @@ const STEPS = 2 ** 16;
 const STEP = TOKEN_COUNT / STEPS;
 /** The part that each side gets at least. */
 const SHARE_MIN = 0.2;
-const KEYS_PER_TURN = 2000;
+const KEYS_PER_SLICE = 2000;
 /** What a key costs beside its value. */
 const KEY_BYTES = 100;
 /** The part of the requests that may need both sides. Two-phase commit costs each several times as much. */
@@ -30,14 +30,14 @@ export async function fairCut(
   pause: () => Promise<void>,
 ): Promise<readonly Span[] | undefined> {
   const bytes = new Float64Array(STEPS);
-  let left = KEYS_PER_TURN;
+  let left = KEYS_PER_SLICE;
   for (const key of versions.allKeys()) {
     const size = KEY_BYTES + (versions.newest(key)?.value?.byteLength ?? 0);
     const hash = keys.hashOf(key);
     // Keys that were given away stay until the replica has time to remove them.
     if (isWithin(spans, hash)) bytes[Math.floor(hash / STEP)]! += size;
     if (--left > 0) continue;
-    left = KEYS_PER_TURN;
+    left = KEYS_PER_SLICE;
     await pause();
   }
   return upperHalf(bytes, spans);
@@ -48,7 +48,7 @@ export async function fairCut(
  *   would need both sides
  */
 export function busyCut(
-  sample: Asked["sample"],
+  sample: SampledRequest["sample"],
   keys: KeyMap,
   spans: readonly Span[],
 ): readonly Span[] | undefined {

@@ -1,6 +1,6 @@
 /** Tests when a leader divides or merges its shard, with the default times and limits. */
 import { describe, expect, test } from "vitest";
-import { done, founded, shifted } from "../../../test/directory-arbitraries.ts";
+import { bootstrapped, done, migrated } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { isWithin } from "../../placement/span-table.ts";
 import { LoadSampler, type Touching } from "../../replica/load-sampler.ts";
@@ -80,12 +80,12 @@ class Leader {
   }
 }
 
-const two = shifted(founded(3, 1), { kind: "split", shard: 0 });
+const two = migrated(bootstrapped(3, 1), { kind: "split", shard: 0 });
 const set = (state: DirectoryState, policy: object) => done(state, { kind: "setGrowth", ...policy });
 const others = (values: object) => ({ others: { load: 0, bytes: MIB, isDown: false, ...values } });
 
 test("a shard within its limits asks nobody", async () => {
-  const leader = new Leader(founded(5, 1), 0, { bytes: 250 * MIB, load: 0.5 });
+  const leader = new Leader(bootstrapped(5, 1), 0, { bytes: 250 * MIB, load: 0.5 });
   expect([await leader.after(30), leader.questions]).toEqual([undefined, 0]);
 });
 
@@ -93,26 +93,26 @@ describe("by bytes", () => {
   const large = { bytes: 1025 * MIB };
 
   test("a shard is divided ten minutes after the last shift", async () => {
-    const leader = new Leader(founded(3, 2), 0, large);
+    const leader = new Leader(bootstrapped(3, 2), 0, large);
     expect(await leader.after(9)).toBe("large");
-    leader.state = shifted(leader.state, { kind: "split", shard: 1 });
+    leader.state = migrated(leader.state, { kind: "split", shard: 1 });
     expect(await leader.after(9)).toBe("large");
     expect(await leader.after(3)).toBe("split");
   });
 
   test.each([
-    ["below the limit", founded(3, 1), { bytes: 1000 * MIB }, undefined],
-    ["above a quarter, beside an empty node", founded(4, 1), { bytes: 260 * MIB }, "split"],
+    ["below the limit", bootstrapped(3, 1), { bytes: 1000 * MIB }, undefined],
+    ["above a quarter, beside an empty node", bootstrapped(4, 1), { bytes: 260 * MIB }, "split"],
     [
       "beside nodes that do not answer",
-      founded(4, 1),
+      bootstrapped(4, 1),
       { bytes: 260 * MIB, ...others({ isDown: true }) },
       undefined,
     ],
-    ["below the limit of the directory", set(founded(3, 1), { bytesMax: 2048 * MIB }), large, undefined],
-    ["turned off", set(founded(3, 1), { isAutomatic: false }), large, undefined],
-    ["with four shards a node", founded(3, 12), large, "too-many-shards"],
-    ["in one key", founded(3, 1), { ...large, keys: ["one"] }, "indivisible-data"],
+    ["below the limit of the directory", set(bootstrapped(3, 1), { bytesMax: 2048 * MIB }), large, undefined],
+    ["turned off", set(bootstrapped(3, 1), { isAutomatic: false }), large, undefined],
+    ["with four shards a node", bootstrapped(3, 12), large, "too-many-shards"],
+    ["in one key", bootstrapped(3, 1), { ...large, keys: ["one"] }, "indivisible-data"],
   ])("%s", async (_, state, values, expected) => {
     expect(await new Leader(state, 0, values).after(15)).toBe(expected);
   });
@@ -120,7 +120,7 @@ describe("by bytes", () => {
 
 describe("by load", () => {
   test("a shard is divided after five busy minutes in a row", async () => {
-    const leader = new Leader(founded(3, 1), 0);
+    const leader = new Leader(bootstrapped(3, 1), 0);
     for (const [load, minutes] of [
       [0, 15],
       [0.95, 4],
@@ -135,10 +135,10 @@ describe("by load", () => {
   });
 
   test("the cut halves the requests, wherever their keys are", async () => {
-    const map = keysOf(founded(3, 1));
+    const map = keysOf(bootstrapped(3, 1));
     const hot = KEYS.filter((key) => map.hashOf(key) < 2 ** 29);
     const request = (n: number) => ({ writes: [{ key: hot[n % hot.length]! }], ranges: [] });
-    const leader = new Leader(founded(3, 1), 0, { load: 0.95, request });
+    const leader = new Leader(bootstrapped(3, 1), 0, { load: 0.95, request });
     await leader.after(12);
     const { spans } = leader.changes[0] as Extract<ShardChange, { kind: "split" }>;
     const share = hot.filter((key) => isWithin(spans!, map.hashOf(key))).length / hot.length;
@@ -156,7 +156,7 @@ describe("by load", () => {
     ["scans would need both halves", { request: scan }, "indivisible-load"],
     ["the process is busy with something else", { request: undefined }, undefined],
   ])("not if %s", async (_, values, expected) => {
-    expect(await new Leader(founded(3, 1), 0, { load: 0.95, ...values }).after(15)).toBe(expected);
+    expect(await new Leader(bootstrapped(3, 1), 0, { load: 0.95, ...values }).after(15)).toBe(expected);
   });
 });
 
@@ -164,7 +164,7 @@ describe("merging", () => {
   test("comes after an hour, which a division begins again", async () => {
     const leader = new Leader(two, 1);
     expect(await leader.after(58)).toBe("small");
-    leader.state = shifted(two, { kind: "split", shard: 1 });
+    leader.state = migrated(two, { kind: "split", shard: 1 });
     expect(await leader.after(58)).toBe("small");
     await leader.after(4);
     expect(leader.changes[0]).toEqual({ kind: "merge", shard: 1, into: 0 });
@@ -174,8 +174,8 @@ describe("merging", () => {
     ["too large together", two, 1, { bytes: 70 * MIB, ...others({ bytes: 70 * MIB }) }, undefined],
     ["too busy together", two, 1, { load: 0.15, ...others({ load: 0.15 }) }, undefined],
     ["the lower of the two", two, 0, {}, undefined],
-    ["as many as at the foundation", founded(3, 2), 1, {}, undefined],
-    ["as many, and turned on", set(founded(3, 2), { isAutomatic: true }), 1, {}, "merge"],
+    ["as many as at the foundation", bootstrapped(3, 2), 1, {}, undefined],
+    ["as many, and turned on", set(bootstrapped(3, 2), { isAutomatic: true }), 1, {}, "merge"],
     ["turned off", set(two, { isAutomatic: false }), 1, {}, undefined],
   ])("%s", async (_, state, shard, values, expected) => {
     expect(await new Leader(state, shard, values).after(65)).toBe(expected);

@@ -6,13 +6,13 @@
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { Span } from "../../ports/key-layout.ts";
-import { ChoreTimer } from "../../time/chore-timer.ts";
+import { BackgroundTimer } from "../../time/chore-timer.ts";
 import { Lasting } from "../../time/lasting.ts";
 import { pause } from "../../time/pause.ts";
-import type { AskNode, Directory } from "../directory.ts";
-import { REST_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../layout.ts";
+import type { CallNode, Directory } from "../directory.ts";
+import { COOLDOWN_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../layout.ts";
 import type { ShardChange } from "../plan-shift.ts";
-import { keysOf, shiftsOf } from "../shift-changes.ts";
+import { keysOf, migrationsOf } from "../shift-changes.ts";
 import { activeMembers, type DirectoryState } from "../state.ts";
 import { busyCut, fairCut } from "./fair-cut.ts";
 import { mayTrigger, type Situation, type Trigger, triggersOf } from "./triggers.ts";
@@ -23,7 +23,7 @@ export interface GrowthOptions extends UsageMeterOptions {
   readonly directory: Pick<Directory, "state">;
   readonly node: Pick<ClusterNode, "replicaOf" | "replicas">;
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   /** The limit of a shard unless the directory has one. Undefined: nothing is done until an operator asks. */
   readonly bytesMax: number | undefined;
   /** The time without a shift before one is begun, in milliseconds. Default: ten minutes. */
@@ -64,11 +64,11 @@ interface Due {
 /** How long each trigger has to last, in rests. By default these are five minutes and an hour. */
 const RESTS = { bytes: 0, load: 0.5, merge: 6 } as const;
 const OUTLOOKS = { bytes: "large", load: "busy", merge: "small" } as const;
-const ROUNDS_PER_REST = 20;
+const ROUNDS_PER_COOLDOWN = 20;
 
 export class Growth {
   readonly #options: GrowthOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #meter: UsageMeter;
   readonly #restMs: number;
   readonly #rest = new Lasting();
@@ -81,9 +81,9 @@ export class Growth {
 
   constructor(options: GrowthOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     this.#meter = new UsageMeter(options);
-    this.#restMs = options.restMs ?? REST_MS_DEFAULT;
+    this.#restMs = options.restMs ?? COOLDOWN_MS_DEFAULT;
     this.#schedule();
   }
 
@@ -99,7 +99,7 @@ export class Growth {
   }
 
   #schedule(): void {
-    this.#timer.set(this.#restMs / ROUNDS_PER_REST, () => {
+    this.#timer.set(this.#restMs / ROUNDS_PER_COOLDOWN, () => {
       void this.#round().finally(() => this.#schedule());
     });
   }
@@ -108,9 +108,9 @@ export class Growth {
     const { directory, onProblem, runtime } = this.#options;
     this.#meter.measure();
     const { state } = directory;
-    if (state === undefined || shiftsOf(state).underWay !== undefined) return;
+    if (state === undefined || migrationsOf(state).underWay !== undefined) return;
     this.#rest.beginRound(runtime.now());
-    const restedMs = this.#rest.note(`after shift ${shiftsOf(state).last}`);
+    const restedMs = this.#rest.note(`after shift ${migrationsOf(state).last}`);
     const [due] = await this.#survey(state);
     if (due === undefined || restedMs < this.#restMs) return;
     await this.#begin(due, state).catch((error) => onProblem(due.replica.shard, error));
@@ -128,18 +128,18 @@ export class Growth {
     const situation = { state, shards, bytesMax, self, usage: new Map([[self, usage]]) };
     const led = usage.replicas.filter(({ isLeader, shard }) => isLeader && shards.includes(shard));
     const candidates = isAutomatic ? led.filter((replica) => mayTrigger(replica, situation)) : [];
-    if (candidates.length > 0) await this.#askOthers(state, situation.usage);
+    if (candidates.length > 0) await this.#queryOthers(state, situation.usage);
     this.#outlooks = new Map();
     // Large shards come first.
     return candidates.sort((a, b) => b.bytes - a.bytes).flatMap((each) => this.#dueFor(each, situation));
   }
 
-  async #askOthers(state: DirectoryState, usage: Map<number, NodeUsage>): Promise<void> {
+  async #queryOthers(state: DirectoryState, usage: Map<number, NodeUsage>): Promise<void> {
     const others = activeMembers(state).filter(({ node }) => !usage.has(node));
     await Promise.allSettled(
       others.map(async ({ node }) => {
-        const answer = await this.#options.ask(node, { kind: "usage" });
-        if (answer.kind === "usage") usage.set(node, answer);
+        const response = await this.#options.ask(node, { kind: "usage" });
+        if (response.kind === "usage") usage.set(node, response);
       }),
     );
   }

@@ -1,12 +1,12 @@
 /** Tests when the leader of a shard without keys has it removed. */
 import { expect, test } from "vitest";
-import { founded, shifted } from "../../../test/directory-arbitraries.ts";
+import { bootstrapped, migrated } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { ShardDriver } from "../../../test/shard-driver.ts";
 import { keysOf } from "../shift-changes.ts";
 import { ShardRemoval } from "./shard-removal.ts";
 
-const state = shifted(founded(3, 2), { kind: "merge", shard: 1, into: 0 });
+const state = migrated(bootstrapped(3, 2), { kind: "merge", shard: 1, into: 0 });
 const give = { kind: "give", layout: keysOf(state), round: 1 } as const;
 
 function watch({ machine }: ShardDriver) {

@@ -4,7 +4,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import { ChoreTimer } from "../../time/chore-timer.ts";
+import { BackgroundTimer } from "../../time/chore-timer.ts";
 import { Lasting } from "../../time/lasting.ts";
 import type { DirectoryCommand } from "../command.ts";
 import type { Directory } from "../directory.ts";
@@ -26,13 +26,13 @@ const ROUND_MIN_MS = 50;
 
 export class ShardRemoval {
   readonly #options: ShardRemovalOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #spare = new Lasting();
   #isRunning = false;
 
   constructor(options: ShardRemovalOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     options.directory.listen(() => this.#schedule());
     this.#schedule();
   }
@@ -61,9 +61,9 @@ export class ShardRemoval {
     const keys = keysOf(state);
     this.#spare.beginRound(runtime.now());
     for (const shard of spareShards(state)) {
-      const edition = keys.editionOf(shard);
-      if (this.#spare.note(`${shard} in ${edition}`) < outcomeMs) continue;
-      await this.#remove(shard, edition).catch((error) => onProblem(shard, error));
+      const epoch = keys.editionOf(shard);
+      if (this.#spare.note(`${shard} in ${epoch}`) < outcomeMs) continue;
+      await this.#remove(shard, epoch).catch((error) => onProblem(shard, error));
     }
   }
 

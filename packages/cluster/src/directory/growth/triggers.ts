@@ -4,9 +4,9 @@
  * limits for merging are far below those for dividing, so that a shard does not go back and forth.
  */
 import { applyCommand } from "../apply.ts";
-import { planShift } from "../plan-shift.ts";
+import { planMigration } from "../plan-shift.ts";
 import { targetNodes } from "../rebalance/target.ts";
-import { shiftsOf } from "../shift-changes.ts";
+import { migrationsOf } from "../shift-changes.ts";
 import { activeMembers, type DirectoryState } from "../state.ts";
 import type { NodeUsage, ReplicaUsage } from "./usage.ts";
 
@@ -94,8 +94,8 @@ function findsIdleLeader({ shard }: ReplicaUsage, { state, usage }: Situation): 
 
 /** The nodes that would have the two halves of a shard, each list with the leader first. */
 function nodesOfHalves(state: DirectoryState, shard: number): readonly (readonly number[])[] {
-  const after = applyCommand(state, planShift(state, { kind: "split", shard })!).state!;
-  const { underWay } = shiftsOf(after);
+  const after = applyCommand(state, planMigration(state, { kind: "split", shard })!).state!;
+  const { underWay } = migrationsOf(after);
   if (underWay === undefined) return [];
   const targets = targetNodes(after);
   return [targets.get(shard)!, targets.get(underWay.taker)!];

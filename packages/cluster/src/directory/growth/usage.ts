@@ -1,7 +1,7 @@
 /** Measures how large the replicas of a node are, and how much of a processor each of them takes. */
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import type { Asked } from "../../replica/load-sampler.ts";
+import type { SampledRequest } from "../../replica/load-sampler.ts";
 
 export interface NodeUsage {
   /** The share of one processor that the node has used lately. */
@@ -37,7 +37,7 @@ export class UsageMeter {
   #usedMs: number;
   #load = 0;
   #loadOfRequest = 0;
-  #asked = new Map<number, Asked>();
+  #asked = new Map<number, SampledRequest>();
 
   constructor(options: UsageMeterOptions) {
     this.#options = options;
@@ -68,7 +68,7 @@ export class UsageMeter {
     return { load: this.#load, replicas };
   }
 
-  sampleOf(shard: number): Asked["sample"] {
+  sampleOf(shard: number): SampledRequest["sample"] {
     return this.#asked.get(shard)?.sample ?? [];
   }
 }

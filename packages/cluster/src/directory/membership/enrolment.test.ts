@@ -1,22 +1,22 @@
 /** Tests how new nodes found a cluster or join one (PL-8). */
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
-import type { AskNode } from "../directory.ts";
-import type { Answer } from "../question.ts";
+import type { CallNode } from "../directory.ts";
+import type { DirectoryResponse } from "../question.ts";
 import { enrol } from "./enrolment.ts";
 import { NodeRecordKeeper } from "./node-record.ts";
 
-const greeting = (node: number, clusterId?: string): Answer => ({
+const greeting = (node: number, clusterId?: string): DirectoryResponse => ({
   kind: "greeting",
   self: admissionOf(node),
   clusterId,
   founding: undefined,
 });
 
-/** Node 1 enrols; `answers` tells what the others say to each kind of question. */
+/** Node 1 enrols; `responses` tells what the others say to each kind of question. */
 async function enrolling(
-  answers: (node: number, kind: string) => Answer | undefined,
+  responses: (node: number, kind: string) => DirectoryResponse | undefined,
   founders?: readonly number[],
 ) {
   const runtime = new ManualRuntime();
@@ -26,10 +26,10 @@ async function enrolling(
     () => "disk-1-1",
   );
   let isClosed = false;
-  const ask: AskNode = async (node, question) => {
-    const answer = answers(node, question.kind);
-    if (answer === undefined) throw new Error("unreachable");
-    return answer;
+  const ask: CallNode = async (node, request) => {
+    const response = responses(node, request.kind);
+    if (response === undefined) throw new Error("unreachable");
+    return response;
   };
   const done = enrol({
     self: admissionOf(1),
@@ -90,7 +90,7 @@ test("a refusal that trying again cannot help ends the attempt with its code", a
 });
 
 test("joins a cluster, under the incarnation that it gives", async () => {
-  const state = founded(3, 2);
+  const state = bootstrapped(3, 2);
   const member = { ...admissionOf(1), incarnation: 7, state: "active" as const };
   const joined = { ...state, version: 5, lastIncarnation: 7, members: new Map(state.members).set(1, member) };
   const { done, record } = await enrolling((node, kind) => {

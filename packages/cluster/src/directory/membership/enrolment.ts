@@ -7,11 +7,11 @@ import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../../errors.ts";
 import { jittered, pause } from "../../time/pause.ts";
 import type { Admission } from "../command.ts";
-import { type AskNode, toError } from "../directory.ts";
+import { type CallNode, toError } from "../directory.ts";
 import type { ClusterLayout } from "../layout.ts";
-import type { Answer } from "../question.ts";
+import type { DirectoryResponse } from "../question.ts";
 import type { DirectoryState } from "../state.ts";
-import { FIRST_INCARNATION, foundingState } from "./found.ts";
+import { bootstrapState, FIRST_INCARNATION } from "./found.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
 
 export interface EnrolmentOptions {
@@ -25,13 +25,13 @@ export interface EnrolmentOptions {
   readonly layout: ClusterLayout;
   readonly record: NodeRecordKeeper;
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   /** Draws a text that no cluster has had as its id. */
   readonly drawId: () => string;
   readonly isClosed: () => boolean;
 }
 
-type Greeting = Extract<Answer, { kind: "greeting" }>;
+type Greeting = Extract<DirectoryResponse, { kind: "greeting" }>;
 
 const AGAIN_MS = 200;
 
@@ -64,8 +64,8 @@ async function tryOnce(options: EnrolmentOptions): Promise<DirectoryState | unde
       `Node ${self.node} was given members of several clusters: ${[...clusters].join(", ")}`,
     );
   }
-  const founded = greetings.find(({ founding }) => founding !== undefined)?.founding;
-  if (founded !== undefined) return becomeFounder(options, founded);
+  const bootstrapped = greetings.find(({ founding }) => founding !== undefined)?.founding;
+  if (bootstrapped !== undefined) return becomeInitialMember(options, bootstrapped);
   for (const greeting of greetings) {
     if (greeting.clusterId === undefined) continue;
     const state = await join(options, greeting.self.node);
@@ -76,20 +76,20 @@ async function tryOnce(options: EnrolmentOptions): Promise<DirectoryState | unde
     node === self.node ? [self] : greetings.map((each) => each.self).filter((each) => each.node === node),
   );
   if (present.length < founders.length) return undefined;
-  return becomeFounder(options, foundingState(options.drawId(), present, options.layout));
+  return becomeInitialMember(options, bootstrapState(options.drawId(), present, options.layout));
 }
 
 async function greet({ ask, self }: EnrolmentOptions, node: number): Promise<Greeting | undefined> {
   try {
-    const answer = await ask(node, { kind: "hello", node: self.node, nonce: self.nonce });
-    return answer.kind === "greeting" && answer.self.node === node ? answer : undefined;
+    const response = await ask(node, { kind: "hello", node: self.node, nonce: self.nonce });
+    return response.kind === "greeting" && response.self.node === node ? response : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** Stores the founding state and this node's replicas in it. The node may vote in them afterwards. */
-async function becomeFounder(
+async function becomeInitialMember(
   { record, self }: EnrolmentOptions,
   founding: DirectoryState,
 ): Promise<DirectoryState> {
@@ -112,10 +112,10 @@ async function join(
   through: number,
 ): Promise<DirectoryState | undefined> {
   try {
-    const answer = await ask(through, { kind: "join", admission: self });
-    if (answer.kind === "refused" && !answer.refusal.retryable) throw toError(answer.refusal);
-    if (answer.kind !== "outcome") return undefined;
-    if (answer.outcome.kind === "refused") throw toError(answer.outcome.refusal);
+    const response = await ask(through, { kind: "join", admission: self });
+    if (response.kind === "refused" && !response.refusal.retryable) throw toError(response.refusal);
+    if (response.kind !== "outcome") return undefined;
+    if (response.outcome.kind === "refused") throw toError(response.outcome.refusal);
     const fetched = await ask(through, { kind: "fetch", after: 0 });
     const state = fetched.kind === "state" ? fetched.state : undefined;
     const member = state?.members.get(self.node);

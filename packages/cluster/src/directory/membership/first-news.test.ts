@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import type { DirectoryState } from "../state.ts";
-import { firstNews } from "./first-news.ts";
+import { fetchInitialState } from "./first-news.ts";
 
 const CLUSTER = "c";
 
@@ -34,7 +34,7 @@ function setUp(nodes: readonly number[]) {
     },
     isClosed: () => world.isClosed,
   };
-  void firstNews(options).then(() => {
+  void fetchInitialState(options).then(() => {
     world.isDone = true;
   });
   return world;

@@ -4,12 +4,12 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { jittered, pause } from "../../time/pause.ts";
-import type { AskNode, Directory } from "../directory.ts";
+import type { CallNode, Directory } from "../directory.ts";
 
 /** The average time between two rounds, in milliseconds. */
 const ROUND_MS = 200;
 
-export interface FirstNewsOptions {
+export interface InitialStateOptions {
   readonly self: number;
   /** Nodes that may know the state. Duplicates and this node itself do no harm. */
   readonly nodes: readonly number[];
@@ -17,18 +17,19 @@ export interface FirstNewsOptions {
   readonly clusterId: string;
   readonly directory: Pick<Directory, "learn" | "state">;
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   readonly isClosed: () => boolean;
 }
 
 /** Resolves once the directory has a state or the node is closed. */
-export async function firstNews(options: FirstNewsOptions): Promise<void> {
+export async function fetchInitialState(options: InitialStateOptions): Promise<void> {
   const { ask, clusterId, directory, isClosed, runtime, self } = options;
   const nodes = [...new Set(options.nodes)].filter((node) => node !== self);
   while (directory.state === undefined && !isClosed()) {
     for (const node of nodes) {
-      const answer = await ask(node, { kind: "fetch", after: 0 }).catch(() => undefined);
-      if (answer?.kind === "state" && answer.state.clusterId === clusterId) directory.learn(answer.state);
+      const response = await ask(node, { kind: "fetch", after: 0 }).catch(() => undefined);
+      if (response?.kind === "state" && response.state.clusterId === clusterId)
+        directory.learn(response.state);
     }
     if (directory.state === undefined) await pause(runtime, jittered(runtime, ROUND_MS));
   }

@@ -14,7 +14,7 @@ import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type 
 export const FIRST_INCARNATION = 1;
 
 /** @throws ClusterError `KHONSU_INVALID_OPTION` */
-export function foundingState(
+export function bootstrapState(
   clusterId: string,
   founders: readonly Admission[],
   { shardCount = SHARDS_DEFAULT, delimiter, replicas = REPLICAS_DEFAULT }: ClusterLayout,
@@ -31,7 +31,7 @@ export function foundingState(
     );
     const placed = placeShards(ring, { shardCount, replicas: Math.min(replicas, founders.length) });
     const members = founders.map(
-      (founder): Member => ({ ...founder, incarnation: FIRST_INCARNATION, state: "active" }),
+      (initialMember): Member => ({ ...initialMember, incarnation: FIRST_INCARNATION, state: "active" }),
     );
     const groups = placed.map((nodes, shard) => groupOf(shard, nodes));
     groups.push(groupOf(DIRECTORY_GROUP, directoryNodes(members, [])));

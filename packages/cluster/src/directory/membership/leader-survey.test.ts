@@ -2,23 +2,23 @@
  * Tests that the survey finds the leaders of other shards, and asks nobody while no status page is in use.
  */
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { applyCommand } from "../apply.ts";
-import type { AskNode } from "../directory.ts";
+import type { CallNode } from "../directory.ts";
 import { DIRECTORY_GROUP } from "../state.ts";
 import { LeaderSurvey } from "./leader-survey.ts";
 
 /** A fourth member, which has no replica yet, and what it asks the others. */
 function surveyOf(shards: number) {
-  const { state } = applyCommand(founded(3, shards), { kind: "admit", admission: admissionOf(4) });
+  const { state } = applyCommand(bootstrapped(3, shards), { kind: "admit", admission: admissionOf(4) });
   const runtime = new ManualRuntime();
   const world = { asked: 0, leader: 2, isDown: false };
-  const ask: AskNode = async (node, question) => {
+  const ask: CallNode = async (node, request) => {
     world.asked++;
     if (world.isDown) throw new Error("down");
-    expect(question).toMatchObject({ kind: "inspect" });
-    expect(question.kind === "inspect" && question.group).not.toBe(DIRECTORY_GROUP);
+    expect(request).toMatchObject({ kind: "inspect" });
+    expect(request.kind === "inspect" && request.group).not.toBe(DIRECTORY_GROUP);
     return { kind: "group", isLeader: node === world.leader, isStopping: false, voters: [], learners: [] };
   };
   const survey = new LeaderSurvey({ self: 4, directory: { state }, runtime, ask });

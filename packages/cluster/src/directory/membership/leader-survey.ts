@@ -5,8 +5,8 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { ChoreTimer } from "../../time/chore-timer.ts";
-import type { AskNode, Directory } from "../directory.ts";
+import { BackgroundTimer } from "../../time/chore-timer.ts";
+import type { CallNode, Directory } from "../directory.ts";
 import { GroupAccess } from "../rebalance/group-access.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../state.ts";
 
@@ -14,7 +14,7 @@ export interface LeaderSurveyOptions {
   readonly self: number;
   readonly directory: Pick<Directory, "state">;
   readonly runtime: Runtime;
-  readonly ask: AskNode;
+  readonly ask: CallNode;
 }
 
 /** How long the survey continues after it was last used, and the time between two rounds, in milliseconds. */
@@ -25,7 +25,7 @@ const SHARDS_MAX = 64;
 
 export class LeaderSurvey {
   readonly #options: LeaderSurveyOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #groups: GroupAccess;
   readonly #leaders = new Map<number, number>();
   /** By the clock of the runtime. */
@@ -37,7 +37,7 @@ export class LeaderSurvey {
 
   constructor(options: LeaderSurveyOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     this.#groups = new GroupAccess(options.ask);
   }
 

@@ -2,7 +2,7 @@
  * Tests that a node's record is saved whole and in order, and that a damaged or foreign record is refused.
  */
 import { expect, test, vi } from "vitest";
-import { founded } from "../../../test/directory-arbitraries.ts";
+import { bootstrapped } from "../../../test/directory-arbitraries.ts";
 import {
   decodeRecord,
   encodeRecord,
@@ -15,7 +15,7 @@ const record: NodeRecord = {
   node: 2,
   nonce: "abc",
   cluster: { clusterId: "cluster", incarnation: 1 },
-  founding: founded(3, 4),
+  founding: bootstrapped(3, 4),
   replicas: [{ group: 1, incarnation: 1, isFounder: true, isOpened: false }],
   version: 7,
   addresses: { 1: "host-1:50051" },

@@ -2,7 +2,7 @@
  * Asks the nodes with replicas of a group for the group's state, and asks its leader to change its members.
  * Nodes that do not answer are ignored.
  */
-import type { AskNode } from "../directory.ts";
+import type { CallNode } from "../directory.ts";
 import type { GroupChange, GroupView } from "../question.ts";
 import { type GroupRecord, replicasIn } from "../state.ts";
 
@@ -13,9 +13,9 @@ export interface Led {
 }
 
 export class GroupAccess {
-  readonly #ask: AskNode;
+  readonly #ask: CallNode;
 
-  constructor(ask: AskNode) {
+  constructor(ask: CallNode) {
     this.#ask = ask;
   }
 
@@ -37,8 +37,8 @@ export class GroupAccess {
    */
   async view(node: number, group: number): Promise<GroupView | undefined> {
     try {
-      const answer = await this.#ask(node, { kind: "inspect", group });
-      return answer.kind === "group" ? answer : undefined;
+      const response = await this.#ask(node, { kind: "inspect", group });
+      return response.kind === "group" ? response : undefined;
     } catch {
       return undefined;
     }

@@ -1,6 +1,6 @@
 /** Tests what a sweep asks of a group without a move, whose leader is node 1. */
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";
 import type { GroupChange } from "../question.ts";
@@ -8,7 +8,7 @@ import type { DirectoryState } from "../state.ts";
 import { GroupAccess } from "./group-access.ts";
 import { GroupSweep } from "./group-sweep.ts";
 
-const state = founded(3, 1);
+const state = bootstrapped(3, 1);
 const moving = applyCommand(applyCommand(state, { kind: "admit", admission: admissionOf(4) }).state, {
   kind: "beginMove",
   group: 0,
@@ -27,10 +27,10 @@ interface Situation {
 /** The changes that one round asks of the group's leader and of the directory. */
 async function swept({ voters = [1, 2, 3], wanted = 1, stopping, newest = state }: Situation) {
   const asked: (GroupChange | DirectoryCommand)[] = [];
-  const groups = new GroupAccess(async (node, question) => {
-    if (question.kind === "changeGroup") {
+  const groups = new GroupAccess(async (node, request) => {
+    if (request.kind === "changeGroup") {
       expect(node).toBe(1);
-      asked.push(question.change);
+      asked.push(request.change);
       return { kind: "groupChanged" };
     }
     const view = { voters: voters.map(replica), learners: [], isStopping: node === stopping };

@@ -6,10 +6,10 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { ChoreTimer } from "../../time/chore-timer.ts";
+import { BackgroundTimer } from "../../time/chore-timer.ts";
 import { jittered } from "../../time/pause.ts";
 import type { DirectoryCommand } from "../command.ts";
-import type { AskNode, Directory } from "../directory.ts";
+import type { CallNode, Directory } from "../directory.ts";
 import {
   type DirectoryState,
   type GroupRecord,
@@ -27,7 +27,7 @@ export interface MoverOptions {
   readonly directory: Directory;
   readonly runtime: Runtime;
   /** Asks any node, including this one. */
-  readonly ask: AskNode;
+  readonly ask: CallNode;
   /** The most groups that change at a time. Default 4. */
   readonly movesMax?: number | undefined;
   /** The time between two rounds, in milliseconds. Default 100. */
@@ -52,7 +52,7 @@ const STEPS_MAX = 6;
 
 export class Mover {
   readonly #options: MoverOptions;
-  readonly #timer: ChoreTimer;
+  readonly #timer: BackgroundTimer;
   readonly #groups: GroupAccess;
   readonly #sweep: GroupSweep;
   /** The nodes that should have replicas, for the members and shards of the state when this was computed. */
@@ -65,7 +65,7 @@ export class Mover {
 
   constructor(options: MoverOptions) {
     this.#options = options;
-    this.#timer = new ChoreTimer(options.runtime);
+    this.#timer = new BackgroundTimer(options.runtime);
     this.#groups = new GroupAccess(options.ask);
     this.#sweep = new GroupSweep({
       groups: this.#groups,

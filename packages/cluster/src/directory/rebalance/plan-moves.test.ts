@@ -1,6 +1,6 @@
 /** Tests which moves are begun first when replicas are lost or nodes are down. */
 import { expect, test } from "vitest";
-import { admissionOf, founded } from "../../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";
 import { type DirectoryState, isSound } from "../state.ts";
@@ -33,7 +33,7 @@ function settle(
 
 /** Four nodes, of which the second has come back with an empty disk. */
 function withLost(): DirectoryState {
-  const four = settle(applied(founded(3, 32), { kind: "admit", admission: admissionOf(4) }), () => {});
+  const four = settle(applied(bootstrapped(3, 32), { kind: "admit", admission: admissionOf(4) }), () => {});
   return applied(four, { kind: "admit", admission: admissionOf(2, 2) });
 }
 
@@ -73,7 +73,7 @@ test("lost replicas come first; one whose own node is to have it again is remove
 });
 
 test("to a node that is down no other move is begun, and what was lost goes without it", () => {
-  let state = applied(founded(3, 8), { kind: "admit", admission: admissionOf(4) });
+  let state = applied(bootstrapped(3, 8), { kind: "admit", admission: admissionOf(4) });
   const target = targetNodes(state);
   const toFour = plannedMoves(state, target, NOBODY);
   expect(toFour.some(({ add }) => add === 4)).toBe(true);

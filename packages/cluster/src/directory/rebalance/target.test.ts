@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
-import { admissionOf, founded, history, intention } from "../../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped, history, intention } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";
 import { activeMembers, DIRECTORY_GROUP, type DirectoryState } from "../state.ts";
@@ -31,7 +31,7 @@ function settle(start: DirectoryState): { state: DirectoryState; moves: number }
 }
 
 test("a fourth node takes its share and nothing else moves, also when the target is made again after every move", () => {
-  const four = applyCommand(founded(3, 32), {
+  const four = applyCommand(bootstrapped(3, 32), {
     kind: "admit",
     admission: { ...admissionOf(4), zone: undefined },
   }).state!;
@@ -48,7 +48,7 @@ test("whatever members do, replicas come to rest on active members, as many as a
     .array(intention, { maxLength: 25 })
     .map((list) => list.filter(({ kind }) => !["beginMove", "endMove", "cancelMove", "wipe"].includes(kind)));
   fc.assert(
-    fc.property(fc.constantFrom(founded(3, 4), founded(5, 4)), changes, (start, list) => {
+    fc.property(fc.constantFrom(bootstrapped(3, 4), bootstrapped(5, 4)), changes, (start, list) => {
       let last = start;
       for (const { after } of history(start, list)) last = after;
       const { state } = settle(last);

@@ -5,7 +5,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../../ports/consensus.ts";
-import type { ShardAnswer, ShardRequest } from "../../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
@@ -50,7 +50,7 @@ export class UploadService {
   }
 
   /** Rejects if this replica does not lead, or if the outcome of a proposal is not known. */
-  async serve(request: Extract<ShardRequest, { kind: "upload" }>): Promise<ShardAnswer> {
+  async serve(request: Extract<ShardRequest, { kind: "upload" }>): Promise<ShardResponse> {
     const { consensus, log, runtime } = this.#options;
     const { pieceBytesMax, timeoutMs } = this.#limits;
     const { upload, step, piece, parts, expectedBytes } = request;

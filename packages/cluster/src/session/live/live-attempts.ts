@@ -7,13 +7,13 @@ import type { TransactOptions } from "@khonsu/core";
 import { type AbortScope, awaitChange, type LiveHost } from "@khonsu/core/transactions";
 import { ClusterError } from "../../errors.ts";
 import { backoff } from "../../time/pause.ts";
-import { Attempts } from "../attempts.ts";
+import { ClusterAttempts } from "../attempts.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { ClusterTransaction } from "../cluster-transaction.ts";
 import type { SessionHost } from "../session-host.ts";
 import { RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
 
-export class LiveAttempts extends Attempts implements LiveHost<ClusterState, ClusterTransaction> {
+export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterState, ClusterTransaction> {
   readonly #host: SessionHost;
   /** A request cannot be cancelled, so runs share those of the shards whose reads stay the same. */
   #waits = new Map<number, ShardWait>();
@@ -30,17 +30,20 @@ export class LiveAttempts extends Attempts implements LiveHost<ClusterState, Clu
     return this.#host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
   }
 
-  override async commit(state: ClusterState, abort: AbortScope | undefined): ReturnType<Attempts["commit"]> {
+  override async commit(
+    state: ClusterState,
+    abort: AbortScope | undefined,
+  ): ReturnType<ClusterAttempts["commit"]> {
     const timestamp = await this.#host.commit(state, abort);
     this.#hasRead = true;
-    this.#setAnswered(true);
+    this.#setResponded(true);
     return timestamp;
   }
 
   override isConflict(error: unknown): boolean {
     if (!(error instanceof ClusterError)) return false;
     const isOutage = error.code === "KHONSU_UNAVAILABLE";
-    if (isOutage) this.#setAnswered(false);
+    if (isOutage) this.#setResponded(false);
     if (error.code === "KHONSU_SERIALIZATION_FAILURE") this.#hasRead = true;
     return isOutage || error.retryable;
   }
@@ -50,7 +53,7 @@ export class LiveAttempts extends Attempts implements LiveHost<ClusterState, Clu
   }
 
   override waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
-    this.#setAnswered(true);
+    this.#setResponded(true);
     return awaitChange(this, state, abort);
   }
 
@@ -83,7 +86,7 @@ export class LiveAttempts extends Attempts implements LiveHost<ClusterState, Clu
     };
   }
 
-  #setAnswered(isAnswered: boolean): void {
+  #setResponded(isAnswered: boolean): void {
     this.#isAnswered = isAnswered;
     this.#report();
   }

@@ -4,7 +4,7 @@
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
-import { type Answer, WATCH_PATIENCE_MS } from "../../ports/messages.ts";
+import { type ServedResponse, WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
 import type { Validation } from "../../shard/validate.ts";
 import { backoff, pause } from "../../time/pause.ts";
 import type { SessionHost } from "../session-host.ts";
@@ -43,17 +43,17 @@ export class ShardWait {
     do {
       try {
         const asked = this.#validation;
-        const answer = await this.#ask(failures > 0);
+        const response = await this.#ask(failures > 0);
         failures = 0;
         this.#setReachable(true);
-        if (answer.kind === "outdated") {
+        if (response.kind === "outdated") {
           // A run that has adopted the request meanwhile may have seen this change.
-          if (asked !== this.#validation && answer.clock <= this.#validation.snapshot) continue;
-          this.#host.observe(answer.clock);
+          if (asked !== this.#validation && response.clock <= this.#validation.snapshot) continue;
+          this.#host.observe(response.clock);
         }
-        if (answer.kind !== "valid") break;
+        if (response.kind !== "valid") break;
         // Otherwise the snapshot would fall below the shard's GC threshold, which counts as a change.
-        if (answer.clock !== undefined) this.#advanceTo(answer.clock);
+        if (response.clock !== undefined) this.#advanceTo(response.clock);
       } catch (error) {
         // The next run meets the same error, and reports it.
         if (!(error instanceof ClusterError && error.retryable)) break;
@@ -66,11 +66,11 @@ export class ShardWait {
   }
 
   /** @param isProbe whether the shard should answer at once, which shows that it is back */
-  async #ask(isProbe: boolean): Promise<Answer> {
+  async #ask(isProbe: boolean): Promise<ServedResponse> {
     const { shards } = this.#host;
     const validation = this.#validation;
     if (isProbe) return shards.ask(this.#shard, { kind: "validate", validation });
-    return shards.ask(this.#shard, { kind: "awaitChange", validation }, WATCH_PATIENCE_MS);
+    return shards.ask(this.#shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
   }
 
   #advanceTo(snapshot: CommitTimestamp): void {

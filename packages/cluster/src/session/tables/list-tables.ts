@@ -8,7 +8,7 @@ import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
-import { dividedBy, holds, type Part, partsOf } from "../parts.ts";
+import { holds, type Part, partitionedBy, partsOf } from "../parts.ts";
 import { reportedVersion, versionOfShard } from "../row-rules.ts";
 
 const PAGE_KEYS = 4096;
@@ -42,7 +42,7 @@ export async function listTables(state: ClusterState, options: ListOptions): Pro
       }
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
-      for (const heir of dividedBy(placement, part)) pending.push({ part: heir, range });
+      for (const heir of partitionedBy(placement, part)) pending.push({ part: heir, range });
     }
   }
   return tables.sort((a, b) => byCodeUnits(a.key, b.key));
@@ -73,15 +73,15 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
   // A list or a backup must not switch the feature version, which would keep older nodes from returning.
   const request = { kind: "rules", isOfNode: false, isPassive: true } as const;
-  const answer = await shards.ask(part.shard, request).catch(() => undefined);
+  const response = await shards.ask(part.shard, request).catch(() => undefined);
   const version =
-    answer?.kind === "rules"
-      ? answer.version
+    response?.kind === "rules"
+      ? response.version
       : await versionOfShard(shards, runtime, part.shard, {
           wanted: TABLES_VERSION,
           mayAsk: true,
           isExact: true,
         });
   // If the shard was removed or cannot be asked, the read reports that.
-  return answer?.kind === "moved" || (version ?? TABLES_VERSION) >= TABLES_VERSION;
+  return response?.kind === "moved" || (version ?? TABLES_VERSION) >= TABLES_VERSION;
 }

@@ -6,14 +6,14 @@
 import type { Runtime } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
-import type { ShardAnswer, ShardRequest } from "../../ports/messages.ts";
+import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { UploadReference } from "../../shard/transaction.ts";
 import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
-type UploadAnswer = Extract<ShardAnswer, { kind: "upload" }>;
+type UploadResponse = Extract<ShardResponse, { kind: "upload" }>;
 
 export interface UploadHost {
   readonly shards: ShardAccess;
@@ -188,14 +188,14 @@ export class Uploader {
     shard: number,
     step: UploadRequest["step"],
     { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},
-  ): Promise<UploadAnswer> {
+  ): Promise<UploadResponse> {
     const { shards } = this.#host;
     const request = { kind: "upload", upload: this.#id, step, piece, parts, expectedBytes } as const;
-    const answer = await shards.ask(shard, request, REQUEST_TIMEOUT_MS);
-    if (answer.kind === "moved") shards.placement.learn?.(answer.layout);
-    if (answer.kind !== "upload") throw uploadLost(true);
-    if (answer.refusal !== undefined) throw new ClusterError("KHONSU_STORAGE_FULL", answer.refusal);
-    return answer;
+    const response = await shards.ask(shard, request, REQUEST_TIMEOUT_MS);
+    if (response.kind === "moved") shards.placement.learn?.(response.layout);
+    if (response.kind !== "upload") throw uploadLost(true);
+    if (response.refusal !== undefined) throw new ClusterError("KHONSU_STORAGE_FULL", response.refusal);
+    return response;
   }
 }
 

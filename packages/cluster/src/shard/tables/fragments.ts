@@ -2,9 +2,9 @@
  * The leading bytes of a chunk that is too large for one piece of a key migration (TX-42). The target shard
  * collects them until the piece with the rest of the chunk arrives. Checkpoints hold them.
  */
-import type { ReceivedVersion, ShiftCommand } from "../command.ts";
+import type { MigrationCommand, ReceivedVersion } from "../command.ts";
 
-type Receive = Extract<ShiftCommand, { kind: "receive" }>;
+type Receive = Extract<MigrationCommand, { kind: "receive" }>;
 
 export class Fragments {
   #parts: readonly Uint8Array[];

@@ -10,10 +10,13 @@ import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
-type Answer = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
+type QueryResult = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
 
 /** Without `found` if the query does not fit the table. The client then reads the table, and learns why. */
-export function answerQuery(value: ShardValue, { key, keyColumn, query, isCountOnly }: RowsRead): Answer {
+export function runTableQuery(
+  value: ShardValue,
+  { key, keyColumn, query, isCountOnly }: RowsRead,
+): QueryResult {
   const head = { definition: value.definition, keyColumn: value.keyColumn };
   try {
     const rows = value.decode();

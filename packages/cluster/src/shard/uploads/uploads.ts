@@ -137,8 +137,8 @@ export class Uploads {
       });
       const writes = filled.map((write) => {
         const { key, operation } = write;
-        const isDivided = operation.kind === "put" && further.has(key);
-        return isDivided ? { ...write, operation: { ...operation, further: further.get(key)! } } : write;
+        const isSplit = operation.kind === "put" && further.has(key);
+        return isSplit ? { ...write, operation: { ...operation, further: further.get(key)! } } : write;
       });
       const resolved = { ...transaction, writes };
       this.#resolved.set(transaction, resolved);

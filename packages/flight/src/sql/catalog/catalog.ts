@@ -47,19 +47,19 @@ const FOREIGN_KEYS = schemaOf(
 );
 const TABLE = "TABLE";
 
-interface Answer<C> {
+interface CatalogResult<C> {
   readonly schema: Schema | ((command: C) => Schema);
   rows(command: C, call: FlightCall): Rows | Promise<Rows>;
 }
 
 export class Catalog {
   readonly #sessions: SqlSessions;
-  readonly #answers: { readonly [type: string]: Answer<never> };
+  readonly #responses: { readonly [type: string]: CatalogResult<never> };
 
   constructor(product: Product, sessions: SqlSessions) {
     this.#sessions = sessions;
     const noForeignKeys = { schema: FOREIGN_KEYS, rows: () => rowsFrom(FOREIGN_KEYS, []) };
-    const answers = {
+    const responses = {
       CommandGetSqlInfo: {
         schema: INFO_SCHEMA,
         rows: ({ info }: pb.CommandGetSqlInfo) => infoRows(product, info),
@@ -86,23 +86,23 @@ export class Catalog {
       CommandGetImportedKeys: noForeignKeys,
       CommandGetCrossReference: noForeignKeys,
     };
-    this.#answers = answers as unknown as { readonly [type: string]: Answer<never> };
+    this.#responses = responses as unknown as { readonly [type: string]: CatalogResult<never> };
   }
 
   schemaOf(command: Message): Schema {
-    const { schema } = this.#answerTo(command);
+    const { schema } = this.#responseTo(command);
     return typeof schema === "function" ? schema(command as never) : schema;
   }
 
   async read(command: Message, call: FlightCall): Promise<Rows> {
-    return this.#answerTo(command).rows(command as never, call);
+    return this.#responseTo(command).rows(command as never, call);
   }
 
-  #answerTo({ $typeName }: Message): Answer<never> {
+  #responseTo({ $typeName }: Message): CatalogResult<never> {
     const name = $typeName.slice($typeName.lastIndexOf(".") + 1);
-    const answer = this.#answers[name];
-    if (answer === undefined) throw invalid(`${name} has no rows`);
-    return answer;
+    const response = this.#responses[name];
+    if (response === undefined) throw invalid(`${name} has no rows`);
+    return response;
   }
 
   async #schemas(

@@ -4,7 +4,7 @@
 import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { sessionsOf } from "../sessions/session.ts";
-import { Versions } from "../sessions/versions.ts";
+import { SessionVersions } from "../sessions/versions.ts";
 import { type CheckResult, Judgement } from "../violation.ts";
 
 /** The versions of two keys that one transaction saw. */
@@ -42,7 +42,7 @@ export function checkLongFork(history: History): CheckResult {
 
 function pairsRead(history: History): Map<string, { keys: readonly [Key, Key]; sights: Sight[] }> {
   const pairs = new Map<string, { keys: readonly [Key, Key]; sights: Sight[] }>();
-  for (const transactions of sessionsOf(history, new Versions(history)).values()) {
+  for (const transactions of sessionsOf(history, new SessionVersions(history)).values()) {
     for (const { index, events } of transactions) {
       const seen = new Map(
         events.flatMap((event) => (event.kind === "read" ? [[event.key, event.rank] as const] : [])),

@@ -3,7 +3,7 @@ import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { type CheckResult, Judgement } from "../violation.ts";
 import { type SessionTransaction, sessionsOf } from "./session.ts";
-import { Versions } from "./versions.ts";
+import { SessionVersions } from "./versions.ts";
 
 /** A transaction that wrote two keys, with the ranks of its versions. */
 interface Together {
@@ -21,7 +21,7 @@ type Pairs = Map<Key, Map<Key, Together[]>>;
  */
 export function checkAtomicView(history: History): CheckResult {
   const judgement = new Judgement();
-  const transactions = [...sessionsOf(history, new Versions(history)).values()].flat();
+  const transactions = [...sessionsOf(history, new SessionVersions(history)).values()].flat();
   const pairs = pairsOf(transactions);
   for (const reader of transactions) {
     const seen = new Map<Key, number>();

@@ -7,7 +7,7 @@ import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { type CheckResult, Judgement } from "../violation.ts";
 import { type Event, type SessionTransaction, sessionsOf } from "./session.ts";
-import { Versions } from "./versions.ts";
+import { SessionVersions } from "./versions.ts";
 
 /** Checks that the writes of a process take effect in its order (AN-25). */
 export function checkMonotonicWrites(history: History): CheckResult {
@@ -37,7 +37,7 @@ function checkOthersReads(history: History, kind: Event["kind"], verb: string): 
   const judgement = new Judgement();
   const progress = new Map<number, Map<Key, Progress>>();
   const writes = new Map<Key, Map<number, Write>>();
-  const sessions = sessionsOf(history, new Versions(history));
+  const sessions = sessionsOf(history, new SessionVersions(history));
   const blame = (earlier: number, write: number, reader: number | undefined, key: Key): void => {
     const names = [earlier, write, ...(reader === undefined ? [] : [reader])];
     const what =

@@ -4,7 +4,7 @@ import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { type CheckResult, Judgement } from "../violation.ts";
 import { type Event, sessionsOf } from "./session.ts";
-import { Versions } from "./versions.ts";
+import { SessionVersions } from "./versions.ts";
 
 /** Checks that no process sees an older version of a key after a newer one (AN-23). */
 export function checkMonotonicReads(history: History): CheckResult {
@@ -27,7 +27,7 @@ function checkOwnReads(
   words: (process: number, key: Key, before: number, now: number) => string[],
 ): CheckResult {
   const judgement = new Judgement();
-  for (const [process, transactions] of sessionsOf(history, new Versions(history))) {
+  for (const [process, transactions] of sessionsOf(history, new SessionVersions(history))) {
     const newest = new Map<Key, { rank: number; index: number }>();
     for (const { index, events } of transactions) {
       for (const event of events) {

@@ -1,7 +1,7 @@
 // The sessions of a history. For each process they list its transactions in order, with the versions that
 // each one read and wrote.
 import type { History, Key, MicroOp, Observed } from "../../history/operation.ts";
-import type { Versions } from "./versions.ts";
+import type { SessionVersions } from "./versions.ts";
 
 /** A write, or a read of a key before the transaction wrote it, with the rank of the version. */
 export interface Event {
@@ -20,7 +20,7 @@ export interface SessionTransaction {
  * The ok transactions of each process, by invocation. Transactions with unknown outcome are left out, because
  * they may take effect at any later time.
  */
-export function sessionsOf(history: History, versions: Versions): Map<number, SessionTransaction[]> {
+export function sessionsOf(history: History, versions: SessionVersions): Map<number, SessionTransaction[]> {
   const order = [...history.keys()]
     .filter((index) => history[index]!.outcome === "ok")
     .sort((a, b) => history[a]!.invoke - history[b]!.invoke || a - b);
@@ -34,7 +34,7 @@ export function sessionsOf(history: History, versions: Versions): Map<number, Se
   return sessions;
 }
 
-function eventsOf(ops: readonly MicroOp[], versions: Versions): Event[] {
+function eventsOf(ops: readonly MicroOp[], versions: SessionVersions): Event[] {
   const events: Event[] = [];
   const written = new Set<Key>();
   const read = (key: Key, observed: Observed | undefined): void => {

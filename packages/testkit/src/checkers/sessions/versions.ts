@@ -16,7 +16,7 @@ import type { History, Key, MicroOp, Observed, Value } from "../../history/opera
  */
 export const UNSEEN = Number.POSITIVE_INFINITY;
 
-export class Versions {
+export class SessionVersions {
   private readonly longest = new Map<Key, readonly Value[]>();
   private readonly ranks = new Map<Key, Map<Value, number>>();
   private readonly unranked = new Set<Key>();

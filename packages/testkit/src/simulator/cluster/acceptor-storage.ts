@@ -21,12 +21,13 @@ export function openAcceptorStorage(storage: ReplicaStorage, process: NodeProces
   return {
     recover: async () => storage.open(),
     write: ({ write, settled, records }) => written((done) => storage.write(write, settled, records, done)),
-    saveImage: (slot, image) => written((done) => storage.saveImage(slot, image.slice(), done)),
+    saveImage: (slot, checkpointData) =>
+      written((done) => storage.saveImage(slot, checkpointData.slice(), done)),
     readImage: async (slot, offset, length) => {
-      const image = storage.readImage(slot);
-      if (image === "io-error")
+      const checkpointData = storage.readImage(slot);
+      if (checkpointData === "io-error")
         throw new PaxosError("KHONSU_STORAGE_FAILED", `Cannot read the image at ${slot}`);
-      return image?.slice(offset, offset + length);
+      return checkpointData?.slice(offset, offset + length);
     },
     close: async () => {},
   };

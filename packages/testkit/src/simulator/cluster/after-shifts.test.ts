@@ -1,7 +1,7 @@
 /** Tests that reads which are not strict keep their promises when keys have changed their shard. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD, outsideSession, shift } from "./in-cluster.ts";
+import { batch, EVEN, inCluster, migration, numberIn, ODD, outsideSession } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 function keyOf(cluster: TestCluster, shard: number): string {
@@ -37,7 +37,7 @@ function read(
 test("a client catches up with a shard that it has not heard of", () =>
   inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
     const session = outsideSession(cluster);
-    await shift(cluster, { kind: "split", shard: 0 });
+    await migration(cluster, { kind: "split", shard: 0 });
     const key = keyOf(cluster, 1);
     await write(cluster, [key], 7);
     await cluster.runtime.settle(session.catchUp());
@@ -52,7 +52,7 @@ test("a transaction that is open for long keeps its snapshot at a shard that it 
     await cluster.runtime.settle(tx.read("first"));
     await cluster.runtime.elapse(5500);
     await cluster.runtime.settle(tx.read("second"));
-    await shift(cluster, { kind: "split", shard: 0 });
+    await migration(cluster, { kind: "split", shard: 0 });
     await write(cluster, [EVEN, ODD], 2);
     await cluster.runtime.elapse(25_000);
     expect(numberIn(await cluster.runtime.settle(tx.read(ODD)))).toBe(1);
@@ -62,7 +62,7 @@ test("a reader without a majority follows a division that it has not heard of", 
   inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
     const session = outsideSession(cluster);
     await write(cluster, [EVEN, ODD], 1);
-    await shift(cluster, { kind: "split", shard: 0 });
+    await migration(cluster, { kind: "split", shard: 0 });
     await write(cluster, [EVEN, ODD], 2);
     expect(await read(cluster, session, [EVEN, ODD], "available")).toEqual([2, 2]);
   }));
@@ -77,6 +77,6 @@ test("SH-14: a commit whose part has moved is shown whole or not at all beside a
     // The replica of shard 2 on one node hears nothing more.
     cluster.logOf(lagging, 2)!.receive = () => {};
     await write(cluster, keys, 2, leader);
-    await shift(cluster, { kind: "merge", shard: 1, into: 0 });
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
     expect(await read(cluster, cluster.node(lagging).session(), keys, "available")).toEqual([1, 1]);
   }));

@@ -2,12 +2,12 @@
 // (docs/internals/spec/placement.md).
 
 import { isDeepStrictEqual } from "node:util";
-import { DIRECTORY_GROUP, type ShardStateMachine, shiftsOf, stateHash } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, migrationsOf, type ShardStateMachine, stateHash } from "@khonsu/cluster";
 import { ensure } from "../failure.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 /** Whether every node knows that nothing is moving, and no replica is lost, missing or left over. */
-export function isAtRest(cluster: TestCluster): boolean {
+export function isSettled(cluster: TestCluster): boolean {
   const [first, ...others] = cluster.members.map(({ directory }) => directory.state);
   if (first === undefined || others.some((state) => state?.version !== first.version)) return false;
   const active = [...first.members.values()].filter(({ state }) => state === "active").length;
@@ -22,7 +22,7 @@ export function isAtRest(cluster: TestCluster): boolean {
       if (!isDeepStrictEqual(voters, replicas) || learners?.length !== 0) return false;
     }
   }
-  if (shiftsOf(first).underWay !== undefined) return false;
+  if (migrationsOf(first).underWay !== undefined) return false;
   const kept = cluster.members.flatMap(({ record }) => record.current.replicas);
   if (kept.some(({ group }) => !first.groups.has(group))) return false;
   return [...first.members.values()].every(({ state }) => state !== "leaving");

@@ -5,7 +5,7 @@
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { howMany, isLong } from "../../../../../tools/properties/src/how-many.ts";
-import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
+import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { Churn } from "./churn.ts";
 import { TestCluster } from "./test-cluster.ts";
 
@@ -14,7 +14,7 @@ const batch = (value: number): RecordBatch =>
 
 /** Waits until the cluster is at rest, and checks it. */
 async function settle(cluster: TestCluster, limitMs = 120_000): Promise<void> {
-  await cluster.until(() => isAtRest(cluster), limitMs);
+  await cluster.until(() => isSettled(cluster), limitMs);
   checkMembers(cluster);
   checkShards(cluster);
 }
@@ -97,7 +97,7 @@ describe("PL-6: the mover dies", () => {
       await cluster.runtime.settle(writing);
       cluster.wipe(3);
       const joining = cluster.start(3);
-      hasMore = await killingTheMover(cluster, steps, () => isAtRest(cluster));
+      hasMore = await killingTheMover(cluster, steps, () => isSettled(cluster));
       await cluster.runtime.settle(joining);
       await settle(cluster);
       cluster.crash(1);
@@ -140,7 +140,7 @@ describe("PL-8: a cluster is founded once", () => {
       cluster.wipe(wiped);
       await runtime.elapse(runtime.choices.integer(0, 200));
       start(wiped);
-      await cluster.until(() => cluster.members.length === 3 && isAtRest(cluster), 60_000);
+      await cluster.until(() => cluster.members.length === 3 && isSettled(cluster), 60_000);
       await settle(cluster);
       const clusters = new Set(cluster.members.map(({ record }) => record.current.cluster!.clusterId));
       expect(clusters.size, `seed ${seed}`).toBe(1);
@@ -171,7 +171,7 @@ describe("PL-8: a cluster is founded once", () => {
     cluster.crash(1);
     await cluster.runtime.elapse(1000);
     for (const id of [1, 2, 3]) cluster.start(id).catch(() => {});
-    await cluster.until(() => cluster.members.length === 3 && isAtRest(cluster));
+    await cluster.until(() => cluster.members.length === 3 && isSettled(cluster));
     await settle(cluster);
     expect(cluster.directory.state!.clusterId).toBe(clusterId);
     cluster.close();

@@ -1,10 +1,10 @@
 // A cluster whose members come and go at random, with a workload that detects lost data. Clients transfer
 // amounts between accounts, and each client has a register that only rises.
 
-import { shardsOf, shiftsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { ensure } from "../failure.ts";
-import { isAtRest } from "./check-members.ts";
+import { isSettled } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
 
 const ACCOUNTS = Array.from({ length: 12 }, (_, index) => `account-${index}`);
@@ -28,7 +28,7 @@ const TROUBLES = [
 ] as const;
 
 /** Keys shift from shard to shard, and nodes that take part in it crash. */
-export const SHIFTS = [
+export const MIGRATIONS = [
   "split",
   "split",
   "split",
@@ -39,7 +39,7 @@ export const SHIFTS = [
   "kill-giver",
 ] as const;
 
-export type Trouble = (typeof TROUBLES)[number] | (typeof SHIFTS)[number];
+export type Trouble = (typeof TROUBLES)[number] | (typeof MIGRATIONS)[number];
 
 export class Churn {
   readonly cluster: TestCluster;
@@ -172,13 +172,13 @@ export class Churn {
       case "split":
       case "merge":
       case "cancel":
-        return this.#shift(kind);
+        return this.#migration(kind);
       case "kill-giver":
-        return this.#killGiver();
+        return this.#killSource();
     }
   }
 
-  async #shift(kind: "split" | "merge" | "cancel"): Promise<void> {
+  async #migration(kind: "split" | "merge" | "cancel"): Promise<void> {
     const { runtime } = this.cluster;
     const { choices } = runtime;
     const member = choices.pick(this.cluster.members);
@@ -197,12 +197,12 @@ export class Churn {
   }
 
   /** Crashes the node that copies keys to another shard. */
-  async #killGiver(): Promise<void> {
-    const shifts = this.cluster.members.flatMap(({ directory, node }) => {
-      const giver = directory.state && shiftsOf(directory.state).underWay?.giver;
-      return giver === undefined ? [] : [node.replicaOf(giver)?.consensus.status().leader];
+  async #killSource(): Promise<void> {
+    const migrations = this.cluster.members.flatMap(({ directory, node }) => {
+      const source = directory.state && migrationsOf(directory.state).underWay?.giver;
+      return source === undefined ? [] : [node.replicaOf(source)?.consensus.status().leader];
     });
-    const leader = shifts.find((each) => each !== undefined);
+    const leader = migrations.find((each) => each !== undefined);
     if (leader !== undefined && this.cluster.isRunning(leader)) await this.#crash(leader);
   }
 
@@ -246,7 +246,7 @@ export class Churn {
   async #wipe(id: number): Promise<void> {
     const { cluster } = this;
     const isWhole = () =>
-      isAtRest(cluster) && cluster.ids.every((each) => cluster.isRunning(each) || this.#isGone(each));
+      isSettled(cluster) && cluster.ids.every((each) => cluster.isRunning(each) || this.#isGone(each));
     await cluster.until(isWhole, 3000).catch(() => {});
     const sizes = [...cluster.directory.state!.groups.values()].map(({ replicas }) => replicas.length);
     if (!isWhole() || Math.min(...sizes) < 3 || !cluster.isRunning(id)) return;

@@ -25,7 +25,7 @@ import { RealValues } from "./values/real-values.ts";
 type TransactionOperation = Extract<ClusterOperation, { kind: "transaction" }>;
 
 /** How long a client waits for an answer before it counts the outcome as unknown, in milliseconds. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Process numbers from here on belong to no client. */
 const OTHERS_FROM = 1_000;
 
@@ -85,7 +85,7 @@ export class Clients {
    */
   async execute(operation: ClusterOperation, through: number): Promise<boolean> {
     const { runtime, trace } = this.#cluster;
-    const late = runtime.sleep(PATIENCE_MS).then(() => undefined);
+    const late = runtime.sleep(TIMEOUT_MS).then(() => undefined);
     if (operation.kind === "transaction") return this.#transaction(operation, through, late);
     const attempt = this.#cluster.onNode(through, (node) =>
       operation.kind === "audit"
@@ -197,7 +197,7 @@ export class Clients {
 
   /** Amid shifts every second client is outside the nodes, and learns of shifts from answers alone. */
   #shardsFor(process: number, { router }: ClusterNode): ShardAccess {
-    if (!this.#setup.isAmidShifts || process % 2 === 0) return router;
+    if (!this.#setup.isDuringMigrations || process % 2 === 0) return router;
     const placement = this.#maps.get(process) ?? new LiveKeyMap(router.placement.keys!);
     this.#maps.set(process, placement);
     return { placement, ask: router.ask.bind(router) };

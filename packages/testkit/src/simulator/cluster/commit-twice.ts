@@ -22,13 +22,13 @@ export function committingTwice(
   return {
     recover: (id, participants) => first.recover(id, participants),
     commit: async (id, requests) => {
-      const answer = first.commit(id, requests);
+      const response = first.commit(id, requests);
       const again = through().then((second) => second?.commit(id, requests));
-      Promise.all([answer, again])
+      Promise.all([response, again])
         .then(([one, other]) => observe(() => compare(one, other)))
         .catch(() => {}); // `observe` has recorded the failure
-      const known = again.then((other) => (isKnown(other) ? other : answer));
-      return Promise.race([answer.then((one) => (isKnown(one) ? one : known)), known]);
+      const known = again.then((other) => (isKnown(other) ? other : response));
+      return Promise.race([response.then((one) => (isKnown(one) ? one : known)), known]);
     },
   };
 }

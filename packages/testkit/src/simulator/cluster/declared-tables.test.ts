@@ -8,7 +8,7 @@ import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { Prng } from "../prng.ts";
-import { batch, inCluster, shift } from "./in-cluster.ts";
+import { batch, inCluster, migration } from "./in-cluster.ts";
 
 const Seat = rowType(
   { id: new Int32(), room: new Int32(), ticket: new Int32() },
@@ -119,7 +119,7 @@ test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and spl
       await runtime.elapse(400);
       const [shard, into] = shardsOf(cluster.directory.state!) as [number, number];
       if (kind !== "crash") {
-        await shift(cluster, kind === "split" ? { kind, shard } : { kind, shard, into });
+        await migration(cluster, kind === "split" ? { kind, shard } : { kind, shard, into });
         continue;
       }
       const victim = cluster.leaderOf(cluster.placement.shardOf("a")) ?? 1;
@@ -171,8 +171,8 @@ test("a watch gets the deleted composite keys, and one of an earlier release get
 
     const range = { low: "", high: undefined, isHighIncluded: false };
     const request = { kind: "changes", after, range, toldFrom: after } as const;
-    const answer = await runtime.settle(cluster.node(1).router.ask(0, request));
-    const changes = answer.kind === "changes" ? answer.commits.flatMap((commit) => commit.changes) : [];
+    const response = await runtime.settle(cluster.node(1).router.ask(0, request));
+    const changes = response.kind === "changes" ? response.commits.flatMap((commit) => commit.changes) : [];
     expect(changes.map(({ rows, value }) => [rows, value?.decode().numRows])).toEqual([
       [undefined, 1],
       [undefined, 2],

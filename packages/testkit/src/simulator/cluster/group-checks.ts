@@ -23,7 +23,7 @@ export class GroupChecks {
   readonly chosen: ChosenLog;
   readonly acceptors: AcceptorCheck;
   readonly #replicas: ReplicaCheck;
-  readonly #answers: string[] = [];
+  readonly #responses: string[] = [];
 
   constructor(genesis: Configuration) {
     this.chosen = new ChosenLog(genesis, () => true);
@@ -46,14 +46,14 @@ export class GroupChecks {
    * they reached their state.
    */
   answered(replica: number, slot: number, applied: Applied, machine: ShardStateMachine): void {
-    const answer = describeAnswer(applied);
-    const other = this.#answers[slot];
+    const response = describeResponse(applied);
+    const other = this.#responses[slot];
     ensure(
-      other === undefined || other === answer,
+      other === undefined || other === response,
       "answer",
-      () => `to slot ${slot} replica ${replica} answers ${answer}, another one ${other}`,
+      () => `to slot ${slot} replica ${replica} answers ${response}, another one ${other}`,
     );
-    this.#answers[slot] = answer;
+    this.#responses[slot] = response;
     ensure(machine.clock <= TIMESTAMP_MAX, "limit", () => `a shard's clock is at ${machine.clock} (TX-4)`);
   }
 
@@ -119,22 +119,22 @@ export class ReplicaWatch implements LogApplication {
 
   apply(slot: number, command: Uint8Array): unknown {
     const application = this.#application;
-    const answer = application.apply(slot, command);
+    const response = application.apply(slot, command);
     this.#applied = slot;
     if (isShard(application)) {
-      this.#checks.answered(this.replica, slot, answer as Applied, application.machine);
+      this.#checks.answered(this.replica, slot, response as Applied, application.machine);
       this.#compareState();
       if (this.#isRestoring()) application.restore(Buffer.concat([...application.save()]));
     }
-    return answer;
+    return response;
   }
 
   save(): Iterable<Uint8Array> {
     return this.#application.save();
   }
 
-  restore(image: Uint8Array): void {
-    this.#application.restore(image);
+  restore(checkpointData: Uint8Array): void {
+    this.#application.restore(checkpointData);
     this.restored();
   }
 
@@ -170,7 +170,7 @@ function isShard(
   return "machine" in application && application.machine instanceof ShardStateMachine;
 }
 
-function describeAnswer({ installed, status }: Applied): string {
+function describeResponse({ installed, status }: Applied): string {
   const installs = installed?.installs.map(({ key, value }) => [key, value?.hash, value?.chunkCount]);
   return JSON.stringify([status, installed?.timestamp, installs]);
 }

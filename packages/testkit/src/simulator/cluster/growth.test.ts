@@ -1,8 +1,8 @@
 /** Tests that shards which grow beyond their limit are divided by themselves, and merged when they shrink. */
-import { shardsOf, shiftsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
+import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const batch = tableFromArrays({ text: ["x".repeat(500)] }).batches[0]!;
@@ -30,14 +30,17 @@ test("large shards are divided until each is small enough, unless one prefix has
   expect(shardsOf(cluster.directory.state!)).toEqual([0]);
 
   await write(Array.from({ length: 60 }, (_, index) => `${index}/key`));
-  await cluster.until(() => shiftsOf(cluster.directory.state!).done.length > 0 && isAtRest(cluster), 120_000);
+  await cluster.until(
+    () => migrationsOf(cluster.directory.state!).done.length > 0 && isSettled(cluster),
+    120_000,
+  );
   await runtime.elapse(60_000);
   checkMembers(cluster);
   checkShards(cluster);
-  const shifts = shiftsOf(cluster.directory.state!).last;
-  expect(shifts).toBeLessThan(6);
+  const migrations = migrationsOf(cluster.directory.state!).last;
+  expect(migrations).toBeLessThan(6);
   await runtime.elapse(60_000);
-  expect(shiftsOf(cluster.directory.state!).last).toBe(shifts);
+  expect(migrationsOf(cluster.directory.state!).last).toBe(migrations);
 
   await runtime.settle(
     session.transact((tx) => {
@@ -45,7 +48,7 @@ test("large shards are divided until each is small enough, unless one prefix has
         for (const key of [`one/${index}`, `${index}/key`]) tx.delete(key);
     }),
   );
-  await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isAtRest(cluster), 120_000);
+  await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isSettled(cluster), 120_000);
   checkMembers(cluster);
   checkShards(cluster);
   cluster.close();

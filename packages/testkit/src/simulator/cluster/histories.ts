@@ -24,7 +24,7 @@ export interface Seen {
 
 export function checkHistory(profile: Profile, { history: all, nearby, snapshots }: Seen): void {
   const model = modelOf(profile);
-  if (nearby.size > 0) checkNearby(all);
+  if (nearby.size > 0) checkStaleRead(all);
   const history = all.filter((operation) => !nearby.has(operation));
   const strict = history.filter((operation) => !snapshots.has(operation));
   if (model === "read-committed") checkFresh(strict);
@@ -33,7 +33,7 @@ export function checkHistory(profile: Profile, { history: all, nearby, snapshots
 }
 
 /** TX-34, TX-36: the clients of such a history carry their position from one transaction to the next. */
-function checkNearby(history: History): void {
+function checkStaleRead(history: History): void {
   const checks = {
     "atomic-view": checkAtomicView,
     "monotonic-reads": checkMonotonicReads,

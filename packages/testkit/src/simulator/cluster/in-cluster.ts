@@ -1,8 +1,8 @@
 // Provides a test with a cluster of three nodes and two shards, and with values to write.
 
-import { ClusterSession, LiveKeyMap, type ShardChange, shiftsOf } from "@khonsu/cluster";
+import { ClusterSession, LiveKeyMap, migrationsOf, type ShardChange } from "@khonsu/cluster";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
-import { isAtRest } from "./check-members.ts";
+import { isSettled } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
 
 /** A key of each of the two shards. */
@@ -27,11 +27,11 @@ export async function inCluster(
 }
 
 /** Divides or merges shards, and waits until all nodes know that it is done. */
-export async function shift(cluster: TestCluster, change: ShardChange): Promise<void> {
-  const done = () => shiftsOf(cluster.directory.state!).done.length;
+export async function migration(cluster: TestCluster, change: ShardChange): Promise<void> {
+  const done = () => migrationsOf(cluster.directory.state!).done.length;
   const before = done();
   await cluster.runtime.settle(cluster.members[0]!.changeShards(change));
-  await cluster.until(() => done() > before && isAtRest(cluster));
+  await cluster.until(() => done() > before && isSettled(cluster));
 }
 
 /** The session of a client outside the cluster. It learns of later shifts from answers alone. */

@@ -2,7 +2,7 @@
 import { DIRECTORY_GROUP } from "@khonsu/cluster";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { isAtRest } from "./check-members.ts";
+import { isSettled } from "./check-members.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>
@@ -60,7 +60,7 @@ test("a node joins and takes its share of the replicas; another leaves and has n
   await cluster.runtime.settle(cluster.start(4));
   await cluster.until(
     () =>
-      isAtRest(cluster) && [...replicas(cluster).values()].flat().filter((node) => node === 4).length >= 6,
+      isSettled(cluster) && [...replicas(cluster).values()].flat().filter((node) => node === 4).length >= 6,
   );
   await write(cluster, 4, 2);
   expect(await read(cluster, 2)).toEqual(new Set([2]));
@@ -87,7 +87,7 @@ test("a node that lost its disk comes back under a higher incarnation, and gets 
   await cluster.until(
     () => cluster.member(3).record.current.replicas.filter(({ isOpened }) => isOpened).length === 5,
   );
-  await cluster.until(() => isAtRest(cluster));
+  await cluster.until(() => isSettled(cluster));
   for (const record of cluster.directory.state!.groups.values()) {
     const replica = record.replicas.find(({ node }) => node === 3);
     expect(replica!.incarnation).toBeGreaterThan(after.cluster!.incarnation);
@@ -135,7 +135,7 @@ test("a node that is down holds up its own moves and nobody else's", async () =>
   // Lost replicas are replaced where no move waits for node 4.
   await cluster.until(() => lost().length <= moving().length);
   await cluster.runtime.settle(cluster.start(4));
-  await cluster.until(() => isAtRest(cluster));
+  await cluster.until(() => isSettled(cluster));
   expect(lost()).toEqual([]);
   cluster.close();
 });
@@ -157,7 +157,7 @@ test("a node that has left does not come back on its old disk, and does on an em
 test("changes are refused with a reason, wherever they are asked for", async () => {
   const cluster = await TestCluster.open({ seed: 7, nodes: 3, shards: 2 });
   await cluster.runtime.settle(cluster.start(4));
-  await cluster.until(() => isAtRest(cluster));
+  await cluster.until(() => isSettled(cluster));
   for (const id of [1, 4]) {
     const { directory } = cluster.member(id);
     const ask = (command: Parameters<typeof directory.change>[0]) =>
@@ -183,7 +183,7 @@ test("a replica whose data is gone, on a node that has the rest, is given up and
   await cluster.runtime.settle(cluster.start(3));
   const replicaOn3 = (group: number) =>
     cluster.directory.state!.groups.get(group)!.replicas.find(({ node }) => node === 3)?.incarnation;
-  await cluster.until(() => isAtRest(cluster) && (replicaOn3(0) ?? 0) > 1);
+  await cluster.until(() => isSettled(cluster) && (replicaOn3(0) ?? 0) > 1);
   expect(replicaOn3(1)).toBe(1);
   cluster.crash(1);
   await write(cluster, 2, 2);
@@ -215,12 +215,12 @@ test("a member of more weight takes more, and of another number of replicas all 
   const change = (command: Parameters<typeof cluster.directory.change>[0]) =>
     cluster.runtime.settle(cluster.member(3).directory.change(command));
   await change({ kind: "update", node: 4, weight: 3 });
-  await cluster.until(() => isAtRest(cluster) && heldBy(4) === 8);
+  await cluster.until(() => isSettled(cluster) && heldBy(4) === 8);
   await change({ kind: "setReplicas", replicas: 3 });
-  await cluster.until(() => isAtRest(cluster));
+  await cluster.until(() => isSettled(cluster));
   expect([1, 2, 3, 4].reduce((sum, node) => sum + heldBy(node), 0)).toBe(24);
   await change({ kind: "setReplicas", replicas: 1 });
-  await cluster.until(() => isAtRest(cluster));
+  await cluster.until(() => isSettled(cluster));
   await write(cluster, 1, 2);
   expect(await read(cluster, 4)).toEqual(new Set([2]));
   cluster.close();

@@ -4,7 +4,7 @@
 // Invariant: after its end, a process has no more effect on its disk, on the network or on its own timers.
 
 import type { Runtime } from "@khonsu/core";
-import { NodeClock } from "../node-clock.ts";
+import { SimulatedNodeClock } from "../node-clock.ts";
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 
@@ -12,17 +12,17 @@ export class NodeMachine {
   readonly node: number;
   readonly scheduler: Scheduler;
   /** The clock for the date and time of day. It can jump. */
-  readonly wall: NodeClock;
+  readonly wall: SimulatedNodeClock;
   /** The clock for timers. It never jumps, and drifts with the other clock. */
-  readonly #monotonic: NodeClock;
+  readonly #monotonic: SimulatedNodeClock;
   #pauses = 0;
   #process: NodeProcess | undefined;
 
   constructor(node: number, scheduler: Scheduler, skewUs: number) {
     this.node = node;
     this.scheduler = scheduler;
-    this.wall = new NodeClock(scheduler, skewUs);
-    this.#monotonic = new NodeClock(scheduler);
+    this.wall = new SimulatedNodeClock(scheduler, skewUs);
+    this.#monotonic = new SimulatedNodeClock(scheduler);
   }
 
   /** The process that runs now. */

@@ -35,7 +35,7 @@ export interface ClusterSetup {
   readonly nodes: number;
   readonly shards: number;
   /** Whether shards are divided and merged all the time, and clients have maps of keys of their own. */
-  readonly isAmidShifts?: true;
+  readonly isDuringMigrations?: true;
   /** Whether shards are split or merged a few times, beside the faults of the profile. */
   readonly hasShifts: boolean;
   /** The largest entry of a log, in bytes. */
@@ -70,27 +70,27 @@ const EPOCH_MS = 1_700_000_000_000;
 const LIMIT_MS = 2 ** 42 - 2 ** 21;
 
 /** A seed of this profile takes any other profile, and adds one shift after the other to it. */
-export const AMID_SHIFTS = "amid-shifts";
+export const DURING_MIGRATIONS = "amid-shifts";
 
 export function planCluster(seed: string): ClusterPlan {
   const prng = new Prng(`cluster/${seed}`);
   const name =
     (profileOf(seed, PROFILES) as ProfileName | undefined) ?? prng.split("profile").pick(PROFILE_NAMES);
-  const isAmidShifts = seed.startsWith(`${AMID_SHIFTS}:`);
+  const isDuringMigrations = seed.startsWith(`${DURING_MIGRATIONS}:`);
   // A shift takes some hundred milliseconds, and transactions are to meet each of them.
   const longer = { faultsMs: [2000, 4000], thinkMs: undefined, mayLose: false } as const;
   const values = drawValues(prng.split("values"));
   // A new shard needs all nodes.
   const ordinary = values.hasShifts ? { ...PROFILES[name], mayLose: false } : PROFILES[name];
-  const profile = isAmidShifts ? { ...PROFILES[name], ...longer } : ordinary;
+  const profile = isDuringMigrations ? { ...PROFILES[name], ...longer } : ordinary;
   const setup = {
     ...drawSetup(prng.split("setup"), name, profile),
     ...values,
-    ...(isAmidShifts && { isAmidShifts }),
+    ...(isDuringMigrations && { isDuringMigrations }),
   };
   const faults = drawFaults(prng.split("faults"), setup, profile);
-  if (isAmidShifts) faults.push(...drawShifts(prng.split("shifts"), setup));
-  else if (setup.hasShifts) faults.push(...drawFewShifts(prng.split("shifts"), setup));
+  if (isDuringMigrations) faults.push(...drawMigrations(prng.split("shifts"), setup));
+  else if (setup.hasShifts) faults.push(...drawFewMigrations(prng.split("shifts"), setup));
   const tables = drawTableOperations(prng.split("tables"), setup);
   const operations = drawOperations(prng.split("operations"), seed, setup, profile);
   return {
@@ -157,7 +157,7 @@ function drawFaults(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup, profile:
 }
 
 /** Shifts, and changes of leaders, so that copiers take over from each other. */
-function drawShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
+function drawMigrations(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
   return planFaults(prng, {
     nodes: Array.from({ length: nodes }, (_, index) => index + 1),
     durationUs: faultsUntilUs,
@@ -168,7 +168,7 @@ function drawShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEv
   });
 }
 
-function drawFewShifts(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
+function drawFewMigrations(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
   return planFaults(prng, {
     nodes: Array.from({ length: nodes }, (_, index) => index + 1),
     durationUs: faultsUntilUs,

@@ -5,12 +5,17 @@ import type { NodeName } from "../network.ts";
 import type { NodeProcess } from "./node-machine.ts";
 
 /** A question to a shard, or to the directory of a node. */
-export type Question =
+export type SimulatedRequest =
   | { readonly channel: "shard"; readonly shard: number }
   | { readonly channel: "directory" };
 
-export type QuestionPacket =
-  | { readonly kind: "question"; readonly id: number; readonly to: Question; readonly bytes: Uint8Array }
+export type RequestPacket =
+  | {
+      readonly kind: "question";
+      readonly id: number;
+      readonly to: SimulatedRequest;
+      readonly bytes: Uint8Array;
+    }
   | { readonly kind: "answer"; readonly id: number; readonly bytes: Uint8Array }
   | { readonly kind: "failed"; readonly id: number; readonly error: unknown };
 
@@ -20,12 +25,12 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-export class Questions {
-  readonly #send: (from: NodeName, to: NodeName, packet: QuestionPacket) => void;
+export class SimulatedRequests {
+  readonly #send: (from: NodeName, to: NodeName, packet: RequestPacket) => void;
   readonly #waiting = new Map<number, Waiting>();
   #last = 0;
 
-  constructor(send: (from: NodeName, to: NodeName, packet: QuestionPacket) => void) {
+  constructor(send: (from: NodeName, to: NodeName, packet: RequestPacket) => void) {
     this.#send = send;
   }
 
@@ -33,7 +38,7 @@ export class Questions {
     from: number,
     process: NodeProcess,
     node: number,
-    to: Question,
+    to: SimulatedRequest,
     bytes: Uint8Array,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
@@ -50,20 +55,20 @@ export class Questions {
     process: NodeProcess,
     from: NodeName,
     id: number,
-    answer: () => Promise<Uint8Array>,
+    respond: () => Promise<Uint8Array>,
   ): void {
     process.run(() => {
-      const back = (packet: QuestionPacket) => {
+      const back = (packet: RequestPacket) => {
         if (!process.isOver) this.#send(node, from, packet);
       };
-      answer().then(
+      respond().then(
         (bytes) => back({ kind: "answer", id, bytes }),
         (error: unknown) => back({ kind: "failed", id, error }),
       );
     });
   }
 
-  receive(packet: Exclude<QuestionPacket, { kind: "question" }>): void {
+  receive(packet: Exclude<RequestPacket, { kind: "question" }>): void {
     const waiting = this.#waiting.get(packet.id);
     if (waiting === undefined) return;
     waiting.process.run(() => {

@@ -1,18 +1,18 @@
 /** Tests that a shard without keys goes away, and that clients who have not heard of it go on (SH-16). */
-import { shardsOf, shiftsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
-import { batch, EVEN, inCluster, numberIn, ODD, outsideSession, shift } from "./in-cluster.ts";
+import { checkMembers, checkShards, isSettled } from "./check-members.ts";
+import { batch, EVEN, inCluster, migration, numberIn, ODD, outsideSession } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 const SOON = { retention: { outcomeMs: 1000 }, isOnTime: true };
 const Row = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
 
 async function removeShard1(cluster: TestCluster): Promise<void> {
-  await shift(cluster, { kind: "merge", shard: 1, into: 0 });
-  await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isAtRest(cluster));
+  await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+  await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isSettled(cluster));
 }
 
 test("SH-16: whatever a client with an old map does first, it finds the keys", () =>
@@ -71,7 +71,7 @@ test("SH-16: a commit of a removed home has expired, and is never reported as ab
     await removeShard1(cluster);
     expect(await outcome()).toBe("expired");
     await runtime.settle(Promise.all(cluster.ids.map((id) => cluster.start(id))));
-    await cluster.until(() => isAtRest(cluster));
+    await cluster.until(() => isSettled(cluster));
     expect(await outcome()).toBe("expired");
   }));
 
@@ -79,12 +79,12 @@ test("a node that was down deletes the shard when it is back, and the next shard
   inCluster(SOON, async (cluster) => {
     const { runtime } = cluster;
     await runtime.settle(cluster.member(1).changeShards({ kind: "setGrowth", isAutomatic: false }));
-    await shift(cluster, { kind: "merge", shard: 1, into: 0 });
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
     cluster.crash(3);
-    await cluster.until(() => shiftsOf(cluster.directory.state!).removed.length === 1);
+    await cluster.until(() => migrationsOf(cluster.directory.state!).removed.length === 1);
     expect(cluster.groupsOnDisk(3)).toContain(1);
     await runtime.settle(cluster.start(3));
-    await shift(cluster, { kind: "split", shard: 0 });
+    await migration(cluster, { kind: "split", shard: 0 });
     expect(shardsOf(cluster.directory.state!)).toEqual([0, 2]);
     checkMembers(cluster);
     checkShards(cluster);

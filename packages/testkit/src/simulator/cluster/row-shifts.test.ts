@@ -4,7 +4,7 @@ import { shardsOf } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { isAtRest } from "./check-members.ts";
+import { isSettled } from "./check-members.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const Count = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
@@ -34,7 +34,7 @@ test("no change of a row is lost while its table moves to another shard", async 
   const clients = Promise.all([0, 1, 2].map(client));
   await runtime.elapse(300);
   await runtime.settle(cluster.member(1).changeShards({ kind: "split", shard: 0 }));
-  await cluster.until(() => isAtRest(cluster) && shardsOf(cluster.directory.state!).length === 2, 240_000);
+  await cluster.until(() => isSettled(cluster) && shardsOf(cluster.directory.state!).length === 2, 240_000);
   await runtime.elapse(500);
   isOver = true;
   await runtime.settle(clients);

@@ -186,8 +186,8 @@ test("TX-31: a request that is repeated under its id is answered with its outcom
     expect(runs).toBe(2);
     expect(new Set(sent.map(({ id }) => JSON.stringify(id))).size).toBe(2);
     const { id, requests } = sent[1]!;
-    const answers = [1, 2, 3].map((node) => cluster.node(node).coordinators.commit(id, requests));
-    const outcomes = await cluster.runtime.settle(Promise.all(answers));
+    const responses = [1, 2, 3].map((node) => cluster.node(node).coordinators.commit(id, requests));
+    const outcomes = await cluster.runtime.settle(Promise.all(responses));
     expect(outcomes.map(({ kind }) => kind)).toEqual(["committed", "committed", "committed"]);
     expect(new Set(outcomes.map((outcome) => JSON.stringify(outcome))).size).toBe(1);
     const reading = session.transact(async (tx) => [

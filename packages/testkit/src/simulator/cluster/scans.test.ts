@@ -2,7 +2,7 @@
  * Tests scans over the shards of a cluster: they return each key once and in order, and do not fetch many
  * more keys than they return.
  */
-import { type Answer, ClusterSession, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession, type ServedResponse, type ShardAccess } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { batch, inCluster } from "./in-cluster.ts";
 
@@ -12,14 +12,14 @@ const KEYS = Array.from({ length: 400 }, (_, index) => `key/${String(index).padS
 /** Counts the keys that are fetched for ranges. */
 function counted(shards: ShardAccess): { shards: ShardAccess; fetched: () => number } {
   let fetched = 0;
-  const count = (answer: Answer) => {
-    if (answer.kind === "read") for (const { entries } of answer.ranges) fetched += entries.length;
-    return answer;
+  const count = (response: ServedResponse) => {
+    if (response.kind === "read") for (const { entries } of response.ranges) fetched += entries.length;
+    return response;
   };
   return {
     shards: {
       placement: shards.placement,
-      ask: async (shard, request, patienceMs) => count(await shards.ask(shard, request, patienceMs)),
+      ask: async (shard, request, timeoutMs) => count(await shards.ask(shard, request, timeoutMs)),
     },
     fetched: () => fetched,
   };

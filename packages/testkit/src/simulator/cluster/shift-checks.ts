@@ -6,9 +6,9 @@ import { isDeepStrictEqual } from "node:util";
 import { KeyMap, type ShardStateMachine } from "@khonsu/cluster";
 import { ensure } from "../failure.ts";
 
-export class ShiftChecks {
+export class MigrationChecks {
   /** The highest edition that any replica has reached, by shard. */
-  readonly #editions = new Map<number, number>();
+  readonly #epochs = new Map<number, number>();
   /** What the source shard had, by shift. */
   readonly #given = new Map<number, readonly unknown[]>();
 
@@ -18,8 +18,8 @@ export class ShiftChecks {
   /** Is called after each entry that a replica applies. */
   applied({ rules, shard, shifting, versions }: ShardStateMachine): void {
     const { edition } = shifting;
-    if (edition <= (this.#editions.get(shard) ?? 0)) return;
-    this.#editions.set(shard, edition);
+    if (edition <= (this.#epochs.get(shard) ?? 0)) return;
+    this.#epochs.set(shard, edition);
     const keys = new KeyMap(shifting.state.layout!);
     const { giver, spans } = keys.shifts.at(-1)!;
     const isMoved = (hash: number) => spans.some(({ from, to }) => from <= hash && hash < to);

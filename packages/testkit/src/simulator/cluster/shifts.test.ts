@@ -2,11 +2,11 @@
  * Tests that shards are divided, merged and removed while members come and go, disks are lost, nodes crash
  * and messages are lost (docs/internals/spec/key-migration.md).
  */
-import { shiftsOf, spareShards } from "@khonsu/cluster";
+import { migrationsOf, spareShards } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
-import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
-import { Churn, SHIFTS } from "./churn.ts";
+import { checkMembers, checkShards, isSettled } from "./check-members.ts";
+import { Churn, MIGRATIONS } from "./churn.ts";
 
 const seeds = Array.from({ length: howMany(1, 20) }, (_, index) => index + 1);
 
@@ -18,12 +18,12 @@ test.each(seeds)("seed %i: nothing is lost, and each key has one owner", async (
     loss: seed % 2 === 0 ? 0.02 : 0,
   });
   const { cluster } = churn;
-  const done = () => shiftsOf(cluster.directory.state!).done;
+  const done = () => migrationsOf(cluster.directory.state!).done;
   // Chance may pick no shift in a round, or cancel them all.
   for (let round = 0; round < 3 && (round === 0 || done().length === 0); round++) {
-    await churn.run(14, [...SHIFTS, ...SHIFTS]);
+    await churn.run(14, [...MIGRATIONS, ...MIGRATIONS]);
     await cluster.until(
-      () => isAtRest(cluster) && spareShards(cluster.directory.state!).length === 0,
+      () => isSettled(cluster) && spareShards(cluster.directory.state!).length === 0,
       240_000,
     );
     checkMembers(cluster);

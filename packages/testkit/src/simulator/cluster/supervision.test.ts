@@ -1,11 +1,11 @@
 /** A cluster notices replicas whose contents differ, and a key migration that makes no progress. */
-import { ReplicaComparison, type ReplicaMismatch, ShardValue, shiftsOf } from "@khonsu/cluster";
+import { migrationsOf, ReplicaComparison, type ReplicaMismatch, ShardValue } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
 import { Dictionary, Int16, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
-import { batch, inCluster, shift } from "./in-cluster.ts";
+import { batch, inCluster, migration } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 const Row = rowType({ id: new Int32(), city: new Utf8() }, { key: "id" });
@@ -75,8 +75,8 @@ test.each(Array.from({ length: howMany(1, 12) }, (_, index) => index + 1))(
           }
         });
         await runtime.elapse(500);
-        await shift(cluster, { kind: "merge", shard: 1, into: 0 });
-        await shift(cluster, { kind: "split", shard: 0 });
+        await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+        await migration(cluster, { kind: "split", shard: 0 });
         isOver = true;
         await runtime.settle(Promise.all(writers));
         expect(findings).toEqual([]);
@@ -148,10 +148,10 @@ test("SH-21: a migration that fails at the same piece again and again is reporte
     for (const id of NODES) {
       const { router } = cluster.node(id);
       const ask = router.ask.bind(router);
-      router.ask = async (shard, request, patienceMs) => {
+      router.ask = async (shard, request, timeoutMs) => {
         const isSecond =
           request.kind === "shift" && request.command?.kind === "receive" && request.command.piece === 2;
-        if (!isFailing || !isSecond) return ask(shard, request, patienceMs);
+        if (!isFailing || !isSecond) return ask(shard, request, timeoutMs);
         await new Promise<void>((resolve) => runtime.schedule(2000, resolve));
         throw new Error("the piece is too large");
       };
@@ -163,7 +163,7 @@ test("SH-21: a migration that fails at the same piece again and again is reporte
     await runtime.elapse(10_000);
     expect(stalled()).toMatchObject([{ source: 1, target: 0, cause: "the piece is too large" }]);
     isFailing = false;
-    await cluster.until(() => shiftsOf(cluster.directory.state!).done.length === 1);
+    await cluster.until(() => migrationsOf(cluster.directory.state!).done.length === 1);
     await runtime.elapse(1000);
     expect(stalled()).toEqual([]);
   }));

@@ -49,7 +49,7 @@ export function faultSurface(
         case "leave":
           return leave(cluster, argument);
         case "shift":
-          return shift(cluster, argument);
+          return migration(cluster, argument);
         default:
           return false;
       }
@@ -137,7 +137,7 @@ function join(cluster: TestCluster, start: (node: number) => void): boolean {
 const SHARDS_MAX = 5;
 
 /** Divides a shard, merges two, or gives up the shift that is in progress. */
-function shift(cluster: TestCluster, argument: number): boolean {
+function migration(cluster: TestCluster, argument: number): boolean {
   const [member] = cluster.members;
   if (member?.directory.state === undefined) return false;
   const shards = shardsOf(member.directory.state);

@@ -4,7 +4,7 @@
 // must be present, and the replicas must agree.
 
 import process from "node:process";
-import { LATEST_VERSION, shiftsOf } from "@khonsu/cluster";
+import { LATEST_VERSION, migrationsOf } from "@khonsu/cluster";
 import { asFailure, SimulationFailure } from "../failure.ts";
 import { describeFault } from "../fault.ts";
 import { FaultAtlas } from "../fault-atlas.ts";
@@ -13,11 +13,11 @@ import { CALM_NETWORK } from "../network.ts";
 import { Prng } from "../prng.ts";
 import type { RunObservation, RunResult, Target } from "../target.ts";
 import { audit, openAccounts } from "./bank.ts";
-import { checkMembers, checkShards, isAtRest } from "./check-members.ts";
+import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
-import { AMID_SHIFTS, type ClusterPart, type ClusterPlan, planCluster } from "./plan.ts";
+import { type ClusterPart, type ClusterPlan, DURING_MIGRATIONS, planCluster } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
 import { TestCluster } from "./test-cluster.ts";
@@ -42,7 +42,7 @@ export const clusterTarget: Target<ClusterPart, ClusterPlan> = {
   description: "three nodes with sharded, replicated transactions, and whatever can break",
   profiles: {
     ...Object.fromEntries(Object.entries(PROFILES).map(([name, { about }]) => [name, about])),
-    [AMID_SHIFTS]:
+    [DURING_MIGRATIONS]:
       "any other profile, amid shifts whose leaders change, with clients whose maps of keys are old",
   },
   plan: planCluster,
@@ -141,10 +141,10 @@ class ClusterSimulation {
     this.#heal();
     await this.#during(runtime.settle(working, 600_000));
     const { targetFaults } = PROFILES[setup.profile];
-    const isShifted = setup.isAmidShifts || setup.hasShifts;
-    if (isShifted || "join" in targetFaults) await this.#during(this.#checkMembers());
+    const isMigrated = setup.isDuringMigrations || setup.hasShifts;
+    if (isMigrated || "join" in targetFaults) await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
-    if (isShifted || "shift" in targetFaults) checkShards(this.#cluster);
+    if (isMigrated || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
     this.#requireNoFailure();
     checkHistory(PROFILES[setup.profile], this.#clients);
@@ -157,15 +157,15 @@ class ClusterSimulation {
   async #switchShards(): Promise<void> {
     const { router } = this.#cluster.node(1);
     for (let shard = 0; shard < this.#plan.setup.shards; ) {
-      const answer = await router.ask(shard, { kind: "rules", isOfNode: false }).catch(() => undefined);
-      if (answer?.kind === "rules" && answer.version === LATEST_VERSION) shard++;
+      const response = await router.ask(shard, { kind: "rules", isOfNode: false }).catch(() => undefined);
+      if (response?.kind === "rules" && response.version === LATEST_VERSION) shard++;
       else await this.#cluster.runtime.sleep(20);
     }
   }
 
   /** Checks that every replica is on its node, and that no node keeps one that has moved away. */
   async #checkMembers(): Promise<void> {
-    await this.#cluster.until(() => isAtRest(this.#cluster), 120_000);
+    await this.#cluster.until(() => isSettled(this.#cluster), 120_000);
     checkMembers(this.#cluster);
   }
 
@@ -189,12 +189,12 @@ class ClusterSimulation {
   get counts(): Record<string, number> {
     const { counts, history } = this.#clients;
     const outcomes = (name: string) => history.filter(({ outcome }) => outcome === name).length;
-    const { done, removed } = shiftsOf(this.#cluster.members[0]?.directory.state ?? {});
-    const shifts = done.length === 0 ? {} : { shifts: done.length, removals: removed.length };
+    const { done, removed } = migrationsOf(this.#cluster.members[0]?.directory.state ?? {});
+    const migrations = done.length === 0 ? {} : { shifts: done.length, removals: removed.length };
     return {
       ...counts,
       ...this.#tables.counts,
-      ...shifts,
+      ...migrations,
       ok: outcomes("ok"),
       fail: outcomes("fail"),
       unknown: outcomes("unknown"),

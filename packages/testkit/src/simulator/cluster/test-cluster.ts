@@ -8,17 +8,17 @@ import {
   type ClusterNodeOptions,
   DIRECTORY_GROUP,
   type Directory,
-  decodeShardAnswer,
   decodeShardRequest,
-  encodeShardAnswer,
+  decodeShardResponse,
   encodeShardRequest,
+  encodeShardResponse,
   type LogApplication,
   type Placement,
   type ReplicaStart,
   type Retention,
   type ShardLog,
 } from "@khonsu/cluster";
-import { type Envelope, foundingConfiguration, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
+import { bootstrapConfiguration, type Envelope, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import type { DiskBatch } from "../disk.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { Network, type NetworkQuality, type NodeName } from "../network.ts";
@@ -30,8 +30,8 @@ import { Trace } from "../trace.ts";
 import { GroupChecks } from "./group-checks.ts";
 import { NodeDisk } from "./node-disk.ts";
 import { NodeMachine, type NodeProcess } from "./node-machine.ts";
-import { type QuestionPacket, Questions } from "./questions.ts";
-import { ShiftChecks } from "./shift-checks.ts";
+import { type RequestPacket, SimulatedRequests } from "./questions.ts";
+import { MigrationChecks } from "./shift-checks.ts";
 import { VirtualRuntime } from "./virtual-runtime.ts";
 
 export interface TestClusterOptions {
@@ -77,7 +77,7 @@ export interface TestClusterOptions {
 
 type Packet =
   | { readonly kind: "envelope"; readonly group: number; readonly envelope: Envelope }
-  | QuestionPacket;
+  | RequestPacket;
 
 interface Running {
   readonly process: NodeProcess;
@@ -93,11 +93,11 @@ export class TestCluster {
   readonly trace: Trace;
   readonly #options: TestClusterOptions;
   readonly #prng: Prng;
-  readonly #questions: Questions;
+  readonly #requests: SimulatedRequests;
   readonly #machines = new Map<number, NodeMachine>();
   readonly #disks = new Map<number, NodeDisk>();
   readonly #checks = new Map<number, GroupChecks>();
-  readonly #shiftChecks = new ShiftChecks();
+  readonly #migrationChecks = new MigrationChecks();
   /** The current or last replica of each group on each node. */
   readonly #replicas = new Map<string, number>();
   readonly #running = new Map<number, Running>();
@@ -129,7 +129,7 @@ export class TestCluster {
     const { network = { ...ORDINARY_NETWORK, loss: options.loss ?? 0 } } = options;
     const prng = this.#prng.split("network");
     this.network = new Network(this.runtime.scheduler, prng, this.#deliver.bind(this), network);
-    this.#questions = new Questions((from, to, packet) => this.network.send(from, to, packet));
+    this.#requests = new SimulatedRequests((from, to, packet) => this.network.send(from, to, packet));
   }
 
   /** A cluster in which no node has been started. */
@@ -277,11 +277,11 @@ export class TestCluster {
       store: disk.record(process),
       transport: {
         ask: (to, shard, request) =>
-          this.#questions
+          this.#requests
             .ask(id, process, to, { channel: "shard", shard }, encodeShardRequest(request))
-            .then(decodeShardAnswer),
+            .then(decodeShardResponse),
       },
-      askNode: (to, question) => this.#questions.ask(id, process, to, { channel: "directory" }, question),
+      askNode: (to, request) => this.#requests.ask(id, process, to, { channel: "directory" }, request),
       runtime: process,
       pieceBytes: this.#messageBytes / 4,
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
@@ -328,7 +328,7 @@ export class TestCluster {
     { self, start }: ReplicaStart,
   ): Promise<ReplicatedLog> {
     const replica = replicaId(self.node, self.incarnation);
-    const founding = start.kind === "found" ? foundingConfiguration(start.voters) : undefined;
+    const founding = start.kind === "found" ? bootstrapConfiguration(start.voters) : undefined;
     if (founding !== undefined && !this.#checks.has(group))
       this.#checks.set(group, new GroupChecks(founding));
     const checks = this.#checks.get(group);
@@ -371,11 +371,11 @@ export class TestCluster {
         apply: (slot, command) =>
           this.observe(() => {
             const applied = watch.apply(slot, command);
-            if (group !== DIRECTORY_GROUP) this.#shiftChecks.applied((application as ShardLog).machine);
+            if (group !== DIRECTORY_GROUP) this.#migrationChecks.applied((application as ShardLog).machine);
             return applied;
           }),
         save: () => watch.save(),
-        restore: (image) => this.observe(() => watch.restore(image)),
+        restore: (checkpointData) => this.observe(() => watch.restore(checkpointData)),
         restoreFrom: async (pieces) => {
           await watch.restoreFrom(pieces);
           this.observe(() => watch.restored());
@@ -513,23 +513,23 @@ export class TestCluster {
         process.run(() => groups.get(packet.group)?.receive(packet.envelope));
         break;
       case "question":
-        this.#questions.serve(Number(to), process, from, packet.id, () =>
-          answer(member, Number(from), packet),
+        this.#requests.serve(Number(to), process, from, packet.id, () =>
+          respond(member, Number(from), packet),
         );
         break;
       default:
-        this.#questions.receive(packet);
+        this.#requests.receive(packet);
     }
   }
 }
 
-async function answer(
+async function respond(
   member: ClusterMember,
   from: number,
-  { to, bytes }: Extract<QuestionPacket, { kind: "question" }>,
+  { to, bytes }: Extract<RequestPacket, { kind: "question" }>,
 ): Promise<Uint8Array> {
   if (to.channel === "directory") return member.memberAsked(from, bytes);
-  return encodeShardAnswer(await member.node.serve(to.shard, decodeShardRequest(bytes)));
+  return encodeShardResponse(await member.node.serve(to.shard, decodeShardRequest(bytes)));
 }
 
 const EPOCH_MS = 1_700_000_000_000;

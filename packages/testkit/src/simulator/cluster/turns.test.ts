@@ -71,8 +71,8 @@ describe("many who want the same keys", () => {
       const lost = cluster.ids.find((id) => id !== leader)!;
       const request = { token: 7, since: 0 as never, written: [EVEN, ODD], read: [] };
       const { router } = cluster.node(lost);
-      const answer = await cluster.runtime.settle(router.ask(0, { kind: "turn", request }));
-      expect(answer).toEqual({ kind: "turn", isGranted: true });
+      const response = await cluster.runtime.settle(router.ask(0, { kind: "turn", request }));
+      expect(response).toEqual({ kind: "turn", isGranted: true });
       cluster.crash(lost);
       const nodes = cluster.ids.filter((id) => id !== lost);
       await contend(cluster, nodes, 8, 2);

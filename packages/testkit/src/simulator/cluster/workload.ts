@@ -127,13 +127,13 @@ export function drawManner(
 ): Manner {
   const isSlow = prng.chance(odds.slow);
   const pause = () => (isSlow && prng.chance(0.5) ? Math.round(prng.exponential(odds.pauseMs)) : 0);
-  const isNearby = odds.available !== undefined && isReading(steps) && prng.chance(odds.available);
-  const isSnapshot = !isNearby && isReading(steps) && prng.chance(odds.snapshot);
+  const isStaleRead = odds.available !== undefined && isReading(steps) && prng.chance(odds.available);
+  const isSnapshot = !isStaleRead && isReading(steps) && prng.chance(odds.snapshot);
   const isTwice = prng.chance(odds.twice);
   const writes = steps.filter(([kind]) => kind === "w" || kind === "delete").length;
   return {
     pausesMs: [...steps.map(pause), pause()],
-    consistency: isNearby ? "available" : isSnapshot ? "snapshot" : "strict",
+    consistency: isStaleRead ? "available" : isSnapshot ? "snapshot" : "strict",
     onConflict: writes > 0 && prng.chance(odds.resolved) ? resolution(prng) : "fail",
     token: isSnapshot || prng.chance(odds.token) ? prng.pick(["own", "latest", "latest"] as const) : "none",
     again: isTwice

@@ -1,7 +1,7 @@
 // The messages between the clients and the nodes of the simulation. They travel over the same kind of network
 // as the protocol under test, so requests and answers can be lost, repeated and late.
 
-import type { RegisterAnswer } from "./register-machine.ts";
+import type { RegisterResponse } from "./register-machine.ts";
 
 export type ClientRequest =
   | {
@@ -14,7 +14,7 @@ export type ClientRequest =
   | { readonly kind: "read"; readonly attempt: number; readonly key: string };
 
 export type ClientReply =
-  | { readonly kind: "answered"; readonly attempt: number; readonly answer: RegisterAnswer }
+  | { readonly kind: "answered"; readonly attempt: number; readonly answer: RegisterResponse }
   | { readonly kind: "value"; readonly attempt: number; readonly value: string | null }
   | {
       readonly kind: "refused";

@@ -111,7 +111,7 @@ export class Client {
     if (pending === undefined || reply.attempt < pending.firstAttempt) return;
     if (reply.kind === "refused") this.#onRefused(reply);
     else if (reply.kind === "value") this.#complete(pending, ["r", pending.operation.key, reply.value]);
-    else this.#onAnswered(pending, reply.answer.applied);
+    else this.#onResponded(pending, reply.answer.applied);
   }
 
   #scheduleNext(): void {
@@ -202,7 +202,7 @@ export class Client {
     this.#retry = scheduler.after(pauseUs, () => this.#send());
   }
 
-  #onAnswered(pending: Pending, applied: boolean): void {
+  #onResponded(pending: Pending, applied: boolean): void {
     const { command } = pending;
     if (command === undefined) return;
     if (command.kind === "write") this.#complete(pending, ["w", command.key, command.value]);

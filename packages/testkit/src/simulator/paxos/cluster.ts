@@ -7,7 +7,7 @@ import type { Operation } from "../../history/index.ts";
 import { Disk, type DiskBatch } from "../disk.ts";
 import { FaultAtlas } from "../fault-atlas.ts";
 import { Network, type NodeName } from "../network.ts";
-import { NodeClock } from "../node-clock.ts";
+import { SimulatedNodeClock } from "../node-clock.ts";
 import { Prng } from "../prng.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
@@ -181,7 +181,11 @@ export class PaxosCluster {
       tearsBatches: true,
       onDurable: (batch) => this.#durable(number, batch),
     });
-    const clock = new NodeClock(this.scheduler, prng.integer(-1_000_000, 1_000_000), prng.integer(-500, 500));
+    const clock = new SimulatedNodeClock(
+      this.scheduler,
+      prng.integer(-1_000_000, 1_000_000),
+      prng.integer(-500, 500),
+    );
     const priority = this.setup.priorities[number - 1] ?? 0;
     return new SimulatedNode(number, priority, disk, clock, prng, this.#environment());
   }

@@ -2,7 +2,7 @@
 // change, the remaining whole copies are checked as well.
 
 import type { PaxosCluster } from "./cluster.ts";
-import { damagedSlots, IMAGE, isDiskLost } from "./damaged-slots.ts";
+import { CHECKPOINT_DATA, damagedSlots, isDiskLost } from "./damaged-slots.ts";
 import type { SimulatedNode } from "./node.ts";
 import { slotOf } from "./stored-frame.ts";
 
@@ -11,7 +11,7 @@ export function holdsWhole(cluster: PaxosCluster, node: SimulatedNode, slot: num
   if (isDiskLost(node)) return false;
   const view = cluster.acceptorCheck.view(node.self);
   const damaged = damagedSlots(node);
-  if (view.checkpoint >= slot && !damaged.has(IMAGE)) return true;
+  if (view.checkpoint >= slot && !damaged.has(CHECKPOINT_DATA)) return true;
   return view.slots.get(slot)?.identity === cluster.chosen.at(slot)?.identity && !damaged.has(slot);
 }
 

@@ -3,7 +3,7 @@ import type { SimulatedNode } from "./node.ts";
 import { slotOf } from "./stored-frame.ts";
 
 /** Stands for the image of a checkpoint in a set of damaged slots. */
-export const IMAGE = -1;
+export const CHECKPOINT_DATA = -1;
 
 /** The slots whose record on the disk of `node` is damaged. */
 export function damagedSlots(node: SimulatedNode): Set<number> {
@@ -11,7 +11,7 @@ export function damagedSlots(node: SimulatedNode): Set<number> {
   for (const key of node.disk.damagedKeys) {
     const frame = node.disk.durable.get(key);
     if (frame === undefined) continue;
-    if (frame.kind === "image") slots.add(IMAGE);
+    if (frame.kind === "image") slots.add(CHECKPOINT_DATA);
     const slot = slotOf(frame);
     if (slot !== undefined) slots.add(slot);
   }

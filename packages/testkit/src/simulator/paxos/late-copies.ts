@@ -36,11 +36,11 @@ export class LateCopies {
   #harmfulWith({ from, to, message }: Envelope): Envelope[] {
     switch (message.kind) {
       case "prepare":
-        return this.#answers(from, to, "promise").filter(
+        return this.#responses(from, to, "promise").filter(
           ({ message: old }) => isOlder(old, message) && old.from === message.from,
         );
       case "accept":
-        return this.#answers(from, to, "accepted").filter(({ message: old }) => isOlder(old, message));
+        return this.#responses(from, to, "accepted").filter(({ message: old }) => isOlder(old, message));
       case "learn":
         return this.#to(to, "accept").filter(({ message: old }) => contradicts(old, message));
       default:
@@ -48,7 +48,7 @@ export class LateCopies {
     }
   }
 
-  #answers<K extends Message["kind"]>(asker: number, answerer: number, kind: K) {
+  #responses<K extends Message["kind"]>(asker: number, answerer: number, kind: K) {
     return this.#to(asker, kind).filter(({ from }) => from === answerer);
   }
 

@@ -11,7 +11,7 @@ import type { Prng } from "../prng.ts";
 import type { Client } from "./client.ts";
 import type { PaxosCluster } from "./cluster.ts";
 import { holdsWhole } from "./damage.ts";
-import { damagedSlots, IMAGE, isDiskLost } from "./damaged-slots.ts";
+import { CHECKPOINT_DATA, damagedSlots, isDiskLost } from "./damaged-slots.ts";
 import type { SimulatedNode } from "./node.ts";
 import type { Operator } from "./operator.ts";
 
@@ -63,7 +63,7 @@ export function runLivenessPhase(
  */
 function restartRotten(core: readonly SimulatedNode[]): void {
   for (const node of core) {
-    if (node.isDown || !damagedSlots(node).has(IMAGE)) continue;
+    if (node.isDown || !damagedSlots(node).has(CHECKPOINT_DATA)) continue;
     node.stop("crashed");
     node.restart();
   }
@@ -132,7 +132,7 @@ function isRecoverable(cluster: PaxosCluster, core: readonly SimulatedNode[]): b
   return core.every((node) =>
     [...damagedSlots(node)].every((slot) => {
       const others = core.filter((other) => other !== node && !damagedSlots(other).has(slot));
-      return slot === IMAGE
+      return slot === CHECKPOINT_DATA
         ? others.some((other) => holdsAllOf(cluster, other, node))
         : hasQuorums(others, cluster.chosen.configuration) || isToldBy(cluster, others, slot);
     }),

@@ -20,7 +20,7 @@ import {
 } from "@khonsu/paxos";
 import type { Disk } from "../disk.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
-import type { NodeClock } from "../node-clock.ts";
+import type { SimulatedNodeClock } from "../node-clock.ts";
 import type { Prng } from "../prng.ts";
 import type { Scheduler, Timer } from "../scheduler.ts";
 import type { Trace } from "../trace.ts";
@@ -67,7 +67,7 @@ interface PendingRead {
 export class SimulatedNode {
   readonly node: number;
   readonly disk: Disk<StoredFrame>;
-  readonly clock: NodeClock;
+  readonly clock: SimulatedNodeClock;
   incarnation = 0;
   downReason: DownReason | undefined = "off";
   readonly #environment: NodeEnvironment;
@@ -99,7 +99,7 @@ export class SimulatedNode {
     node: number,
     priority: number,
     disk: Disk<StoredFrame>,
-    clock: NodeClock,
+    clock: SimulatedNodeClock,
     prng: Prng,
     environment: NodeEnvironment,
   ) {
@@ -227,10 +227,10 @@ export class SimulatedNode {
 
   #restoredMachine(checkpoint: { slot: number; prefaceSize: number } | undefined): RegisterMachine {
     if (checkpoint === undefined) return new RegisterMachine();
-    const image = this.#storage.readImage(checkpoint.slot);
-    if (image === undefined || image === "io-error")
+    const checkpointData = this.#storage.readImage(checkpoint.slot);
+    if (checkpointData === undefined || checkpointData === "io-error")
       throw new Error(`Cannot restore the image at ${checkpoint.slot}`);
-    return RegisterMachine.fromImage(image.subarray(checkpoint.prefaceSize));
+    return RegisterMachine.fromCheckpointData(checkpointData.subarray(checkpoint.prefaceSize));
   }
 
   #scheduleTick(): void {
@@ -328,7 +328,7 @@ export class SimulatedNode {
         this.#apply(effect.first, effect.entries);
         break;
       case "alreadyDecided":
-        this.#answer(effect.proposal.client, effect.proposal.sequence);
+        this.#respond(effect.proposal.client, effect.proposal.sequence);
         break;
       case "proposalRefused":
         this.#refuse(effect.proposal.client, effect.proposal.sequence, effect.refusal);
@@ -405,7 +405,7 @@ export class SimulatedNode {
       replicaCheck.applied(this.self, this.#machine.index, this.#machine.hash);
       if (entry.kind === "duplicate" && entry.appliedAt === 0) this.#refuseExpired(entry);
       else if (entry.kind === "command" || entry.kind === "duplicate")
-        this.#answer(entry.client, entry.sequence);
+        this.#respond(entry.client, entry.sequence);
     });
   }
 
@@ -419,7 +419,7 @@ export class SimulatedNode {
   }
 
   /** Answers the process that waits here for a command, with the result that the state machine remembers. */
-  #answer(client: number, sequence: number): void {
+  #respond(client: number, sequence: number): void {
     const waiting = this.#proposals.get(`${client}.${sequence}`);
     if (waiting === undefined) return;
     this.#proposals.delete(`${client}.${sequence}`);
@@ -478,11 +478,11 @@ export class SimulatedNode {
       );
     }
     const state = this.#machine.image();
-    const image = new Uint8Array(preface.length + state.length);
-    image.set(preface);
-    image.set(state, preface.length);
+    const checkpointData = new Uint8Array(preface.length + state.length);
+    checkpointData.set(preface);
+    checkpointData.set(state, preface.length);
     const life = this.#life;
-    this.#storage.saveImage(slot, image, (error) => {
+    this.#storage.saveImage(slot, checkpointData, (error) => {
       if (this.#life !== life) return;
       this.#feed(() => {
         if (error !== undefined) this.#step({ kind: "storageFailed", message: error });
@@ -490,34 +490,48 @@ export class SimulatedNode {
           this.#step({
             kind: "checkpointTaken",
             slot: slot as Status["applied"],
-            size: image.length,
-            checksum: crc32c(image),
+            size: checkpointData.length,
+            checksum: crc32c(checkpointData),
           });
       });
     });
   }
 
   #readChunk({ to, slot, offset, length }: Extract<Effect, { kind: "readChunk" }>): void {
-    const image = this.#storage.readImage(slot);
-    if (image === "io-error") this.#step({ kind: "storageFailed", message: "io-error" });
-    else this.#step({ kind: "chunkRead", to, slot, offset, bytes: image?.slice(offset, offset + length) });
+    const checkpointData = this.#storage.readImage(slot);
+    if (checkpointData === "io-error") this.#step({ kind: "storageFailed", message: "io-error" });
+    else
+      this.#step({
+        kind: "chunkRead",
+        to,
+        slot,
+        offset,
+        bytes: checkpointData?.slice(offset, offset + length),
+      });
   }
 
   #restore({ checkpoint }: Extract<Effect, { kind: "restore" }>): void {
-    const image = this.#storage.readImage(checkpoint.slot);
-    const isWhole = image !== undefined && image !== "io-error" && crc32c(image) === checkpoint.checksum;
+    const checkpointData = this.#storage.readImage(checkpoint.slot);
+    const isWhole =
+      checkpointData !== undefined &&
+      checkpointData !== "io-error" &&
+      crc32c(checkpointData) === checkpoint.checksum;
     if (!isWhole) {
       ensure(
-        this.#storage.isImageDamaged(checkpoint.slot),
+        this.#storage.isCheckpointDamaged(checkpoint.slot),
         "image-wrong",
         () => `the image at ${checkpoint.slot} became current here, and is not the one that was offered`,
       );
       this.#step({ kind: "storageFailed", message: "the image to restore cannot be read" });
       return;
     }
-    this.#machine = RegisterMachine.fromImage(image.subarray(checkpoint.prefaceSize));
+    this.#machine = RegisterMachine.fromCheckpointData(checkpointData.subarray(checkpoint.prefaceSize));
     this.#environment.replicaCheck.applied(this.self, this.#machine.index, this.#machine.hash);
-    this.#step({ kind: "restored", slot: checkpoint.slot, preface: image.slice(0, checkpoint.prefaceSize) });
+    this.#step({
+      kind: "restored",
+      slot: checkpoint.slot,
+      preface: checkpointData.slice(0, checkpoint.prefaceSize),
+    });
   }
 
   #onFenced({ code, message }: Extract<Effect, { kind: "fenced" }>, life: number): void {

@@ -13,7 +13,7 @@ type Goal =
 
 const ROUND_US = 150_000;
 /** A change without a result after this many rounds is dropped, unless a disk was lost. */
-const PATIENCE_ROUNDS = 20;
+const TIMEOUT_ROUNDS = 20;
 
 export class Operator {
   /** The number of membership changes that have taken effect. */
@@ -104,7 +104,7 @@ export class Operator {
     if (goal === undefined) return;
     if (goal.kind === "add") this.#add(goal.node);
     else this.#remove(goal.node, goal.rejoins);
-    if (this.#rounds > PATIENCE_ROUNDS && goal.node.downReason !== "disk-lost") this.#goal = undefined;
+    if (this.#rounds > TIMEOUT_ROUNDS && goal.node.downReason !== "disk-lost") this.#goal = undefined;
   }
 
   #add(node: SimulatedNode): void {

@@ -7,12 +7,12 @@ export type RegisterCommand =
   | { readonly kind: "cas"; readonly key: string; readonly expected: string | null; readonly value: string };
 
 /** The answer to a command: whether it took effect. A write always does. */
-export interface RegisterAnswer {
+export interface RegisterResponse {
   readonly applied: boolean;
 }
 
 /** How many of a client's last answers are kept. It equals the `sessionWindow` of the replicas. */
-const ANSWERS_WINDOW = 64;
+const RESPONSES_WINDOW = 64;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -29,7 +29,7 @@ export class RegisterMachine {
   #index = 0;
   #hash = 0;
   readonly #registers = new Map<string, string>();
-  readonly #answers = new Map<number, Map<number, RegisterAnswer>>();
+  readonly #responses = new Map<number, Map<number, RegisterResponse>>();
 
   /** The last slot applied. */
   get index(): number {
@@ -46,22 +46,22 @@ export class RegisterMachine {
   }
 
   /** The answer to a command that was applied, if it is still kept. */
-  answer(client: number, sequence: number): RegisterAnswer | undefined {
-    return this.#answers.get(client)?.get(sequence);
+  answer(client: number, sequence: number): RegisterResponse | undefined {
+    return this.#responses.get(client)?.get(sequence);
   }
 
   /** Applies the command of `slot`. */
-  apply(slot: number, client: number, sequence: number, bytes: Uint8Array): RegisterAnswer {
+  apply(slot: number, client: number, sequence: number, bytes: Uint8Array): RegisterResponse {
     this.#advance(slot);
     const command = decodeCommand(bytes);
     const applied = command.kind === "write" || this.read(command.key) === command.expected;
     if (applied) this.#registers.set(command.key, command.value);
-    const answer = { applied };
-    this.#remember(client, sequence, answer);
+    const response = { applied };
+    this.#remember(client, sequence, response);
     this.#mix(
       `${slot} ${client}.${sequence} ${command.key} ${command.value} ${this.read(command.key)} ${applied}`,
     );
-    return answer;
+    return response;
   }
 
   /** Passes a slot without a command for the state machine. */
@@ -76,25 +76,25 @@ export class RegisterMachine {
         index: this.#index,
         hash: this.#hash,
         registers: [...this.#registers].sort(([one], [other]) => (one < other ? -1 : 1)),
-        answers: [...this.#answers]
+        answers: [...this.#responses]
           .sort(([one], [other]) => one - other)
           .map(([client, kept]) => [client, [...kept]]),
       }),
     );
   }
 
-  static fromImage(bytes: Uint8Array): RegisterMachine {
-    const image = JSON.parse(decoder.decode(bytes)) as {
+  static fromCheckpointData(bytes: Uint8Array): RegisterMachine {
+    const checkpointData = JSON.parse(decoder.decode(bytes)) as {
       index: number;
       hash: number;
       registers: [string, string][];
-      answers: [number, [number, RegisterAnswer][]][];
+      answers: [number, [number, RegisterResponse][]][];
     };
     const machine = new RegisterMachine();
-    machine.#index = image.index;
-    machine.#hash = image.hash;
-    for (const [key, value] of image.registers) machine.#registers.set(key, value);
-    for (const [client, kept] of image.answers) machine.#answers.set(client, new Map(kept));
+    machine.#index = checkpointData.index;
+    machine.#hash = checkpointData.hash;
+    for (const [key, value] of checkpointData.registers) machine.#registers.set(key, value);
+    for (const [client, kept] of checkpointData.answers) machine.#responses.set(client, new Map(kept));
     return machine;
   }
 
@@ -104,13 +104,13 @@ export class RegisterMachine {
     this.#index = slot;
   }
 
-  #remember(client: number, sequence: number, answer: RegisterAnswer): void {
-    const kept = this.#answers.get(client) ?? new Map<number, RegisterAnswer>();
-    this.#answers.set(client, kept.set(sequence, answer));
+  #remember(client: number, sequence: number, response: RegisterResponse): void {
+    const kept = this.#responses.get(client) ?? new Map<number, RegisterResponse>();
+    this.#responses.set(client, kept.set(sequence, response));
     // Answers are dropped by sequence, not by age, because the commands of a client may be decided in another
     // order.
     const newest = Math.max(...kept.keys());
-    for (const old of kept.keys()) if (old <= newest - ANSWERS_WINDOW) kept.delete(old);
+    for (const old of kept.keys()) if (old <= newest - RESPONSES_WINDOW) kept.delete(old);
   }
 
   #mix(text: string): void {

@@ -38,7 +38,7 @@ export class ReplicaStorage {
   readonly #entries = new Map<number, string>();
   readonly #singles = new Map<string, string>();
   #chunks: { key: string; slot: number; offset: number; bytes: Uint8Array }[] = [];
-  readonly #imageSlots = new Set<number>();
+  readonly #checkpointSlots = new Set<number>();
   /** The slots of images that this run has saved. */
   readonly #savedSlots = new Set<number>();
 
@@ -70,7 +70,7 @@ export class ReplicaStorage {
       records.push(recordOf(frame.header, readable ? frame.entry : undefined, ZERO_BALLOT));
     }
     const recovered = recover(records, (checkpoint) => this.#preface(checkpoint));
-    this.#discard([...useless, ...this.#dropImages((slot) => slot !== recovered.checkpoint?.slot)]);
+    this.#discard([...useless, ...this.#dropCheckpoints((slot) => slot !== recovered.checkpoint?.slot)]);
     return recovered;
   }
 
@@ -84,7 +84,7 @@ export class ReplicaStorage {
     const numbered = this.#writesBefore + write;
     const settledThrough = settled === 0 ? this.#settledBefore : this.#writesBefore + settled;
     for (const record of records) {
-      if (record.kind === "checkpoint") this.#assembleImage(record.checkpoint, batch);
+      if (record.kind === "checkpoint") this.#assembleCheckpointData(record.checkpoint, batch);
       for (const frame of framesOf(numbered, settledThrough, record)) {
         const key = addressOf(this.#nextAddress);
         this.#nextAddress += 1;
@@ -96,22 +96,22 @@ export class ReplicaStorage {
   }
 
   saveImage(slot: number, bytes: Uint8Array, done: (error?: DiskError) => void): void {
-    this.#imageSlots.add(slot);
+    this.#checkpointSlots.add(slot);
     this.#savedSlots.add(slot);
     const value: StoredFrame = { kind: "image", slot, bytes, state: "whole" };
-    this.#disk.write([{ kind: "put", key: imageKey(slot), value }], done);
+    this.#disk.write([{ kind: "put", key: checkpointKey(slot), value }], done);
   }
 
   /** The image at `slot` as the disk returns it; `undefined` if there is none. */
   readImage(slot: number): Uint8Array | "io-error" | undefined {
-    const read = this.#disk.read(imageKey(slot));
+    const read = this.#disk.read(checkpointKey(slot));
     if (read.kind === "io-error") return "io-error";
     return read.kind === "value" && read.value.kind === "image" ? read.value.bytes : undefined;
   }
 
   /** Whether the disk has damaged the image at `slot` since it was written. */
-  isImageDamaged(slot: number): boolean {
-    return this.#disk.damagedKeys.has(imageKey(slot));
+  isCheckpointDamaged(slot: number): boolean {
+    return this.#disk.damagedKeys.has(checkpointKey(slot));
   }
 
   /**
@@ -123,7 +123,7 @@ export class ReplicaStorage {
     for (const key of this.#disk.keys()) {
       const stored = this.#disk.durable.get(key) as StoredFrame;
       if (stored.kind === "image") {
-        this.#imageSlots.add(stored.slot);
+        this.#checkpointSlots.add(stored.slot);
         continue;
       }
       const read = this.#disk.read(key);
@@ -152,10 +152,11 @@ export class ReplicaStorage {
   }
 
   #preface(checkpoint: Checkpoint): Uint8Array | undefined {
-    const image = this.readImage(checkpoint.slot);
-    if (image === undefined || image === "io-error") return undefined;
-    const isWhole = image.length === checkpoint.size && crc32c(image) === checkpoint.checksum;
-    return isWhole ? image.slice(0, checkpoint.prefaceSize) : undefined;
+    const checkpointData = this.readImage(checkpoint.slot);
+    if (checkpointData === undefined || checkpointData === "io-error") return undefined;
+    const isWhole =
+      checkpointData.length === checkpoint.size && crc32c(checkpointData) === checkpoint.checksum;
+    return isWhole ? checkpointData.slice(0, checkpoint.prefaceSize) : undefined;
   }
 
   /** Remembers a record. Returns the addresses that it replaces. */
@@ -179,7 +180,7 @@ export class ReplicaStorage {
           ...this.#replaceSingle("checkpoint", key),
           ...this.#removeSingle("trimmed"),
           ...this.#dropChunks(header.checkpoint.slot),
-          ...this.#dropImages((slot) => slot < header.checkpoint.slot),
+          ...this.#dropCheckpoints((slot) => slot < header.checkpoint.slot),
           ...this.#trim(header.trimmed),
         ];
       case "trimmed":
@@ -217,22 +218,26 @@ export class ReplicaStorage {
     return dropped.map(({ key }) => key);
   }
 
-  #dropImages(isUseless: (slot: number) => boolean): string[] {
-    const dropped = [...this.#imageSlots].filter(isUseless);
-    for (const slot of dropped) this.#imageSlots.delete(slot);
-    return dropped.map(imageKey);
+  #dropCheckpoints(isUseless: (slot: number) => boolean): string[] {
+    const dropped = [...this.#checkpointSlots].filter(isUseless);
+    for (const slot of dropped) this.#checkpointSlots.delete(slot);
+    return dropped.map(checkpointKey);
   }
 
   /** Stores an image that was received in pieces, together with the record that makes it current. */
-  #assembleImage({ slot, size }: Checkpoint, batch: DiskOperation<StoredFrame>[]): void {
+  #assembleCheckpointData({ slot, size }: Checkpoint, batch: DiskOperation<StoredFrame>[]): void {
     const chunks = this.#chunks.filter((chunk) => chunk.slot === slot);
     const received = chunks.reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (received < size || this.#savedSlots.has(slot)) return;
     const bytes = new Uint8Array(size);
     for (const chunk of chunks)
       bytes.set(chunk.bytes.subarray(0, Math.max(0, size - chunk.offset)), chunk.offset);
-    this.#imageSlots.add(slot);
-    batch.push({ kind: "put", key: imageKey(slot), value: { kind: "image", slot, bytes, state: "whole" } });
+    this.#checkpointSlots.add(slot);
+    batch.push({
+      kind: "put",
+      key: checkpointKey(slot),
+      value: { kind: "image", slot, bytes, state: "whole" },
+    });
   }
 }
 
@@ -241,6 +246,6 @@ function addressOf(number: number): string {
   return String(number).padStart(9, "0");
 }
 
-function imageKey(slot: number): string {
+function checkpointKey(slot: number): string {
   return `image/${String(slot).padStart(9, "0")}`;
 }

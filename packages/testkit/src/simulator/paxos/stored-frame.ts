@@ -17,14 +17,14 @@ export interface RecordFrame {
   readonly state: "whole" | "torn" | "rotten";
 }
 
-export interface ImageFrame {
+export interface CheckpointFrame {
   readonly kind: "image";
   readonly slot: number;
   readonly bytes: Uint8Array;
   readonly state: "whole" | "torn";
 }
 
-export type StoredFrame = RecordFrame | ImageFrame;
+export type StoredFrame = RecordFrame | CheckpointFrame;
 
 export const FRAME_CODEC: DiskCodec<StoredFrame> = {
   tear: (frame) => ({ ...frame, state: "torn" }),

@@ -49,7 +49,7 @@ function targetFault(
   victim: SimulatedNode,
   argument: number,
 ): boolean {
-  if (name === "rot-image") return rotImage(cluster, operator, victim);
+  if (name === "rot-image") return rotCheckpoint(cluster, operator, victim);
   if (cluster.setup.quorums !== "majority" && name !== "transfer" && name !== "transfer-and-crash")
     return false;
   switch (name) {
@@ -84,7 +84,7 @@ function targetFault(
  * Damages the image of a running node. The node has checked the image at its start, and now sends pieces of
  * it to replicas that lag.
  */
-function rotImage(cluster: PaxosCluster, operator: Operator, { disk, node }: SimulatedNode): boolean {
+function rotCheckpoint(cluster: PaxosCluster, operator: Operator, { disk, node }: SimulatedNode): boolean {
   const key = disk.keys().find((name) => disk.durable.get(name)?.kind === "image");
   if (key === undefined || !operator.isIdle || !mayDamage(cluster, cluster.node(node), key)) return false;
   return disk.rot(key);

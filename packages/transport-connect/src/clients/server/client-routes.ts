@@ -10,7 +10,7 @@ import { ClientService } from "../../gen/khonsu/client/v1/client_pb.ts";
 import { KhonsuService } from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import { resolveLimits } from "../../server/limits.ts";
 import type { StreamRoutes } from "../../server/stream-routes.ts";
-import { HeldAnswers } from "../../wire/held-answers.ts";
+import { HeldResponses } from "../../wire/held-answers.ts";
 import {
   DEFAULT_STREAM_LIMITS,
   type Description,
@@ -25,10 +25,10 @@ import { type Authenticator, allowAnybody } from "./principal.ts";
 import { registerReflection } from "./reflection.ts";
 import { RequestCount } from "./request-count.ts";
 import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
-import { DEFAULT_QUESTION_LIMITS, type QuestionLimits, RequestValidator } from "./request-validator.ts";
+import { DEFAULT_REQUEST_LIMITS, type RequestLimits, RequestValidator } from "./request-validator.ts";
 import { serveSessions } from "./session-service.ts";
 
-export interface ClientLimits extends QuestionLimits, DeskLimits, StreamLimits {
+export interface ClientLimits extends RequestLimits, DeskLimits, StreamLimits {
   /** The most operations of one Transact. Default 10,000. */
   readonly operationsMax: number;
   /**
@@ -48,7 +48,7 @@ export interface ClientLimits extends QuestionLimits, DeskLimits, StreamLimits {
 }
 
 export const DEFAULT_CLIENT_LIMITS: Required<ClientLimits> = Object.freeze({
-  ...DEFAULT_QUESTION_LIMITS,
+  ...DEFAULT_REQUEST_LIMITS,
   ...DEFAULT_DESK_LIMITS,
   ...DEFAULT_STREAM_LIMITS,
   operationsMax: 10_000,
@@ -101,7 +101,7 @@ export function clientRoutes(options: ClientRoutesOptions): ClientRoutes {
   const limits = resolveLimits<Required<ClientLimits>>(DEFAULT_CLIENT_LIMITS, options.limits);
   const { placement } = shards;
   const gate = new RequestValidator(placement, limits);
-  const held = new HeldAnswers({ runtime, bytesMax: limits.heldBytesMax });
+  const held = new HeldResponses({ runtime, bytesMax: limits.heldBytesMax });
   const smallBytes = Math.min(2 ** 20, limits.replyBytesMax / 4);
   const desk = new RequestDispatcher({ shards, coordinator, gate, limits, held, smallBytes, onFailure });
   const requests = new RequestCount(limits.requestsMax, limits.requestBytesTotalMax);

@@ -21,12 +21,12 @@ import {
 } from "../../gen/khonsu/client/v1/client_pb.ts";
 import {
   FRAME_BYTES,
+  MIGRATIONS_VERSION,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   probesOf,
-  SHIFTS_VERSION,
 } from "../protocol.ts";
-import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
+import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
 import { toConnectError } from "./client-error.ts";
 import { type Authenticator, admissionKey, assertStillAdmitted, type Principal } from "./principal.ts";
 import { PullQueue } from "./pull-queue.ts";
@@ -98,8 +98,8 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
   const version = Math.min(versionMax, PROTOCOL_VERSION_MAX);
   const { placement, desk, limits } = options;
   const { keys } = placement;
-  const hasShifts = keys !== undefined && keys.shifts.length > 0;
-  const least = hasShifts ? SHIFTS_VERSION : PROTOCOL_VERSION_MIN;
+  const hasMigrations = keys !== undefined && keys.shifts.length > 0;
+  const least = hasMigrations ? MIGRATIONS_VERSION : PROTOCOL_VERSION_MIN;
   if (version < Math.max(versionMin, least)) {
     const ours = `${least} to ${PROTOCOL_VERSION_MAX}`;
     const message = `Cannot serve the client: it speaks versions ${versionMin} to ${versionMax}, this node ${ours}`;
@@ -119,7 +119,7 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
     questionBytesMax: limits.questionBytesMax,
   });
   if (delimiter !== undefined) response.delimiter = delimiter;
-  if (hasShifts) response.keyLayout = encodeKeyLayout(keys);
+  if (hasMigrations) response.keyLayout = encodeKeyLayout(keys);
   return response;
 }
 
@@ -132,7 +132,7 @@ async function* serveExchange(
   const queue = new PullQueue<ReplyItem>({ frameBytes: FRAME_BYTES, endOfTurn });
   context.signal.addEventListener("abort", () => queue.end(context.signal.reason));
   const principal = () => assertStillAdmitted(options.authenticator, context.values.get(admissionKey));
-  answerAll(questions, options, queue, principal, context.values.get(memoryKey));
+  respondToAll(questions, options, queue, principal, context.values.get(memoryKey));
   try {
     for await (const items of queue.frames()) {
       principal();
@@ -144,8 +144,8 @@ async function* serveExchange(
 }
 
 /** Adds the replies to the queue, and ends it after the last one. */
-function answerAll(
-  questions: readonly Question[],
+function respondToAll(
+  requests: readonly Question[],
   { desk, limits }: ClientServiceOptions,
   queue: PullQueue<ReplyItem>,
   principal: () => Principal,
@@ -153,7 +153,7 @@ function answerAll(
 ): void {
   const { replyBytesMax } = limits;
   const seat = desk.seat(() => replyBytesMax - queue.bytes, principal);
-  let left = questions.length;
+  let left = requests.length;
   if (left === 0) queue.end();
   const onReply: OnReply = (reply, bytes, isLast) => {
     queue.put(reply, bytes);
@@ -168,10 +168,10 @@ function answerAll(
     }
     if (isLast && --left === 0) queue.end();
   };
-  for (const question of questions) seat.answer(toAsked(question), onReply);
+  for (const request of requests) seat.answer(toRequested(request), onReply);
 }
 
-function toAsked({ number, question }: Question): ReceivedQuestion {
+function toRequested({ number, question }: Question): ReceivedRequest {
   if (question.case === "shard") {
     const { shard, request, patienceMs } = question.value;
     return { number, shard, body: request, patienceMs };

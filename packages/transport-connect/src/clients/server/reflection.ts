@@ -20,7 +20,7 @@ interface Known {
   readonly files: ReadonlyMap<string, DescFile>;
 }
 
-type Answer = v1.ServerReflectionResponse["messageResponse"];
+type ReflectionResult = v1.ServerReflectionResponse["messageResponse"];
 
 export function registerReflection(router: ConnectRouter, services: readonly DescService[]): void {
   const all = [...services, v1.ServerReflection, v1alpha.ServerReflection];
@@ -30,11 +30,11 @@ export function registerReflection(router: ConnectRouter, services: readonly Des
     files: new Map(files.map((file) => [`${file.name}.proto`, file])),
   };
   const names = all.map(({ typeName }) => typeName).sort();
-  const answer = (asked: v1.ServerReflectionRequest["messageRequest"]) => answerOf(asked, known, names);
+  const respond = (asked: v1.ServerReflectionRequest["messageRequest"]) => responseOf(asked, known, names);
   async function* serve(requests: AsyncIterable<v1.ServerReflectionRequest>) {
     for await (const request of requests) {
       const { host: validHost, messageRequest } = request;
-      const fields = { validHost, originalRequest: request, messageResponse: answer(messageRequest) };
+      const fields = { validHost, originalRequest: request, messageResponse: respond(messageRequest) };
       yield create(v1.ServerReflectionResponseSchema, fields);
     }
   }
@@ -42,7 +42,9 @@ export function registerReflection(router: ConnectRouter, services: readonly Des
     for await (const request of requests) {
       const { host: validHost, messageRequest } = request;
       const fields = { validHost, originalRequest: request };
-      const messageResponse = toAlpha(answer(messageRequest as v1.ServerReflectionRequest["messageRequest"]));
+      const messageResponse = toAlpha(
+        respond(messageRequest as v1.ServerReflectionRequest["messageRequest"]),
+      );
       yield create(v1alpha.ServerReflectionResponseSchema, { ...fields, messageResponse });
     }
   }
@@ -50,11 +52,11 @@ export function registerReflection(router: ConnectRouter, services: readonly Des
   router.service(v1alpha.ServerReflection, { serverReflectionInfo: serveAlpha });
 }
 
-function answerOf(
+function responseOf(
   asked: v1.ServerReflectionRequest["messageRequest"],
   { registry, files }: Known,
   names: readonly string[],
-): Answer {
+): ReflectionResult {
   switch (asked.case) {
     case "listServices": {
       const service = names.map((name) => create(v1.ServiceResponseSchema, { name }));
@@ -78,7 +80,7 @@ function fileOf(registry: Registry, symbol: string): DescFile | undefined {
   return (registry.get(name) ?? registry.get(name.slice(0, Math.max(0, name.lastIndexOf(".")))))?.file;
 }
 
-function filesOf(file: DescFile | undefined): Answer {
+function filesOf(file: DescFile | undefined): ReflectionResult {
   if (file === undefined) return failure(Code.NotFound, "it is not known here");
   const fileDescriptorProto = withImports([file]).map(({ proto }) =>
     toBinary(FileDescriptorProtoSchema, proto),
@@ -87,7 +89,7 @@ function filesOf(file: DescFile | undefined): Answer {
   return { case: "fileDescriptorResponse", value };
 }
 
-function failure(errorCode: Code, errorMessage: string): Answer {
+function failure(errorCode: Code, errorMessage: string): ReflectionResult {
   return { case: "errorResponse", value: create(v1.ErrorResponseSchema, { errorCode, errorMessage }) };
 }
 
@@ -104,25 +106,25 @@ function withImports(files: readonly DescFile[]): DescFile[] {
 }
 
 /** The two versions differ only in the names of their types. */
-function toAlpha(answer: Answer): v1alpha.ServerReflectionResponse["messageResponse"] {
-  switch (answer.case) {
+function toAlpha(response: ReflectionResult): v1alpha.ServerReflectionResponse["messageResponse"] {
+  switch (response.case) {
     case "listServicesResponse":
       return {
-        case: answer.case,
+        case: response.case,
         value: create(v1alpha.ListServiceResponseSchema, {
-          service: answer.value.service.map(({ name }) => ({ name })),
+          service: response.value.service.map(({ name }) => ({ name })),
         }),
       };
     case "fileDescriptorResponse": {
-      const { fileDescriptorProto } = answer.value;
+      const { fileDescriptorProto } = response.value;
       return {
-        case: answer.case,
+        case: response.case,
         value: create(v1alpha.FileDescriptorResponseSchema, { fileDescriptorProto }),
       };
     }
     case "errorResponse": {
-      const { errorCode, errorMessage } = answer.value;
-      return { case: answer.case, value: create(v1alpha.ErrorResponseSchema, { errorCode, errorMessage }) };
+      const { errorCode, errorMessage } = response.value;
+      return { case: response.case, value: create(v1alpha.ErrorResponseSchema, { errorCode, errorMessage }) };
     }
     default:
       return { case: undefined };

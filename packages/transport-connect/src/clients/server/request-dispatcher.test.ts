@@ -3,10 +3,10 @@ import { type CommitResult, encodeCoordinatorRequest, KeyMap, type ShardTransact
 import { systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import { HeldAnswers } from "../../wire/held-answers.ts";
+import { HeldResponses } from "../../wire/held-answers.ts";
 import type { ReplyItem } from "../session-codec.ts";
 import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
-import { DEFAULT_QUESTION_LIMITS, RequestValidator } from "./request-validator.ts";
+import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";
 
 const NONE = 0 as CommitTimestamp;
 const nothing: ShardTransaction = {
@@ -35,8 +35,8 @@ function deskWith(limits: Partial<DeskLimits>) {
     recover: () => Promise.reject(new Error("not asked")),
   };
   const shards = { placement, ask: () => Promise.reject(new Error("not asked")) };
-  const gate = new RequestValidator(placement, DEFAULT_QUESTION_LIMITS);
-  const held = new HeldAnswers({ runtime: systemRuntime });
+  const gate = new RequestValidator(placement, DEFAULT_REQUEST_LIMITS);
+  const held = new HeldResponses({ runtime: systemRuntime });
   const all = { ...DEFAULT_DESK_LIMITS, ...limits };
   return {
     desk: new RequestDispatcher({
@@ -58,11 +58,11 @@ test("CL-5: questions of all clients together have a bound in bytes; one alone i
   const replies: ReplyItem[] = [];
   const ask = (number: number) =>
     new Promise<void>((resolve) => {
-      const question = { number, shard: undefined, body: commit(number), patienceMs: 0 };
+      const request = { number, shard: undefined, body: commit(number), patienceMs: 0 };
       // Each client sits by itself.
       desk
         .seat(() => Number.POSITIVE_INFINITY)
-        .answer(question, (reply, _, isLast) => {
+        .answer(request, (reply, _, isLast) => {
           replies.push(reply);
           if (isLast) resolve();
         });

@@ -9,15 +9,15 @@ import {
   decodeCoordinatorRequest,
   decodeShardRequest,
   encodeCommitResult,
-  encodeShardAnswer,
+  encodeShardResponse,
   type ShardAccess,
   type ShardRequest,
 } from "@khonsu/cluster";
 import { TransportError } from "../../errors.ts";
-import type { HeldAnswers } from "../../wire/held-answers.ts";
+import type { HeldResponses } from "../../wire/held-answers.ts";
 import { toFailure } from "../failure.ts";
 import { PART_BYTES } from "../protocol.ts";
-import type { ReceivedQuestion, ReplyItem } from "../session-codec.ts";
+import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
 import { assertMayWrite, type Principal } from "./principal.ts";
 import type { RequestValidator } from "./request-validator.ts";
 
@@ -50,7 +50,7 @@ export interface DeskOptions {
   readonly gate: RequestValidator;
   readonly limits: DeskLimits;
   /** Holds large answers for which a client has no room. */
-  readonly held: HeldAnswers;
+  readonly held: HeldResponses;
   /** Answers up to this size are sent even without room, which ends the client's stream. */
   readonly smallBytes: number;
   /** Receives errors without a code. */
@@ -58,7 +58,7 @@ export interface DeskOptions {
 }
 
 /** The longest time that a question may give a replica, in milliseconds. */
-const PATIENCE_MAX_MS = 15_000;
+const TIMEOUT_MAX_MS = 15_000;
 /** The assumed size of a failure, in bytes. */
 const FAILURE_BYTES = 256;
 
@@ -95,21 +95,21 @@ export class RequestDispatcher {
   }
 
   /** @internal Never throws. */
-  answer(question: ReceivedQuestion, mine: Account, onReply: OnReply): void {
-    const { body, shard } = question;
+  answer(request: ReceivedRequest, mine: Account, onReply: OnReply): void {
+    const { body, shard } = request;
     try {
       if (body === undefined)
         throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot answer: the question is empty");
       const piece = this.#options.held.pieceFor(body, mine.room());
-      if (piece !== undefined) reply(question.number, piece, onReply);
-      else if (shard === undefined) this.#coordinate(question, body, mine, onReply);
-      else this.#askShard(question, shard, body, mine, onReply);
+      if (piece !== undefined) reply(request.number, piece, onReply);
+      else if (shard === undefined) this.#coordinate(request, body, mine, onReply);
+      else this.#callShard(request, shard, body, mine, onReply);
     } catch (error) {
-      this.#refuse(question, error, onReply);
+      this.#refuse(request, error, onReply);
     }
   }
 
-  #coordinate(question: ReceivedQuestion, body: Uint8Array, mine: Account, onReply: OnReply): void {
+  #coordinate(request: ReceivedRequest, body: Uint8Array, mine: Account, onReply: OnReply): void {
     const { coordinator, gate } = this.#options;
     const asked = decodeCoordinatorRequest(body);
     gate.checkCoordinatorRequest(asked);
@@ -119,11 +119,11 @@ export class RequestDispatcher {
       asked.kind === "commit"
         ? coordinator.commit(asked.id, asked.requests)
         : coordinator.recover(asked.id, asked.participants);
-    this.#follow(ask, encodeCommitResult, "questions", question, mine, onReply);
+    this.#follow(ask, encodeCommitResult, "questions", request, mine, onReply);
   }
 
-  #askShard(
-    question: ReceivedQuestion,
+  #callShard(
+    request: ReceivedRequest,
     shard: number,
     body: Uint8Array,
     mine: Account,
@@ -135,10 +135,10 @@ export class RequestDispatcher {
     if (mine.principal !== undefined && asked.kind === "upload") assertMayWrite(mine.principal());
     const kind = isWait(asked) ? "waits" : "questions";
     this.#enter(kind, body.length, mine);
-    const { patienceMs } = question;
-    const patience = patienceMs === 0 ? undefined : Math.min(patienceMs, PATIENCE_MAX_MS);
-    const ask = () => shards.ask(shard, asked, patience);
-    this.#follow(ask, encodeShardAnswer, kind, question, mine, onReply);
+    const { patienceMs } = request;
+    const timeout = patienceMs === 0 ? undefined : Math.min(patienceMs, TIMEOUT_MAX_MS);
+    const ask = () => shards.ask(shard, asked, timeout);
+    this.#follow(ask, encodeShardResponse, kind, request, mine, onReply);
   }
 
   /** Carries out a question, replies with the result, and frees its place. */
@@ -146,13 +146,13 @@ export class RequestDispatcher {
     ask: () => Promise<T>,
     encode: (result: T) => Uint8Array,
     kind: keyof Count,
-    question: ReceivedQuestion,
+    request: ReceivedRequest,
     mine: Account,
     onReply: OnReply,
   ): void {
     const onError = (error: unknown) => {
-      this.#leave(kind, question, mine);
-      this.#refuse(question, error, onReply);
+      this.#leave(kind, request, mine);
+      this.#refuse(request, error, onReply);
     };
     const onResult = (result: T) => {
       let bytes: Uint8Array;
@@ -163,8 +163,8 @@ export class RequestDispatcher {
       } catch (error) {
         return onError(error);
       }
-      this.#leave(kind, question, mine);
-      reply(question.number, bytes, onReply);
+      this.#leave(kind, request, mine);
+      reply(request.number, bytes, onReply);
     };
     try {
       void ask().then(onResult, onError);
@@ -178,7 +178,7 @@ export class RequestDispatcher {
     this.#options.held.forget(mine);
   }
 
-  #refuse({ number }: ReceivedQuestion, error: unknown, onReply: OnReply): void {
+  #refuse({ number }: ReceivedRequest, error: unknown, onReply: OnReply): void {
     const failure = toFailure(error, (what) => this.#options.onFailure("a question of a client", what));
     onReply({ kind: "failure", number, failure }, FAILURE_BYTES, true);
   }
@@ -198,7 +198,7 @@ export class RequestDispatcher {
     this.#bytes += bytes;
   }
 
-  #leave(kind: keyof Count, { body }: ReceivedQuestion, mine: Count): void {
+  #leave(kind: keyof Count, { body }: ReceivedRequest, mine: Count): void {
     mine[kind]--;
     this.#total[kind]--;
     this.#bytes -= body?.length ?? 0;
@@ -215,8 +215,8 @@ export class Seat {
     this.#mine = account;
   }
 
-  answer(question: ReceivedQuestion, onReply: OnReply): void {
-    this.#desk.answer(question, this.#mine, onReply);
+  answer(request: ReceivedRequest, onReply: OnReply): void {
+    this.#desk.answer(request, this.#mine, onReply);
   }
 
   /** The client has gone. */

@@ -1,19 +1,19 @@
 /** Tests which questions of clients a node refuses before it does anything. */
 import {
+  ADVISORY_LOCK_KEYS_MAX,
   type CoordinatorRequest,
   KeyMap,
   type ShardRequest,
   type ShardTransaction,
-  TURN_KEYS_MAX,
   type Write,
 } from "@khonsu/cluster";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { describe, expect, test } from "vitest";
-import { DEFAULT_QUESTION_LIMITS, RequestValidator } from "./request-validator.ts";
+import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";
 
 const placement = new KeyMap({ shardCount: 4, delimiter: "/" });
 const gate = new RequestValidator(placement, {
-  ...DEFAULT_QUESTION_LIMITS,
+  ...DEFAULT_REQUEST_LIMITS,
   readKeysMax: 2,
   readRangesMax: 1,
   pageKeysMax: 10,
@@ -100,7 +100,7 @@ describe("a question to a shard", () => {
     [
       "for a turn at too many keys",
       1,
-      { kind: "turn", request: turn(Array(TURN_KEYS_MAX).fill("a"), ["b"]) },
+      { kind: "turn", request: turn(Array(ADVISORY_LOCK_KEYS_MAX).fill("a"), ["b"]) },
     ],
     [
       "how far it can be read, given more shards than there can be",
@@ -174,7 +174,7 @@ test("keys are checked by the client's map, unless the shard refuses it or the n
     delimiter: "/",
     shifts: [{ number: 3, giver: 1, taker: 2, spans: placement.spansOf(1) }],
   });
-  const after = new RequestValidator(moved, DEFAULT_QUESTION_LIMITS);
+  const after = new RequestValidator(moved, DEFAULT_REQUEST_LIMITS);
   const asked = (edition?: number): ShardRequest => ({ kind: "identities", keys: [keyOf[1]!], edition });
   expect(() => after.checkShardRequest(1, asked())).not.toThrow();
   expect(() => after.checkShardRequest(2, asked(3))).not.toThrow();

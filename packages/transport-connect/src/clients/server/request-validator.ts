@@ -5,18 +5,18 @@
  * because they know the clocks.
  */
 import {
+  ADVISORY_LOCK_KEYS_MAX,
   ClusterError,
   type CoordinatorRequest,
   type KeyPlacement,
   SHARDS_MAX,
   type ShardRequest,
   type ShardTransaction,
-  TURN_KEYS_MAX,
 } from "@khonsu/cluster";
 import type { KeyRange } from "@khonsu/core/isolation";
 
 /** The limits of one question. */
-export interface QuestionLimits {
+export interface RequestLimits {
   /** The most keys of a read. Default 1,024. */
   readonly readKeysMax: number;
   /** The most ranges of a read. Each gets up to `pageKeysMax` keys and `pageBytesMax` bytes. Default 16. */
@@ -31,7 +31,7 @@ export interface QuestionLimits {
   readonly transactionRangesMax: number;
 }
 
-export const DEFAULT_QUESTION_LIMITS: QuestionLimits = Object.freeze({
+export const DEFAULT_REQUEST_LIMITS: RequestLimits = Object.freeze({
   readKeysMax: 1024,
   readRangesMax: 16,
   pageKeysMax: 4096,
@@ -47,16 +47,16 @@ type Keys = readonly (string | { readonly key: string })[];
 
 export class RequestValidator {
   readonly #placement: KeyPlacement;
-  readonly #limits: QuestionLimits;
+  readonly #limits: RequestLimits;
 
-  constructor(placement: KeyPlacement, limits: QuestionLimits) {
+  constructor(placement: KeyPlacement, limits: RequestLimits) {
     this.#placement = placement;
     this.#limits = limits;
   }
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
   checkShardRequest(shard: number, asked: ShardRequest): void {
-    this.#checkShard(shard, editionIn(asked));
+    this.#checkShard(shard, epochIn(asked));
     switch (asked.kind) {
       case "commit":
         if (asked.request.kind !== "inquire")
@@ -75,7 +75,7 @@ export class RequestValidator {
         return;
       case "turn":
         // A turn names keys of any shard, and reads none of them.
-        atMost("keys", asked.request.written.length + asked.request.read.length, TURN_KEYS_MAX);
+        atMost("keys", asked.request.written.length + asked.request.read.length, ADVISORY_LOCK_KEYS_MAX);
         return;
       case "upload":
         // Pieces name no keys. The commit that refers to them does.
@@ -129,7 +129,7 @@ export class RequestValidator {
   #checkRead(
     shard: number,
     { keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
-    edition: number | undefined,
+    epoch: number | undefined,
   ): void {
     const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
     atMost("keys", keys.length + rowCount(rows), readKeysMax);
@@ -138,7 +138,7 @@ export class RequestValidator {
     if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
     this.#checkKeys(
       shard,
-      edition,
+      epoch,
       [keys, rows],
       ranges.map(({ range }) => range),
     );
@@ -154,8 +154,8 @@ export class RequestValidator {
   }
 
   /** A client may hear of a shift, and of a new shard, before this node does. It then asks again. */
-  #checkShard(shard: number, edition = 0): void {
-    if (edition > 0 && edition > (this.#placement.keys?.editionOf(shard) ?? 0)) {
+  #checkShard(shard: number, epoch = 0): void {
+    if (epoch > 0 && epoch > (this.#placement.keys?.editionOf(shard) ?? 0)) {
       const message = `This node does not know yet which keys shard ${shard} has now`;
       throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
     }
@@ -167,8 +167,8 @@ export class RequestValidator {
    * Checks that the shard has the keys by the client's map. The shard itself refuses every question that goes
    * by an older map than its own (SH-1), so there is nothing to check then.
    */
-  #checkKeys(shard: number, edition = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
-    if (edition < (this.#placement.keys?.editionOf(shard) ?? 0)) return;
+  #checkKeys(shard: number, epoch = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
+    if (epoch < (this.#placement.keys?.editionOf(shard) ?? 0)) return;
     for (const keys of lists) {
       for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
     }
@@ -185,7 +185,7 @@ export class RequestValidator {
   }
 }
 
-function editionIn(asked: ShardRequest): number | undefined {
+function epochIn(asked: ShardRequest): number | undefined {
   if ("validation" in asked) return asked.validation.edition;
   return "edition" in asked ? asked.edition : undefined;
 }

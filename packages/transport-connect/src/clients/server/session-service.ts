@@ -86,7 +86,7 @@ class Session {
   readonly #silence: IdleTimer;
   readonly #leave: () => void;
   #writer = new WireWriter(1024);
-  #underWay = 0;
+  #inProgress = 0;
   /** Whether the client has sent its last question and waits for replies. */
   #isClosing = false;
   #isPaused = false;
@@ -125,10 +125,10 @@ class Session {
   #onFrame(message: Uint8Array): void {
     const { clock, guard, limits } = this.#options;
     this.#principal = assertStillAdmitted(guard.authenticator, this.#admission);
-    const questions = readRequest(message);
-    if (questions.length === 0) this.#put({ kind: "clock", milliseconds: clock.milliseconds() }, CLOCK_BYTES);
-    this.#underWay += questions.length;
-    for (const question of questions) this.#seat.answer(question, this.#onReply);
+    const requests = readRequest(message);
+    if (requests.length === 0) this.#put({ kind: "clock", milliseconds: clock.milliseconds() }, CLOCK_BYTES);
+    this.#inProgress += requests.length;
+    for (const request of requests) this.#seat.answer(request, this.#onReply);
     if (this.#replies.bytes <= limits.replyBytesSoft) this.#silence.begin();
     else if (!this.#isPaused && !this.#isEnded) {
       this.#isPaused = true;
@@ -138,7 +138,7 @@ class Session {
   }
 
   readonly #onReply = (reply: ReplyItem, bytes: number, isLast: boolean): void => {
-    if (isLast) this.#underWay--;
+    if (isLast) this.#inProgress--;
     this.#put(reply, bytes);
   };
 
@@ -156,14 +156,14 @@ class Session {
       this.#silence.begin();
       this.#stream.resume();
     }
-    if (this.#isClosing && this.#underWay === 0 && this.#replies.isEmpty) this.#end(undefined);
+    if (this.#isClosing && this.#inProgress === 0 && this.#replies.isEmpty) this.#end(undefined);
   }
 
   #onEnd(error: TransportError | undefined): void {
     this.#isClosing = true;
     this.#silence.pause();
     this.#leave();
-    if (error !== undefined || (this.#underWay === 0 && this.#replies.isEmpty)) this.#end(error);
+    if (error !== undefined || (this.#inProgress === 0 && this.#replies.isEmpty)) this.#end(error);
   }
 
   #end(error: TransportError | undefined): void {

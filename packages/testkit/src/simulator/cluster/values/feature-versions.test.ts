@@ -4,7 +4,7 @@ import { KeyMap, type ShardChange } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { inCluster, outsideSession, shift } from "../in-cluster.ts";
+import { inCluster, migration, outsideSession } from "../in-cluster.ts";
 import type { TestCluster } from "../test-cluster.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
@@ -53,7 +53,7 @@ test("writes of whole values switch nothing, and the first append does", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const session = cluster.node(1).session();
     await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, cities(0, 128))));
-    await shift(cluster, SPLIT);
+    await migration(cluster, SPLIT);
     expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 1]);
     await cluster.runtime.settle(session.transact((tx) => tx.append(MOVED, cities(128, 1))));
     expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
@@ -66,7 +66,7 @@ test.each([2, 3])("a transaction that read a row before a split commits after it
     await runtime.settle(session.transact((tx) => tx.table(MOVED, Note).upsert({ id: 1, text: "a" })));
     const tx = session.begin();
     await runtime.settle(tx.table(MOVED, Note).get(1));
-    await shift(cluster, SPLIT);
+    await migration(cluster, SPLIT);
     // With a node down, the new shard could not switch by asking all nodes.
     cluster.crash(3);
     await cluster.until(() => cluster.leaderOf(1) !== undefined);
@@ -79,7 +79,7 @@ test.each([2, 3])("a transaction that read a row before a split commits after it
 test("a client with an old map of keys asks the new owner for its feature version", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const stale = outsideSession(cluster);
-    await shift(cluster, SPLIT);
+    await migration(cluster, SPLIT);
     await cluster.runtime.settle(stale.transact((tx) => tx.table(MOVED, Note).get(1)));
     expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
   }));
@@ -89,7 +89,7 @@ test("a value that fills a message moves in fragments, while replicas restart fr
     const session = cluster.node(1).session();
     const notes = [{ id: 1, text: "0123456789".repeat(3200) }];
     await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, Note.toBatch(notes))));
-    await shift(cluster, SPLIT);
+    await migration(cluster, SPLIT);
     const found = await cluster.runtime.settle(session.transact((tx) => tx.read(MOVED)));
     expect([Note.rows(found!), cluster.failure, cluster.problems]).toEqual([notes, undefined, []]);
   }));

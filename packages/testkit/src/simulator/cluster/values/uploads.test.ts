@@ -7,7 +7,7 @@ import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { COLUMN_KINDS, TableGenerator } from "../../../values/index.ts";
-import { EVEN, inCluster, ODD, shift } from "../in-cluster.ts";
+import { EVEN, inCluster, migration, ODD } from "../in-cluster.ts";
 import type { TestCluster, TestClusterOptions } from "../test-cluster.ts";
 import { withinLimit } from "./message-limit.ts";
 
@@ -315,7 +315,7 @@ test("UP-8: an upload follows its key through a split, and so does the declared 
     const { runtime } = cluster;
     const session = sessionOf(cluster);
     const upload = await runtime.settle(session.upload(MOVED, [BATCH], SENT));
-    await shift(cluster, { kind: "split", shard: 0 });
+    await migration(cluster, { kind: "split", shard: 0 });
     await runtime.settle(
       session.transact(async (tx) => {
         await tx.defineTable(MOVED, Note);
@@ -323,7 +323,7 @@ test("UP-8: an upload follows its key through a split, and so does the declared 
       }),
     );
     expect(await heldBytes(cluster)).toBe(0);
-    await shift(cluster, { kind: "merge", shard: 1, into: 0 });
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
     const list = await runtime.settle(session.transact((tx) => transferOf(tx).listTables()));
     expect(list).toMatchObject([{ key: MOVED, rows: 3000, definition: { key: ["id"] } }]);
     expect(await read(cluster, MOVED)).toEqual(ROWS);

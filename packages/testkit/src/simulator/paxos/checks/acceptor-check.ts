@@ -96,9 +96,9 @@ export class AcceptorCheck {
       if (message.through !== 0 && slot > message.through) continue;
       if (durable.learned || compare(durable.ballot, message.ballot) >= 0) continue;
       const told = message.entries.find((entry) => entry.slot === slot);
-      const isTold = told !== undefined && compare(told.ballot, durable.ballot) >= 0;
+      const isReported = told !== undefined && compare(told.ballot, durable.ballot) >= 0;
       ensure(
-        isTold || (message.doubtful as readonly number[]).includes(slot),
+        isReported || (message.doubtful as readonly number[]).includes(slot),
         "promise-hides-entry",
         () =>
           `replica ${from} promised round ${message.ballot.round} and did not tell what it accepted in slot ${slot}`,

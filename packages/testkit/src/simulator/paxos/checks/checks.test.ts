@@ -144,7 +144,7 @@ describe("acceptor check", () => {
 
   test("a promise leaves once it is durable, and tells all that was accepted", () => {
     const { accept, promise, sent } = setup();
-    const answer = (round: number, slots: readonly number[], doubtful: readonly number[] = []): Message => ({
+    const respond = (round: number, slots: readonly number[], doubtful: readonly number[] = []): Message => ({
       kind: "promise",
       ballot: ballot(round),
       decided: 0 as Slot,
@@ -154,18 +154,18 @@ describe("acceptor check", () => {
       doubtful: doubtful as readonly Slot[],
       doubtBound: ZERO_BALLOT,
     });
-    expect(() => sent(answer(2, []))).toThrowError(failsWith("promise-not-durable"));
+    expect(() => sent(respond(2, []))).toThrowError(failsWith("promise-not-durable"));
     accept(one, 1, 1, noop);
     accept(one, 2, 1, noop);
     promise(one, 2);
-    expect(() => sent(answer(2, [1]))).toThrowError(failsWith("promise-hides-entry"));
-    sent(answer(2, [1], [2]));
-    sent(answer(2, [1, 2]));
+    expect(() => sent(respond(2, [1]))).toThrowError(failsWith("promise-hides-entry"));
+    sent(respond(2, [1], [2]));
+    sent(respond(2, [1, 2]));
   });
 
   test("accepted leaves once every slot that it covers is durable under that ballot, or decided", () => {
     const { accept, chosen, sent } = setup();
-    const answer = (round: number, through: number): Message => ({
+    const respond = (round: number, through: number): Message => ({
       kind: "accepted",
       ballot: ballot(round),
       through: through as Slot,
@@ -173,11 +173,11 @@ describe("acceptor check", () => {
     });
     accept(one, 1, 1, noop);
     accept(one, 2, 2, noop);
-    expect(() => sent(answer(2, 2))).toThrowError(failsWith("accepted-not-durable"));
+    expect(() => sent(respond(2, 2))).toThrowError(failsWith("accepted-not-durable"));
     accept(two, 1, 1, noop);
     chosen.requireChosen(1, "a replica");
-    sent(answer(2, 2));
-    expect(() => sent(answer(2, 3))).toThrowError(failsWith("accepted-not-durable"));
+    sent(respond(2, 2));
+    expect(() => sent(respond(2, 3))).toThrowError(failsWith("accepted-not-durable"));
   });
 });
 

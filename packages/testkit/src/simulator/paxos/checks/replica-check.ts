@@ -39,9 +39,9 @@ export class ReplicaCheck {
     this.#last.set(replica, status);
     // While an image replaces the state machine, the checkpoint is above the applied index, which does not
     // move.
-    const isAwaitingImage = applied < checkpoint && applied <= (before?.applied ?? 0);
+    const isAwaitingCheckpoint = applied < checkpoint && applied <= (before?.applied ?? 0);
     ensure(
-      trimmed <= checkpoint && (isAwaitingImage || checkpoint <= applied) && applied <= decided,
+      trimmed <= checkpoint && (isAwaitingCheckpoint || checkpoint <= applied) && applied <= decided,
       "index-order",
       () =>
         `replica ${replica}: trimmed ${trimmed}, checkpoint ${checkpoint}, applied ${applied}, decided ${decided}`,
