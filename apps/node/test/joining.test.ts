@@ -13,7 +13,7 @@ import {
 } from "../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { SecretReloader } from "../src/node/security/secret-renewal.ts";
+import { SecretReloader } from "../src/node/security/secret-reloader.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { clusterToJoin } from "../src/start/joining.ts";
 import { CONFIG_FILE, createNode } from "../src/start/node-folder.ts";

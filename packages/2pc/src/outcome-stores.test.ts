@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
-import { ByStartTime } from "./by-birth.ts";
+import { ByStartTime } from "./by-start-time.ts";
 import { SettledCommits } from "./settled-commits.ts";
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "./transaction-id.ts";
 import { TransactionMap } from "./transaction-map.ts";

@@ -11,7 +11,7 @@
  *   participant has recorded that it applied it; what is prepared stays until it has an outcome.
  * - TP-10 `expired` frees only what is still prepared.
  */
-import { ByStartTime } from "./by-birth.ts";
+import { ByStartTime } from "./by-start-time.ts";
 import { InvariantViolation } from "./errors.ts";
 import type { TransactionRecord } from "./message.ts";
 import type {

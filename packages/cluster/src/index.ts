@@ -16,7 +16,6 @@ export type {
   CallNode as AskNode,
   DirectoryOptions,
 } from "./directory/directory.ts";
-export * from "./directory/growth/index.ts";
 export * from "./directory/index.ts";
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
@@ -25,8 +24,17 @@ export type {
   DirectoryResponse as DirectoryAnswer,
   GroupChange,
   GroupView,
-} from "./directory/question.ts";
+} from "./directory/request.ts";
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
+export type {
+  AdvisoryLockLimits,
+  /** @deprecated Use `AdvisoryLockLimits`. */
+  AdvisoryLockLimits as TurnLimits,
+  Footprint,
+} from "./locks/advisory-locks.ts";
+export * from "./locks/index.ts";
+export * from "./migration/growth/index.ts";
+export type { StalledMigration } from "./migration/migration-progress.ts";
 export * from "./node/index.ts";
 export type { Router } from "./node/router.ts";
 export * from "./placement/index.ts";
@@ -74,7 +82,6 @@ export type {
 export type { RecentCommits } from "./shard/recent-changes.ts";
 export type { DroppedRows } from "./shard/row-conflicts.ts";
 export type { Origin, RowsChange } from "./shard/rows-change.ts";
-export type { RowRules } from "./shard/shard-value.ts";
 export type {
   Closing,
   Coming,
@@ -87,21 +94,14 @@ export type {
   ShardMigrationState as ShiftingState,
   Standing,
   Standings,
-} from "./shard/shifting.ts";
+} from "./shard/shard-migration.ts";
+export type { RowRules } from "./shard/shard-value.ts";
 export type { FoundRows } from "./shard/tables/table-queries.ts";
 export type { ValueSummary } from "./shard/tables/table-summary.ts";
 export type { Baseline, RowsRead, RowsStep, UploadReference } from "./shard/transaction.ts";
 export type { UploadPiece } from "./shard/uploads/uploads.ts";
 export type { RestoredVersion, Versions } from "./shard/versions.ts";
-export type { StalledMigration } from "./shifts/migration-progress.ts";
 export * from "./time/index.ts";
-export * from "./turns/index.ts";
-export type {
-  AdvisoryLockLimits,
-  /** @deprecated Use `AdvisoryLockLimits`. */
-  AdvisoryLockLimits as TurnLimits,
-  Footprint,
-} from "./turns/turns.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {
@@ -111,6 +111,7 @@ export {
   encodeCommitResult,
   encodeCoordinatorRequest,
 } from "./wire/coordinator-codec.ts";
+export { decodeKeyLayout, encodeKeyLayout } from "./wire/migration-codec.ts";
 export {
   decodeShardRequest,
   decodeShardResponse,
@@ -121,4 +122,3 @@ export {
   /** @deprecated Use `encodeShardResponse`. */
   encodeShardResponse as encodeShardAnswer,
 } from "./wire/request-codec.ts";
-export { decodeKeyLayout, encodeKeyLayout } from "./wire/shift-codec.ts";

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import type { Command, Commitment, Refusal, ShardTransaction, Write } from "../src/index.ts";
 import type { KeyLayout } from "../src/ports/key-layout.ts";
 import type { MigrationCommand, ReceivedVersion } from "../src/shard/command.ts";
-import type { ShardMigrationState } from "../src/shard/shifting.ts";
+import type { ShardMigrationState } from "../src/shard/shard-migration.ts";
 import { byCodeUnits, type RowsRead, type RowsStep } from "../src/shard/transaction.ts";
 
 const NO_BYTES = new Uint8Array();

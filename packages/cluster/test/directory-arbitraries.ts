@@ -2,10 +2,10 @@
 import fc from "fast-check";
 import { applyCommand } from "../src/directory/apply.ts";
 import type { Admission, DirectoryCommand } from "../src/directory/command.ts";
-import { bootstrapState } from "../src/directory/membership/found.ts";
-import { planMigration, type ShardChange } from "../src/directory/plan-shift.ts";
-import { keysOf, migrationsOf, shardsOf, spareShards } from "../src/directory/shift-changes.ts";
+import { bootstrapState } from "../src/directory/membership/bootstrap.ts";
+import { keysOf, migrationsOf, shardsOf, spareShards } from "../src/directory/migration-changes.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../src/directory/state.ts";
+import { planMigration, type ShardChange } from "../src/migration/plan-migration.ts";
 
 export const admissionOf = (node: number, life = 1): Admission => ({
   node,

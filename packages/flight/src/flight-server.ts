@@ -15,7 +15,7 @@ import { toStatus } from "./grpc/status.ts";
 import { type Authenticate, admitAnybody, type MayWrite } from "./service/credentials.ts";
 import { FlightService } from "./service/flight-service.ts";
 import type { Product } from "./sql/catalog/sql-info.ts";
-import type { OnConnection } from "./sql/holdings.ts";
+import type { OnConnection } from "./sql/handle-registry.ts";
 import { SqlFlights } from "./sql/sql-flights.ts";
 import type { SqlDatabase } from "./sql-database.ts";
 

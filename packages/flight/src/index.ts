@@ -18,7 +18,7 @@ export type {
 } from "./flight-source.ts";
 export type { Authenticate, Credentials, MayWrite } from "./service/credentials.ts";
 export type { Product } from "./sql/catalog/sql-info.ts";
-export type { OnConnection } from "./sql/holdings.ts";
+export type { OnConnection } from "./sql/handle-registry.ts";
 export type {
   IngestTarget,
   SqlCall,

@@ -1,7 +1,7 @@
 /** Creates the roles of one replica and connects them. Each role owns a part of the replica's state. */
 
+import { CheckpointTransfer } from "./checkpoint/checkpoint-transfer.ts";
 import { Checkpoints } from "./checkpoint/checkpoints.ts";
-import { CheckpointTransfer } from "./checkpoint/image-transfer.ts";
 import type { Context } from "./context.ts";
 import { LeaderElection } from "./election/leader-election.ts";
 import { Leadership } from "./election/leadership.ts";

@@ -223,7 +223,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-34-seen-in-part",
     description: "A reader without a majority reads each shard as far as it goes, whatever the others show.",
-    file: cluster("session/nearby-cut.ts"),
+    file: cluster("session/stale-snapshot.ts"),
     search: "if (owners.size === 1 || ",
     replace: "if (owners.size >= 1 || ",
     profile: "nearby",
@@ -231,7 +231,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-35-always-young",
     description: "A replica that had everything once says that its data is of this moment.",
-    file: cluster("replica/nearby-reads.ts"),
+    file: cluster("replica/stale-reads.ts"),
     search: "if (this.#completeAt !== undefined) return runtime.now() - this.#completeAt;",
     replace: "if (this.#completeAt !== undefined) return 0;",
     profile: "nearby",
@@ -239,7 +239,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-36-session-goes-back",
     description: "A reader without a majority takes what is older than what its session has seen.",
-    file: cluster("session/nearby-cut.ts"),
+    file: cluster("session/stale-snapshot.ts"),
     search: "response.upTo < Math.max(",
     replace: "response.upTo < Math.min(0, ",
     profile: "nearby",

@@ -318,7 +318,7 @@ const stateMutants: readonly Mutant[] = [
     name: "image-unchecked",
     profile: "rotten-image",
     description: "A received image becomes current without a look at its checksum.",
-    file: source("checkpoint/image-transfer.ts"),
+    file: source("checkpoint/checkpoint-transfer.ts"),
     search: "if (running === checkpoint.checksum) return checkpoint;",
     replace: "return checkpoint;",
   },

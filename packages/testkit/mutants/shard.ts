@@ -373,7 +373,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-18-undecided-is-harmless",
     description: "A read passes over what home has not decided.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
       'response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown" || (response?.kind === "committed"',
@@ -381,14 +381,14 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-18-committed-is-harmless",
     description: "A read passes over what is committed at or below it.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search: "response.value.timestamp > timestamp)",
     replace: "response.value.timestamp > 0)",
   },
   {
     name: "tx-18-expired-is-harmless",
     description: "A read passes over what home has forgotten.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
       'response?.kind === "aborted" || response?.kind === "expired" || (response?.kind === "committed"',
@@ -410,7 +410,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-22-prepared",
     description: "A read of the newest by one request passes over what is prepared.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search:
       'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
     replace: 'return response?.kind !== "committed";',
@@ -418,7 +418,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-24-committed-skipped",
     description: "Under read committed, a read does not wait for what is committed at home.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search:
       'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
     replace: "return response !== undefined;",
@@ -489,7 +489,7 @@ const readerMutants: readonly Mutant[] = [
   {
     name: "tx-21-committed-is-harmless",
     description: "Validation passes over what home has committed and is not installed yet.",
-    file: shard("in-the-way.ts"),
+    file: shard("blockers.ts"),
     search: 'return response?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(response));',
     replace: "return response !== undefined && (timestamp > snapshot || snapshot >= 0);",
   },

@@ -18,7 +18,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-40-dictionary-refuses",
     description: "A dictionary keeps replaced values and refuses rows at its limit, as in earlier releases.",
-    file: core("table/gathering.ts"),
+    file: core("table/row-collector.ts"),
     search: 'this.#ranges, "used", ordered);',
     replace: 'this.#ranges, "keep", ordered);',
     also: [
@@ -35,7 +35,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-41-reads-keep-values",
     description: "A read copies replaced values into the dictionaries of a table, where they stay.",
-    file: core("table/gathering.ts"),
+    file: core("table/row-collector.ts"),
     search: 'this.#ranges, "used", ordered);',
     replace: 'this.#ranges, "used", ordered && undefined);',
   },
@@ -49,7 +49,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-42-chunks-sent-whole",
     description: "A key migration sends each chunk in one entry, whatever its size.",
-    file: cluster("shifts/copy-keys.ts"),
+    file: cluster("migration/copy-keys.ts"),
     search: "if (isLarge && !(await this.#target.takesFragments()))",
     replace: "if (isLarge)",
     profile: "amid-shifts",
@@ -65,7 +65,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-38-version-not-inherited",
     description: "The target of a key migration keeps its own feature version.",
-    file: cluster("shifts/copy-keys.ts"),
+    file: cluster("migration/copy-keys.ts"),
     search: "      await this.#target.inherit(giver.log.machine.rules);\n",
     replace: "",
     profile: "amid-shifts",

@@ -33,14 +33,14 @@ export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts
 export { TransportError, type TransportErrorCode } from "./errors.ts";
 export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
+export type { ClusterSecret } from "./peers/cluster-secret.ts";
 export {
   fetchIntroduction,
   /** @deprecated Use `fetchIntroduction`. */
   fetchIntroduction as askIntroduction,
   type IntroducedCluster,
   type IntroductionOptions,
-} from "./peers/ask-introduction.ts";
-export type { ClusterSecret } from "./peers/cluster-secret.ts";
+} from "./peers/fetch-introduction.ts";
 export {
   type ClusterIntroduction,
   DEFAULT_PEER_LIMITS,
@@ -83,4 +83,4 @@ export {
   type HeldResponsesOptions,
   /** @deprecated Use `HeldResponsesOptions`. */
   type HeldResponsesOptions as HeldAnswersOptions,
-} from "./wire/held-answers.ts";
+} from "./wire/held-responses.ts";

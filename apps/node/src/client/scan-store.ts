@@ -3,8 +3,8 @@
 import type { ScanOptions } from "@khonsu/core";
 import { batchOfRows, buildColumn, parseSchema } from "@khonsu/files/values";
 import { Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
-import { readingOptions } from "../commands/consistency-flags.ts";
-import type { ScanFlags } from "../commands/transfer-flags.ts";
+import { readingOptions } from "../commands/flags/consistency-flags.ts";
+import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
 import type { StoreClient } from "./store-client.ts";
 
 /** The column that holds the key of each row when the rows of several keys are printed together. */

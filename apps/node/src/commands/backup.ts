@@ -1,7 +1,7 @@
 /** `khonsu backup`: writes all keys of one snapshot to a file. */
 import { Command } from "commander";
 import { endAtSignals } from "../ending.ts";
-import { type ConsistencyFlags, withConsistency } from "./consistency-flags.ts";
+import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
 import { type ConnectionFlags, withConnection } from "./options.ts";
 
 export function backupCommand(): Command {

@@ -1,9 +1,9 @@
 /** `khonsu export`: writes many keys to one file, or to a directory of files. */
 import { Command, Option } from "commander";
 import { endAtSignals } from "../ending.ts";
-import { withConsistency } from "./consistency-flags.ts";
+import { withConsistency } from "./flags/consistency-flags.ts";
+import type { ExportFlags } from "./flags/transfer-flags.ts";
 import { compressionOption, formulasOption, withConnection, withSelection } from "./options.ts";
-import type { ExportFlags } from "./transfer-flags.ts";
 
 export function exportCommand(): Command {
   const command = new Command("export")

@@ -1,6 +1,6 @@
 /** `khonsu get`: prints the rows of one key. */
 import { Command } from "commander";
-import { type ConsistencyFlags, readingOptions, withConsistency } from "./consistency-flags.ts";
+import { type ConsistencyFlags, readingOptions, withConsistency } from "./flags/consistency-flags.ts";
 import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
 
 export function getCommand(): Command {

@@ -1,9 +1,9 @@
 /** `khonsu import`: loads files as one table, or splits them into many keys. */
 import { Command, Option } from "commander";
 import { endAtSignals } from "../ending.ts";
+import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
+import type { ImportFlags } from "./flags/transfer-flags.ts";
 import { wholeNumber, withConnection, withInput } from "./options.ts";
-import { type TableFlags, withDefinition } from "./table-flags.ts";
-import type { ImportFlags } from "./transfer-flags.ts";
 
 export function importCommand(): Command {
   const command: Command = new Command("import")

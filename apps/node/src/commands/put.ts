@@ -1,7 +1,7 @@
 /** `khonsu put`: writes the rows of a file to one key. */
 import { Command, Option } from "commander";
+import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
 import { type ConnectionFlags, type InputFlags, wholeNumber, withConnection, withInput } from "./options.ts";
-import { type TableFlags, withDefinition } from "./table-flags.ts";
 
 interface PutFlags extends ConnectionFlags, InputFlags, TableFlags {
   readonly quiet?: true;

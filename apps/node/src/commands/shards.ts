@@ -1,9 +1,9 @@
 /** `khonsu shards`: lists the shards of a cluster, divides and merges them. */
 
 import { Argument, Command } from "commander";
-import type { MigrationCommand } from "../client/status/shift-keys.ts";
+import type { MigrationCommand } from "../client/status/migrate-keys.ts";
 import type { AdminCommand } from "../node/http/admin-route.ts";
-import { byteSize } from "./byte-size.ts";
+import { byteSize } from "./flags/byte-size.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
 
 interface WaitFlags extends ConnectionFlags {
@@ -149,7 +149,7 @@ async function listOf(flags: ConnectionFlags) {
 async function migration(flags: WaitFlags, command: MigrationCommand, done: string): Promise<void> {
   const [{ connectionOf }, { migrateKeys }] = await Promise.all([
     import("../client/connection.ts"),
-    import("../client/status/shift-keys.ts"),
+    import("../client/status/migrate-keys.ts"),
   ]);
   // Here `--timeout` limits the waiting for the shift and not a single answer.
   const connection = await connectionOf({ ...flags, timeout: undefined });

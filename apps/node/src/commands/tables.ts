@@ -2,7 +2,7 @@
 import type { RecordBatch } from "apache-arrow";
 import { Command } from "commander";
 import type { StoreClient } from "../client/store-client.ts";
-import { type ConsistencyFlags, withConsistency } from "./consistency-flags.ts";
+import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
 import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
 
 type Flags = ConnectionFlags & ConsistencyFlags & OutputFlags;

@@ -55,8 +55,8 @@ import { ResourceGuard, withinRoom } from "./resource-guard.ts";
 import type { RunningNode } from "./running-node.ts";
 import { HostCheck } from "./security/host-check.ts";
 import { isOpenToPeers, OPEN_TO_PEERS } from "./security/open-to-peers.ts";
-import { SecretReloader } from "./security/secret-renewal.ts";
-import { TlsReloader } from "./security/tls-renewal.ts";
+import { SecretReloader } from "./security/secret-reloader.ts";
+import { TlsReloader } from "./security/tls-reloader.ts";
 import { limited } from "./size-limit.ts";
 import { VERSION } from "./version.ts";
 

@@ -3,7 +3,7 @@ import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
 import { isLong } from "../../../../tools/properties/src/how-many.ts";
-import { byteSize } from "../../src/commands/byte-size.ts";
+import { byteSize } from "../../src/commands/flags/byte-size.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { CALM } from "./calm.ts";
 import { LocalCluster } from "./local-cluster.ts";

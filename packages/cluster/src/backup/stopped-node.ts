@@ -6,7 +6,7 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { DirectoryLog } from "../directory/directory-log.ts";
 import { decodeRecord } from "../directory/membership/node-record.ts";
-import { keysOf } from "../directory/shift-changes.ts";
+import { keysOf } from "../directory/migration-changes.ts";
 import { DIRECTORY_GROUP } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
 import { ClusterNode } from "../node/cluster-node.ts";

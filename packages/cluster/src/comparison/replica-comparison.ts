@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
-import { BackgroundTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/background-timer.ts";
 import { pause } from "../time/pause.ts";
 import { bool, type Fields, nested, optional, presentUint, record, uint, uint32 } from "../wire/codec.ts";
 import { decodeSent, encode } from "../wire/fields.ts";

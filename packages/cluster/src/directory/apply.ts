@@ -6,8 +6,14 @@
 import { type Change, Refused } from "./change.ts";
 import type { DirectoryCommand, DirectoryOutcome } from "./command.ts";
 import { admit, remove, retire, setReplicas, update } from "./membership/member-changes.ts";
+import {
+  beginMigration,
+  cancelMigration,
+  endMigration,
+  removeShard,
+  setGrowth,
+} from "./migration-changes.ts";
 import { beginMove, cancelMove, endMove } from "./rebalance/move-changes.ts";
-import { beginMigration, cancelMigration, endMigration, removeShard, setGrowth } from "./shift-changes.ts";
 import type { DirectoryState } from "./state.ts";
 
 export interface Applied {

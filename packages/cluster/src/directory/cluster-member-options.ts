@@ -2,8 +2,9 @@
  * The options of a node in a cluster whose members may change: its identity, and its interfaces to the
  * outside.
  */
+
+import type { StalledMigration } from "../migration/migration-progress.ts";
 import type { ClusterNodeOptions } from "../node/cluster-node.ts";
-import type { StalledMigration } from "../shifts/migration-progress.ts";
 import type { ClusterLayout } from "./layout.ts";
 import type { RecordStore } from "./membership/node-record.ts";
 

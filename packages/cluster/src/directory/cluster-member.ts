@@ -5,35 +5,35 @@
  */
 
 import { ClusterError } from "../errors.ts";
+import { Growth, type GrowthReport } from "../migration/growth/growth.ts";
+import { ShardRemoval } from "../migration/growth/shard-removal.ts";
+import type { StalledMigration } from "../migration/migration-progress.ts";
+import { MigrationRunner } from "../migration/migration-runner.ts";
+import { planMigration, type ShardChange } from "../migration/plan-migration.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { DEFAULT_RETENTION } from "../replica/floor-keeper.ts";
-import type { StalledMigration } from "../shifts/migration-progress.ts";
+import { DEFAULT_RETENTION } from "../replica/threshold-keeper.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Admission, DirectoryCommand } from "./command.ts";
 import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
-import { Growth, type GrowthReport } from "./growth/growth.ts";
-import { ShardRemoval } from "./growth/shard-removal.ts";
 import { ensureKnown } from "./known-commands.ts";
 import { enrol } from "./membership/enrolment.ts";
-import { fetchInitialState } from "./membership/first-news.ts";
 import { handOver } from "./membership/hand-over.ts";
+import { fetchInitialState } from "./membership/initial-state.ts";
 import { LeaderSurvey } from "./membership/leader-survey.ts";
 import { NodeRecordKeeper } from "./membership/node-record.ts";
-import { planMigration, type ShardChange } from "./plan-shift.ts";
+import { Mover } from "./rebalance/mover.ts";
+import { ReplicaKeeper } from "./replica-keeper.ts";
 import {
   type DirectoryResponse,
   decodeRequest,
   decodeResponse,
   encodeRequest,
   encodeResponse,
-} from "./question.ts";
-import { Mover } from "./rebalance/mover.ts";
-import { ReplicaKeeper } from "./replica-keeper.ts";
+} from "./request.ts";
 import { serveRequest } from "./serve.ts";
-import { MigrationRunner } from "./shift-runner.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {

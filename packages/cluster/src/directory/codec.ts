@@ -23,7 +23,7 @@ import {
   toMigrations,
   toRemoved,
   toSpans,
-} from "./shifts-codec.ts";
+} from "./migrations-codec.ts";
 import type {
   DirectoryState,
   GroupMove,

@@ -8,7 +8,7 @@ import { isNewer } from "../placement/live-key-map.ts";
 import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Directory } from "./directory.ts";
-import { keysOf, migrationsOf, shardsEverIn } from "./shift-changes.ts";
+import { keysOf, migrationsOf, shardsEverIn } from "./migration-changes.ts";
 import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 
 export class DirectoryPlacement implements Placement {

@@ -8,11 +8,11 @@
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { BackgroundTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { decodeDirectoryCommand, encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
-import type { DirectoryRequest, DirectoryResponse } from "./question.ts";
+import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 /** Asks another node. Rejects if the node cannot be reached or does not answer in time. */

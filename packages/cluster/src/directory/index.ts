@@ -6,6 +6,8 @@
  * `replica-keeper.ts` opens and closes the replicas of one node, `growth/` divides, merges and removes
  * shards, and `cluster-member.ts` puts the parts together.
  */
+
+export type { ShardChange } from "../migration/plan-migration.ts";
 export { ClusterMember } from "./cluster-member.ts";
 export type { ClusterMemberOptions } from "./cluster-member-options.ts";
 export type { Admission, DirectoryCommand, DirectoryRefusalCode } from "./command.ts";
@@ -22,8 +24,7 @@ export {
 } from "./layout.ts";
 export type { RecordStore } from "./membership/node-record.ts";
 export { relationOf, type SeenStart, type Starts } from "./membership/starts.ts";
-export type { ShardChange } from "./plan-shift.ts";
-export { migrationsOf, shardsOf, spareShards } from "./shift-changes.ts";
+export { migrationsOf, shardsOf, spareShards } from "./migration-changes.ts";
 export {
   DIRECTORY_GROUP,
   type DirectoryState,

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { bootstrapped, done, migrated } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { planMigration } from "../migration/plan-migration.ts";
 import type { CallNode } from "./directory.ts";
 import { ensureKnown } from "./known-commands.ts";
-import { planMigration } from "./plan-shift.ts";
 
 const fresh = bootstrapped(3, 2);
 const merged = migrated(fresh, { kind: "merge", shard: 1, into: 0 });

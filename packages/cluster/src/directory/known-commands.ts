@@ -7,8 +7,8 @@ import { ClusterError } from "../errors.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { DirectoryCommand } from "./command.ts";
 import type { CallNode } from "./directory.ts";
-import type { DirectoryRequest } from "./question.ts";
-import { migrationsOf } from "./shift-changes.ts";
+import { migrationsOf } from "./migration-changes.ts";
+import type { DirectoryRequest } from "./request.ts";
 import { activeMembers, type DirectoryState } from "./state.ts";
 
 interface NodeCaller {

@@ -5,7 +5,7 @@ import { KeyMap } from "../placement/key-map.ts";
 import { ShardMapPlacement } from "../placement/shard-map-placement.ts";
 import { applyCommand } from "./apply.ts";
 import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "./layout.ts";
-import { bootstrapState } from "./membership/found.ts";
+import { bootstrapState } from "./membership/bootstrap.ts";
 
 const nodes = [1, 2, 3, 4, 5];
 const state = bootstrapState(

@@ -11,12 +11,12 @@
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
-import { BackgroundTimer } from "../time/chore-timer.ts";
+import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
-import { FIRST_INCARNATION } from "./membership/found.ts";
+import { FIRST_INCARNATION } from "./membership/bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
 import {
   DIRECTORY_GROUP,

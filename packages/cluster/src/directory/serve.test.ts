@@ -6,7 +6,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { type NodeRecord, NodeRecordKeeper } from "./membership/node-record.ts";
-import type { DirectoryResponse } from "./question.ts";
+import type { DirectoryResponse } from "./request.ts";
 import { type ServeContext, serveRequest } from "./serve.ts";
 
 const unreachable: CallNode = async () => {

@@ -1,12 +1,12 @@
 /** Answers the questions of other nodes about membership. An invalid question never makes it reject. */
 
 import { ClusterError } from "../errors.ts";
+import type { NodeUsage } from "../migration/growth/usage.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Admission, DirectoryRefusal, DirectoryRefusalCode } from "./command.ts";
 import type { CallNode, Directory } from "./directory.ts";
-import type { NodeUsage } from "./growth/usage.ts";
 import type { NodeRecordKeeper } from "./membership/node-record.ts";
-import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./question.ts";
+import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./request.ts";
 
 export interface ServeContext {
   readonly self: Admission;

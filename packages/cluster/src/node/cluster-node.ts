@@ -8,12 +8,15 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { CoordinatorDriver } from "../coordination/coordinator-driver.ts";
 import { ClusterError } from "../errors.ts";
+import { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { OpenConsensus, ReplicaStart } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
+import { ShardLog } from "../replica/shard-log.ts";
+import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import {
   advanceThresholds,
   DEFAULT_RETENTION,
@@ -21,15 +24,12 @@ import {
   purgeSome,
   type Retention,
   Tenure,
-} from "../replica/floor-keeper.ts";
-import { ShardLog } from "../replica/shard-log.ts";
-import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
+} from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
 import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
-import { AdvisoryLockTable } from "../turns/turn-board.ts";
 import { responseOfRemovedShard } from "./removed-shard.ts";
 import { Router } from "./router.ts";
 

@@ -1,15 +1,15 @@
 /** The questions to a replica of a shard, and its answers. Every request may be sent again. */
 import type { Request } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
 import type { ChangesResult } from "../shard/changes.ts";
 import type { MigrationCommand } from "../shard/command.ts";
 import type { ReadRequest, ReadResult } from "../shard/read.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import type { Moved, ShardMigrationState } from "../shard/shifting.ts";
+import type { Moved, ShardMigrationState } from "../shard/shard-migration.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
-import type { AdvisoryLockRequest } from "../turns/turns.ts";
 
 export type CommitRequest = Request<ShardTransaction, Commitment, Refusal>;
 

@@ -4,7 +4,8 @@
  * `shard-replica.ts` answers requests and `shard-log.ts` applies the log to the state machine of `shard/`.
  * Two queues collect what goes into the log: `certifications.ts` and `acknowledgements.ts`. The leader also
  * keeps old versions for readers (`snapshot-leases.ts`) and removes those that no reader needs
- * (`floor-keeper.ts`).
+ * (`threshold-keeper.ts`).
  */
-export { DEFAULT_RETENTION, type Retention } from "./floor-keeper.ts";
+
 export { DEFAULT_TIMEOUTS, type SessionTimeouts } from "./shard-replica.ts";
+export { DEFAULT_RETENTION, type Retention } from "./threshold-keeper.ts";

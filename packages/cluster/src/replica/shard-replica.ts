@@ -7,6 +7,8 @@
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
+import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { changesAfter } from "../shard/changes.ts";
@@ -22,17 +24,15 @@ import {
 import type { Applied, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { ROWS_VERSION, versionOf } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
-import { TakenDigest } from "../shifts/taken-digest.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered } from "../time/pause.ts";
-import { type AdvisoryLockRequest, AdvisoryLocks } from "../turns/turns.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
-import { StaleReads } from "./nearby-reads.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
+import { StaleReads } from "./stale-reads.ts";
 import { type UploadLimits, UploadService } from "./uploads/upload-service.ts";
 import { WriteThrottle } from "./write-throttle.ts";
 

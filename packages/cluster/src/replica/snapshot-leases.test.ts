@@ -12,8 +12,8 @@ import { ShardMapPlacement } from "../placement/shard-map-placement.ts";
 import type { OpenConsensus } from "../ports/consensus.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { advanceThresholds } from "./floor-keeper.ts";
 import { LEASE_MS, SnapshotLeases } from "./snapshot-leases.ts";
+import { advanceThresholds } from "./threshold-keeper.ts";
 
 const EPOCH_MS = 1_700_000_000_000;
 const MINUTE_MS = 60_000;

@@ -14,19 +14,19 @@ import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import { decodeRows } from "../shard/rows-change.ts";
-import type { Moved } from "../shard/shifting.ts";
+import type { Moved } from "../shard/shard-migration.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
-import { type StaleSnapshot, takeCut, timeIn } from "./nearby-cut.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
+import { type StaleSnapshot, takeCut, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
@@ -34,7 +34,7 @@ import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buf
  * What a transaction that does not write can rely on. "strict" shows every commit that ended before the
  * transaction began, and is validated after its last read. "snapshot" shows a consistent earlier state, at or
  * after what the session has seen. Any replica can serve it, and it never runs again. "available" shows what
- * the reachable replicas have, without asking a majority (`nearby-cut.ts`).
+ * the reachable replicas have, without asking a majority (`stale-snapshot.ts`).
  */
 export type Consistency = "strict" | "snapshot" | "available";
 

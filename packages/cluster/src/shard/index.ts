@@ -5,9 +5,10 @@
  * commit, `lock-table.ts` holds the keys of prepared transactions, and `versions.ts` keeps the committed
  * values. `read.ts`, `validate.ts` and `changes.ts` answer questions about the applied state.
  */
+
+export type { HomeResponse } from "./blockers.ts";
 export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";
-export type { HomeResponse } from "./in-the-way.ts";
 export {
   newestIdentities,
   type RangeRequest,

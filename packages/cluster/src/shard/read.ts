@@ -7,11 +7,11 @@
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
+import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
-import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./in-the-way.ts";
 import { unchangedSince } from "./row-conflicts.ts";
+import type { ShardMigration } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
-import type { ShardMigration } from "./shifting.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundRows } from "./tables/table-queries.ts";
 import { runTableQuery } from "./tables/table-queries.ts";

@@ -9,7 +9,7 @@ import { formatTransactionId } from "@khonsu/2pc";
 import { xxHash32 } from "@khonsu/core/values";
 import { encodeOutcomeEntry } from "../wire/checkpoint-codec.ts";
 import { encode } from "../wire/fields.ts";
-import { migrationState } from "../wire/shift-codec.ts";
+import { migrationState } from "../wire/migration-codec.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 
 /**

@@ -25,8 +25,8 @@ import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import type { DroppedRows } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
+import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
-import { SETTLED, ShardMigration, type ShardMigrationState } from "./shifting.ts";
 import { Fragments } from "./tables/fragments.ts";
 import {
   type Commitment,

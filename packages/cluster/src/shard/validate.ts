@@ -6,7 +6,7 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { type HomeResponse, isHarmlessToValidation } from "./in-the-way.ts";
+import { type HomeResponse, isHarmlessToValidation } from "./blockers.ts";
 import { type EpochRefusal, preparedOn } from "./read.ts";
 import { isOutdated } from "./row-conflicts.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";

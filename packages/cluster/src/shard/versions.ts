@@ -19,8 +19,8 @@ import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
 import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
+import type { Standing, Standings } from "./shard-migration.ts";
 import { type RowRules, ShardValue } from "./shard-value.ts";
-import type { Standing, Standings } from "./shifting.ts";
 import { Superseded } from "./superseded.ts";
 import { LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
 

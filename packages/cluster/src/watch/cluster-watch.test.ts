@@ -3,7 +3,7 @@ import { rowType } from "@khonsu/core";
 import { Float64, Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
-import { World } from "../../test/shift-world.ts";
+import { World } from "../../test/migration-world.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { ClusterCommitEvent, ClusterWatch } from "./cluster-watch.ts";
 

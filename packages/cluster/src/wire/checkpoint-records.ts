@@ -6,7 +6,7 @@ import type { Entry, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Refusal } from "../shard/refusal.ts";
 import type { DroppedRows } from "../shard/row-conflicts.ts";
-import type { ShardMigrationState } from "../shard/shifting.ts";
+import type { ShardMigrationState } from "../shard/shard-migration.ts";
 import type { ResolvedConflicts } from "../shard/state-machine.ts";
 import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
@@ -32,8 +32,8 @@ import {
   union,
 } from "./codec.ts";
 import { itself, key, keys, rising } from "./fields.ts";
+import { migrationState } from "./migration-codec.ts";
 import { abortReason } from "./outcome-codec.ts";
-import { migrationState } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
 import { uploadPiece } from "./upload-codec.ts";
 

@@ -20,8 +20,8 @@ import {
   writeWithRows,
 } from "./codec.ts";
 import { decode, encode, itself, malformed, once, rising } from "./fields.ts";
+import { forget, give, receive, take, withdraw } from "./migration-codec.ts";
 import { outcome } from "./outcome-codec.ts";
-import { forget, give, receive, take, withdraw } from "./shift-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
 import { dropUpload, uploadPiece } from "./upload-codec.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
 import type {
   CommitRequest,
   DigestRequest,
@@ -15,8 +16,6 @@ import type { MigrationCommand } from "../shard/command.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
-import type { AdvisoryLockRequest } from "../turns/turns.ts";
-import { response } from "./answer-codec.ts";
 import {
   bool,
   type Codec,
@@ -50,6 +49,7 @@ import {
   rising,
   writeTexts,
 } from "./fields.ts";
+import { response } from "./response-codec.ts";
 import { rowsRead, some } from "./row-codec.ts";
 import { pointRead, range, transactionId } from "./transaction-codec.ts";
 import { uploadRequest } from "./upload-codec.ts";

@@ -11,8 +11,8 @@ import type { Commitment, ShardTransaction } from "../../src/shard/transaction.t
 import { toFrames } from "../../src/wire/checkpoint-frames.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/checkpoint_pb.ts";
+import { fromMigrationState } from "./migration-codec.ts";
 import { fromReason } from "./outcome-codec.ts";
-import { fromMigrationState } from "./shift-codec.ts";
 import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
 
 type Content = pb.CheckpointRecord["content"];

@@ -5,8 +5,8 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { Command } from "../../src/shard/command.ts";
 import * as pb from "../gen/khonsu/shard/v1/entry_pb.ts";
+import { fromMigrationCommand } from "./migration-codec.ts";
 import { fromOutcome } from "./outcome-codec.ts";
-import { fromMigrationCommand } from "./shift-codec.ts";
 import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
 import { fromDrop, fromPiece } from "./upload-codec.ts";
 

@@ -9,8 +9,8 @@ import type { Validation } from "../../src/shard/validate.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import { EntrySchema } from "../gen/khonsu/shard/v1/entry_pb.ts";
 import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
-import { fromResponse } from "./answer-codec.ts";
 import { fromCommand } from "./command-codec.ts";
+import { fromResponse } from "./response-codec.ts";
 import { fromId, fromRange, fromRead, fromRowsRead } from "./transaction-codec.ts";
 import { fromUploadRequest } from "./upload-codec.ts";
 

@@ -17,7 +17,7 @@ import type { Position } from "./applier.ts";
 import { type CheckpointRecord, decodeRecord, encodeRecord } from "./checkpoint-record.ts";
 import { type Keys, numberIn } from "./keys.ts";
 import { persistently } from "./persistently.ts";
-import { StoredCheckpoint } from "./stored-image.ts";
+import { StoredCheckpoint } from "./stored-checkpoint.ts";
 
 /** The state of a replica between two entries. */
 export interface SavedState {

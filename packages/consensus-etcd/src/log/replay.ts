@@ -17,7 +17,7 @@ import type { EtcdCheckpoints } from "./checkpoints.ts";
 import { asError, type Fence } from "./fence.ts";
 import { type Keys, numberIn } from "./keys.ts";
 import type { RangeRead, Read, SharedRequests } from "./shared-requests.ts";
-import type { StoredCheckpoint } from "./stored-image.ts";
+import type { StoredCheckpoint } from "./stored-checkpoint.ts";
 
 export interface ReplayOptions {
   readonly group: number;

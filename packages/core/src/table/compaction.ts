@@ -9,10 +9,10 @@ import { batchOf, narrowed, rebuildBatch } from "../arrow/concat.ts";
 import { declaredSchema, haveSameIndexTypes } from "../arrow/index-types.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { ranksOf } from "./chunk-places.ts";
-import { gatherColumn, RowCollector } from "./gathering.ts";
 import { keysReader } from "./key-column.ts";
 import { overwrite } from "./overwrite.ts";
 import { Chunk, Source } from "./row-chunk.ts";
+import { gatherColumn, RowCollector } from "./row-collector.ts";
 import type { TableShape } from "./table-shape.ts";
 
 /** The chunks of a table by number. A chunk whose rows are all deleted may be undefined. */

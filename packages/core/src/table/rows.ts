@@ -24,13 +24,13 @@ import { type Load, loadOf } from "./capacity.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { batchesOf, compactAll, readAll } from "./compaction.ts";
 import { constraintViolated, encodeDefinition, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
-import { RowCollector } from "./gathering.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { describeKey, duplicateKey, type KeyColumns } from "./key-column.ts";
 import { type KeyedPlaces, KeyPlaces } from "./key-places.ts";
 import { OrderedValues } from "./ordered-values.ts";
 import { plainCopies } from "./plain-copies.ts";
 import { reshape } from "./reshape.ts";
+import { RowCollector } from "./row-collector.ts";
 import type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
 import {

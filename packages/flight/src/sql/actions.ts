@@ -13,7 +13,7 @@ import {
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import { parametersForClients } from "./client-types.ts";
 import { bodyOf, commandOf, isSqlCommand, packed } from "./commands.ts";
-import type { HandleRegistry } from "./holdings.ts";
+import type { HandleRegistry } from "./handle-registry.ts";
 import { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
 import { PreparedStatement } from "./prepared-statement.ts";

@@ -5,7 +5,7 @@
 import { FlightError } from "../flight-error.ts";
 import type { FlightCall, Rows } from "../flight-source.ts";
 import type { SqlRows } from "../sql-database.ts";
-import type { Held } from "./holdings.ts";
+import type { Held } from "./handle-registry.ts";
 
 /** So long the rows wait to be fetched. */
 const WAITING_MS = 5 * 60_000;

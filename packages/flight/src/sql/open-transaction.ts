@@ -1,7 +1,7 @@
 /** A transaction of a client. Its statements run one after the other. */
 import { FlightError } from "../flight-error.ts";
 import type { SqlTransaction } from "../sql-database.ts";
-import type { Held } from "./holdings.ts";
+import type { Held } from "./handle-registry.ts";
 
 export class OpenTransaction implements Held {
   readonly #transaction: SqlTransaction;

@@ -3,7 +3,7 @@ import type { RecordBatch } from "apache-arrow";
 import { invalid } from "../flight-error.ts";
 import type { FlightCall } from "../flight-source.ts";
 import type { SqlStatement } from "../sql-database.ts";
-import type { FlightConnection, Held } from "./holdings.ts";
+import type { FlightConnection, Held } from "./handle-registry.ts";
 import type { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
 

@@ -13,7 +13,7 @@ import { sqlActions } from "./actions.ts";
 import { Catalog } from "./catalog/catalog.ts";
 import type { Product } from "./catalog/sql-info.ts";
 import { commandOf, isSqlCommand, packed } from "./commands.ts";
-import { HandleRegistry, type OnConnection } from "./holdings.ts";
+import { HandleRegistry, type OnConnection } from "./handle-registry.ts";
 import { ingestTarget } from "./ingest-target.ts";
 import { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";

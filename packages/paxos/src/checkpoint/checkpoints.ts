@@ -16,8 +16,8 @@ import type { Acceptor } from "../replication/acceptor.ts";
 import type { CatchUp } from "../replication/catch-up.ts";
 import type { Learner } from "../replication/learner.ts";
 import type { Checkpoint } from "./checkpoint.ts";
-import { trimmedBelow } from "./image-pace.ts";
-import type { CheckpointTransfer } from "./image-transfer.ts";
+import { trimmedBelow } from "./checkpoint-pace.ts";
+import type { CheckpointTransfer } from "./checkpoint-transfer.ts";
 
 export interface CheckpointRoles {
   readonly context: Context;

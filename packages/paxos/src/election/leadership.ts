@@ -7,7 +7,7 @@
  */
 
 import { type Ballot, compareBallots, sameBallot, ZERO_BALLOT } from "../ballot.ts";
-import type { CheckpointTransfer } from "../checkpoint/image-transfer.ts";
+import type { CheckpointTransfer } from "../checkpoint/checkpoint-transfer.ts";
 import type { Context } from "../context.ts";
 import type { Entry } from "../log/entry.ts";
 import { slotAfter } from "../log/slot.ts";

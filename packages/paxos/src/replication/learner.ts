@@ -5,7 +5,7 @@
  */
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
-import { CheckpointPace } from "../checkpoint/image-pace.ts";
+import { CheckpointPace } from "../checkpoint/checkpoint-pace.ts";
 import type { Context } from "../context.ts";
 import { invariant } from "../errors.ts";
 import { chainAfter } from "../log/checksum.ts";

@@ -3,8 +3,8 @@
  * replica holds its whole log in memory anyway, so to read it a second time would only delay the start.
  */
 import type { LevelDatabase } from "../database.ts";
+import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";
 import { type Opened, openWhole } from "./envelope.ts";
-import { type FoundPiece, foundPiece } from "./image-pieces.ts";
 import { groupIn, integerIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
 
 export interface FoundWrite extends Opened {

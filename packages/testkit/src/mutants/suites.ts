@@ -10,7 +10,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
-  shifts: async () => (await import("../../mutants/shifts.ts")).migrationsMutants,
+  migrations: async () => (await import("../../mutants/migrations.ts")).migrationsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,
@@ -21,6 +21,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
 export const suiteNames: readonly string[] = Object.keys(loaders);
 
 export async function loadSuite(name: string): Promise<MutantSuite> {
+  if (name === "shifts") return loadSuite("migrations"); // The suite's former name.
   const load = Object.hasOwn(loaders, name) ? loaders[name] : undefined;
   if (load === undefined)
     throw new RangeError(`Cannot find the mutants of ${name}: there are ${suiteNames.join(", ")}`);

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { encodeShardResponse, type ShardResponse } from "@khonsu/cluster";
 import type { Cases } from "./harness.ts";
-import { echo, gate, numberIn, request, responseTo } from "./question-cases.ts";
+import { echo, gate, numberIn, request, responseTo } from "./request-cases.ts";
 
 const same = (a: ShardResponse, b: ShardResponse) =>
   assert.deepEqual(Buffer.from(encodeShardResponse(a)), Buffer.from(encodeShardResponse(b)));

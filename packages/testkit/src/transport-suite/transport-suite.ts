@@ -7,7 +7,7 @@
  */
 import { FAILURE_CASES } from "./failure-cases.ts";
 import type { TransportSuiteOptions } from "./harness.ts";
-import { REQUEST_CASES } from "./question-cases.ts";
+import { REQUEST_CASES } from "./request-cases.ts";
 
 const LARGEST_BYTES = 2 ** 21;
 

@@ -10,7 +10,7 @@ import { NodeDeparture } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
-import { NodeTimeouts } from "./node-patience.ts";
+import { NodeTimeouts } from "./node-timeouts.ts";
 import { SESSION_PATH } from "./protocol.ts";
 import { SessionLink } from "./session-link.ts";
 

@@ -17,7 +17,7 @@ import {
   type Reply,
 } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
-import { ClientRequests, linkLost } from "./questions.ts";
+import { ClientRequests, linkLost } from "./client-requests.ts";
 import { type SocketOptions, WaitSocket } from "./wait-socket.ts";
 
 export interface ExchangeLinkOptions {

@@ -27,7 +27,7 @@ import {
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "../errors.ts";
-import { wholeResponse } from "../wire/held-answers.ts";
+import { wholeResponse } from "../wire/held-responses.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
 import type { Connections } from "./connections.ts";
 import { isCoded } from "./failure.ts";

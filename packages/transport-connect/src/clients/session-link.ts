@@ -11,8 +11,8 @@ import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
 import { prefixed } from "../grpc/message-reader.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
+import { ClientRequests, linkLost } from "./client-requests.ts";
 import { FRAME_BYTES } from "./protocol.ts";
-import { ClientRequests, linkLost } from "./questions.ts";
 import { SendQueue } from "./send-queue.ts";
 import { type LeaderHints, type ResponseHandlers, readResponse, writeRequest } from "./session-codec.ts";
 

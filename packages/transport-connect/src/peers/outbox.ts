@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { FrameQueue } from "./frame-queue.ts";
-import { OpenRequests } from "./open-questions.ts";
+import { OpenRequests } from "./open-requests.ts";
 import type { PeerLimits } from "./options.ts";
 import type { Dropped, TrafficCounter } from "./status.ts";
 

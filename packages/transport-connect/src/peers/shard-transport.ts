@@ -12,7 +12,7 @@ import {
   WATCH_TIMEOUT_MS,
 } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
-import { type HeldResponses, wholeResponse } from "../wire/held-answers.ts";
+import { type HeldResponses, wholeResponse } from "../wire/held-responses.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 

@@ -1,5 +1,5 @@
 /** Has `backup` and `export` read without a majority, and says what their result may lack. */
-import type { ConsistencyFlags } from "../../commands/consistency-flags.ts";
+import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
 import type { StoreClient } from "../store-client.ts";
 
 /** Runs `copy` on the store, with the consistency of the flags in all of its transactions. */

@@ -2,7 +2,7 @@
 import { describeTable, type ListOptions, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { batchOfRows, parseSchema, typeText } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
-import { type ConsistencyFlags, readingOptions } from "../../commands/consistency-flags.ts";
+import { type ConsistencyFlags, readingOptions } from "../../commands/flags/consistency-flags.ts";
 import { keyAbsent } from "../key-absent.ts";
 import type { StoreClient } from "../store-client.ts";
 

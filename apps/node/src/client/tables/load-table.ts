@@ -13,8 +13,8 @@ import {
 import { type BatchesInput, batchesInput } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
 import type { RecordBatch, Schema } from "apache-arrow";
+import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
-import type { TableFlags } from "../../commands/table-flags.ts";
 import type { Phase, Progress } from "../../demo/progress.ts";
 import { codeOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";

@@ -13,7 +13,7 @@ import { text as textOf } from "node:stream/consumers";
 import { concatWidening } from "@khonsu/core/values";
 import { FileError, readBatches, writeBatches } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
-import type { ExportFlags } from "../../commands/transfer-flags.ts";
+import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../demo/progress.ts";
 import { reasonOf } from "../../failure.ts";
 import { toScanOptions } from "../scan-store.ts";

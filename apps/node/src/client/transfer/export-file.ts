@@ -8,7 +8,7 @@ import type { TransactionContext } from "@khonsu/core";
 import { formatOf, print, STANDARD, writeBatches, writeFile } from "@khonsu/files";
 import { commonMetadata } from "@khonsu/files/values";
 import { RecordBatch, Schema } from "apache-arrow";
-import type { ExportFlags } from "../../commands/transfer-flags.ts";
+import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Phase, Progress } from "../../demo/progress.ts";
 import { atEnd } from "../../ending.ts";
 import { CommandError } from "../../failure.ts";

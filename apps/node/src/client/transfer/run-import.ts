@@ -4,8 +4,8 @@ import { FileError, type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME
 import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
 import type { Schema } from "apache-arrow";
-import { type TextFlags, textFlags } from "../../commands/text-flags.ts";
-import type { ImportFlags } from "../../commands/transfer-flags.ts";
+import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
+import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../demo/progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { listOfExport, readExported } from "./export-directory.ts";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import type { CallNode } from "../directory.ts";
-import type { DirectoryResponse } from "../question.ts";
+import type { DirectoryResponse } from "../request.ts";
 import { enrol } from "./enrolment.ts";
 import { NodeRecordKeeper } from "./node-record.ts";
 

@@ -9,9 +9,9 @@ import { jittered, pause } from "../../time/pause.ts";
 import type { Admission } from "../command.ts";
 import { type CallNode, toError } from "../directory.ts";
 import type { ClusterLayout } from "../layout.ts";
-import type { DirectoryResponse } from "../question.ts";
+import type { DirectoryResponse } from "../request.ts";
 import type { DirectoryState } from "../state.ts";
-import { bootstrapState, FIRST_INCARNATION } from "./found.ts";
+import { bootstrapState, FIRST_INCARNATION } from "./bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
 
 export interface EnrolmentOptions {

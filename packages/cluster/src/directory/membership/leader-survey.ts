@@ -5,7 +5,7 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { BackgroundTimer } from "../../time/chore-timer.ts";
+import { BackgroundTimer } from "../../time/background-timer.ts";
 import type { CallNode, Directory } from "../directory.ts";
 import { GroupAccess } from "../rebalance/group-access.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../state.ts";

@@ -3,7 +3,7 @@
  * Nodes that do not answer are ignored.
  */
 import type { CallNode } from "../directory.ts";
-import type { GroupChange, GroupView } from "../question.ts";
+import type { GroupChange, GroupView } from "../request.ts";
 import { type GroupRecord, replicasIn } from "../state.ts";
 
 /** A group as its leader describes it. */

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";
-import type { GroupChange } from "../question.ts";
+import type { GroupChange } from "../request.ts";
 import type { DirectoryState } from "../state.ts";
 import { GroupAccess } from "./group-access.ts";
 import { GroupSweep } from "./group-sweep.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { BackgroundTimer } from "../../time/chore-timer.ts";
+import { BackgroundTimer } from "../../time/background-timer.ts";
 import { jittered } from "../../time/pause.ts";
 import type { DirectoryCommand } from "../command.ts";
 import type { CallNode, Directory } from "../directory.ts";

@@ -3,7 +3,7 @@
  * it. The test tries all states of a small group.
  */
 import { describe, expect, test } from "vitest";
-import type { GroupView } from "../question.ts";
+import type { GroupView } from "../request.ts";
 import { afterMove, type GroupRecord, type ReplicaIdentity, sameReplica } from "../state.ts";
 import { type MoveStep, missingMembers, nextStep, strayMembers } from "./next-step.ts";
 

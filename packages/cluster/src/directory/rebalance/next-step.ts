@@ -4,7 +4,7 @@
  * it has caught up. The old replica hands over leadership and is removed. Then the directory records the
  * move.
  */
-import type { GroupChange, GroupView } from "../question.ts";
+import type { GroupChange, GroupView } from "../request.ts";
 import {
   afterMove,
   type GroupRecord,

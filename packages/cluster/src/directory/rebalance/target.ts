@@ -4,7 +4,7 @@
  * directory stays on the same few members as long as possible.
  */
 import { HashRing, placeShards } from "@khonsu/hash-ring";
-import { shardsOf } from "../shift-changes.ts";
+import { shardsOf } from "../migration-changes.ts";
 import {
   activeMembers,
   afterMove,

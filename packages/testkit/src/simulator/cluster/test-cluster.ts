@@ -28,10 +28,10 @@ import type { StoredFrame } from "../paxos/stored-frame.ts";
 import { Prng } from "../prng.ts";
 import { Trace } from "../trace.ts";
 import { GroupChecks } from "./group-checks.ts";
+import { MigrationChecks } from "./migration-checks.ts";
 import { NodeDisk } from "./node-disk.ts";
 import { NodeMachine, type NodeProcess } from "./node-machine.ts";
-import { type RequestPacket, SimulatedRequests } from "./questions.ts";
-import { MigrationChecks } from "./shift-checks.ts";
+import { type RequestPacket, SimulatedRequests } from "./simulated-requests.ts";
 import { VirtualRuntime } from "./virtual-runtime.ts";
 
 export interface TestClusterOptions {

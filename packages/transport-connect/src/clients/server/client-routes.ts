@@ -10,7 +10,7 @@ import { ClientService } from "../../gen/khonsu/client/v1/client_pb.ts";
 import { KhonsuService } from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import { resolveLimits } from "../../server/limits.ts";
 import type { StreamRoutes } from "../../server/stream-routes.ts";
-import { HeldResponses } from "../../wire/held-answers.ts";
+import { HeldResponses } from "../../wire/held-responses.ts";
 import {
   DEFAULT_STREAM_LIMITS,
   type Description,

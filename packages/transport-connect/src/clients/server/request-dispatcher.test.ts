@@ -3,7 +3,7 @@ import { type CommitResult, encodeCoordinatorRequest, KeyMap, type ShardTransact
 import { systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import { HeldResponses } from "../../wire/held-answers.ts";
+import { HeldResponses } from "../../wire/held-responses.ts";
 import type { ReplyItem } from "../session-codec.ts";
 import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
 import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";

@@ -14,7 +14,7 @@ import {
   type ShardRequest,
 } from "@khonsu/cluster";
 import { TransportError } from "../../errors.ts";
-import type { HeldResponses } from "../../wire/held-answers.ts";
+import type { HeldResponses } from "../../wire/held-responses.ts";
 import { toFailure } from "../failure.ts";
 import { PART_BYTES } from "../protocol.ts";
 import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";

@@ -1,0 +1,42 @@
+/** The options of the commands that can read what the reachable nodes have. */
+import process from "node:process";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { ClientTransactOptions } from "../../client/store-client.ts";
+
+export interface ConsistencyFlags {
+  readonly consistency?: "strict" | "available";
+  /** In milliseconds. */
+  readonly maxAge?: number;
+}
+
+export function withConsistency(command: Command): Command {
+  return command
+    .addOption(
+      new Option(
+        "--consistency <kind>",
+        "available reads from the reachable replicas, even without a majority, and prints the age of the data",
+      ).choices(["strict", "available"]),
+    )
+    .addOption(
+      new Option("--max-age <seconds>", "with --consistency available: fails if the data may be older")
+        .argParser(milliseconds)
+        .implies({ consistency: "available" }),
+    );
+}
+
+/** The options of a read-only transaction. It tells the age of the data on standard error. */
+export function readingOptions({ consistency, maxAge }: ConsistencyFlags): ClientTransactOptions {
+  if (consistency !== "available") return { readOnly: true };
+  return {
+    readOnly: true,
+    consistency,
+    maxAge,
+    onAge: (ageMs) => process.stderr.write(`as of ${(ageMs / 1000).toFixed(1)} s ago\n`),
+  };
+}
+
+function milliseconds(text: string): number {
+  const seconds = /^\d+(\.\d+)?$/.test(text) ? Number(text) : Number.NaN;
+  if (Number.isNaN(seconds)) throw new InvalidArgumentError("Expected a number of seconds.");
+  return seconds * 1000;
+}

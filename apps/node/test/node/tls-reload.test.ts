@@ -1,0 +1,97 @@
+/** Tests that renewed certificates are used, and which problems with certificates are logged. */
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect";
+import { afterAll, expect, test, vi } from "vitest";
+import { makeCa, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
+import { readIdentity } from "../../src/node/config/parts.ts";
+import { TlsReloader } from "../../src/node/security/tls-reloader.ts";
+import { startNode } from "../../src/node/start-node.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
+const files = { certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const DAY_MS = 86_400_000;
+
+test("renewed files are used once certificate and key match, and one that expires soon is a warning", async () => {
+  const authority = await makeCa("nodes");
+  const [former, renewed] = [await signedBy(authority), await signedBy(authority)];
+  writeFileSync(files.certificate, former.certificate);
+  writeFileSync(files.key, former.key);
+  const lines: string[] = [];
+  const used: TlsIdentity[] = [];
+  let now = Date.now();
+  const renewal = new TlsReloader({
+    files,
+    identity: (await readIdentity(files))!,
+    log: {
+      error: () => lines.push("error"),
+      info: () => lines.push("info"),
+      warn: ({ file }: { file: string }) => lines.push(`warn ${file}`),
+    } as unknown as ConstructorParameters<typeof TlsReloader>[0]["log"],
+    onRenewed: (identity) => used.push(identity),
+    now: () => now,
+  });
+  await renewal.check();
+  expect(lines).toEqual([]);
+
+  now = Date.parse(new X509Certificate(former.certificate).validTo) - 13 * DAY_MS;
+  await renewal.check();
+  await renewal.check();
+  expect(lines.splice(0)).toEqual([`warn ${files.certificate}`]);
+
+  writeFileSync(files.certificate, renewed.certificate);
+  await renewal.check();
+  expect(lines).toEqual([]);
+  for (let i = 0; i < 3; i++) await renewal.check();
+  expect(lines.splice(0)).toEqual(["error"]);
+  expect(used).toEqual([]);
+
+  now = Date.now();
+  writeFileSync(files.key, renewed.key);
+  for (let i = 0; i < 2; i++) await renewal.check();
+  expect(lines).toEqual(["info"]);
+  expect(used).toEqual([{ certificate: renewed.certificate, key: renewed.key }]);
+});
+
+/** The certificate that a server shows. */
+function shownBy(address: string): Promise<string> {
+  const port = Number(address.split(":").at(-1));
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: "127.0.0.1", port, rejectUnauthorized: false });
+    socket.once("error", reject);
+    socket.once("secureConnect", () => {
+      resolve(socket.getPeerX509Certificate()!.serialNumber);
+      socket.destroy();
+    });
+  });
+}
+
+test("a running node shows renewed certificates to clients and to other nodes", async () => {
+  const authority = await makeCa("nodes");
+  const use = async () => {
+    const { certificate, key } = await signedBy(authority);
+    writeFileSync(files.certificate, certificate);
+    writeFileSync(files.key, key);
+    return certificate;
+  };
+  const serialOf = (certificate: string) => new X509Certificate(certificate).serialNumber;
+  const renewals = vi.spyOn(TlsReloader.prototype, "start");
+  const links = vi.spyOn(PeerNetwork.prototype, "renewTls");
+  const former = await use();
+  await using node = await startNode({
+    ...{ node: 1, cluster: "renewed", data: join(folder, "data"), tls: files, log: { level: "fatal" } },
+    found: [{ node: 1, address: "127.0.0.1:0" }],
+  });
+  expect(await shownBy(node.address)).toBe(serialOf(former));
+  const renewed = await use();
+  const renewal = renewals.mock.contexts[0] as TlsReloader;
+  for (let i = 0; i < 2; i++) await renewal.check();
+  expect(await shownBy(node.address)).toBe(serialOf(renewed));
+  expect(links).toHaveBeenCalledWith(expect.objectContaining({ certificate: renewed }));
+  vi.restoreAllMocks();
+});

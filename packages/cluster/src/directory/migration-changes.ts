@@ -1,0 +1,168 @@
+/**
+ * Changes the directory when keys shift from one shard to another: the beginning, the cancellation and the
+ * end of a shift, and the removal of a shard that is left without keys. One shift is in progress at a time.
+ * Its steps are in the logs of the two shards, and the map of keys here follows them
+ * (docs/internals/spec/key-migration.md).
+ */
+
+import { LOCK_SHARD } from "../locks/advisory-lock-client.ts";
+import { KeyMap } from "../placement/key-map.ts";
+import type { KeyMigration, Span } from "../ports/key-layout.ts";
+import { type Change, Refused } from "./change.ts";
+import { SHARDS_MAX } from "./layout.ts";
+import {
+  DIRECTORY_GROUP,
+  type DirectoryState,
+  type GroupRecord,
+  type GrowthPolicy,
+  type MigrationRecord,
+} from "./state.ts";
+
+const NO_MIGRATIONS: MigrationRecord = {
+  last: 0,
+  done: [],
+  underWay: undefined,
+  isCancelled: false,
+  removed: [],
+};
+
+export function migrationsOf({ shifts = NO_MIGRATIONS }: Pick<DirectoryState, "shifts">): MigrationRecord {
+  return shifts;
+}
+
+/** The shards by number, those without keys included. */
+export function shardsOf({ groups }: Pick<DirectoryState, "groups">): readonly number[] {
+  return [...groups.keys()].filter((group) => group !== DIRECTORY_GROUP).sort((a, b) => a - b);
+}
+
+/** One more than the highest number that a shard has had. */
+export function shardsEverIn(state: DirectoryState): number {
+  return Math.max(...shardsOf(state), migrationsOf(state).removed.at(-1)?.shard ?? 0) + 1;
+}
+
+/** The map of keys after the shifts that are complete. */
+export function keysOf(state: DirectoryState): KeyMap {
+  const { delimiter, shardCount } = state;
+  return new KeyMap({ shardCount, delimiter, shifts: migrationsOf(state).done });
+}
+
+/** The shards that have no keys and are to get none, except the one that gives turns. */
+export function spareShards(state: DirectoryState): readonly number[] {
+  const needed = new Set([LOCK_SHARD, migrationsOf(state).underWay?.taker, ...keysOf(state).shards]);
+  return shardsOf(state).filter((shard) => !needed.has(shard));
+}
+
+/**
+ * @param taker undefined: a new shard
+ * @param founders the nodes that found the new shard
+ */
+export function beginMigration(
+  state: DirectoryState,
+  giver: number,
+  target: number | undefined,
+  spans: readonly Span[],
+  founders: readonly number[],
+): Change {
+  const migrations = migrationsOf(state);
+  const latest = migrations.underWay ?? migrations.done.at(-1);
+  // A node proposes a command again if it has not heard the outcome.
+  if (latest !== undefined && !migrations.isCancelled && isSame(latest, giver, target, spans)) return state;
+  if (migrations.underWay !== undefined) {
+    return misfit(
+      `shift ${migrations.underWay.number} is in progress, from shard ${migrations.underWay.giver}`,
+    );
+  }
+  const owners = keysOf(state).ownersOf(spans);
+  const isOwned = owners.size === 1 && owners.has(giver);
+  if (!isOwned) return misfit(`shard ${giver} does not have these keys`);
+  const to = target ?? shardsEverIn(state);
+  const migration: KeyMigration = { number: migrations.last + 1, giver, taker: to, spans };
+  const next = {
+    ...state,
+    shifts: { ...migrations, last: migration.number, underWay: migration, isCancelled: false },
+  };
+  if (target !== undefined) {
+    const isPossible = target !== giver && shardsOf(state).includes(target);
+    return isPossible ? next : misfit(`shard ${target} cannot take them`);
+  }
+  return to < SHARDS_MAX
+    ? withShard(next, to, founders)
+    : misfit(`all ${SHARDS_MAX} numbers of shards are used`);
+}
+
+function isSame(
+  migration: KeyMigration,
+  source: number,
+  target: number | undefined,
+  spans: readonly Span[],
+): boolean {
+  return (
+    migration.giver === source &&
+    migration.taker === (target ?? migration.taker) &&
+    migration.spans.length === spans.length &&
+    migration.spans.every(({ from, to }, index) => from === spans[index]!.from && to === spans[index]!.to)
+  );
+}
+
+/** The shift is given up unless the source shard has given the keys already. */
+export function cancelMigration(state: DirectoryState, number: number): Change {
+  const migrations = migrationsOf(state);
+  if (migrations.underWay?.number !== number) return misfit(`shift ${number} is not in progress`);
+  return migrations.isCancelled ? state : { ...state, shifts: { ...migrations, isCancelled: true } };
+}
+
+/** @param isDone whether the target shard owns the keys. Otherwise the source shard has them as before. */
+export function endMigration(state: DirectoryState, number: number, isDone: boolean): Change {
+  const migrations = migrationsOf(state);
+  const { done, last, underWay } = migrations;
+  if (underWay?.number !== number) {
+    return number <= last ? state : misfit(`shift ${number} is not in progress`);
+  }
+  return {
+    ...state,
+    shifts: {
+      ...migrations,
+      done: isDone ? [...done, underWay] : done,
+      underWay: undefined,
+      isCancelled: false,
+    },
+  };
+}
+
+/** SH-15: a shard that has had keys again since `epoch` may have commits above `idFloor`, so it stays. */
+export function removeShard(state: DirectoryState, shard: number, epoch: number, idFloor: number): Change {
+  const migrations = migrationsOf(state);
+  if (migrations.removed.some((each) => each.shard === shard)) return state;
+  if (!spareShards(state).includes(shard) || keysOf(state).editionOf(shard) !== epoch) {
+    return new Refused("KHONSU_SHIFT_REFUSED", `Shard ${shard} cannot be removed: it is in use`);
+  }
+  const groups = new Map([...state.groups].filter(([group]) => group !== shard));
+  const removed = [...migrations.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
+  return { ...state, groups, shifts: { ...migrations, removed } };
+}
+
+export function setGrowth(state: DirectoryState, policy: GrowthPolicy): Change {
+  const before = state.growth ?? {};
+  const { bytesMax = before.bytesMax, isAutomatic = before.isAutomatic } = policy;
+  if (bytesMax === 0) return new Refused("KHONSU_INVALID_OPTION", "The limit of a shard is above 0 bytes");
+  if (bytesMax === before.bytesMax && isAutomatic === before.isAutomatic) return state;
+  return { ...state, growth: { isAutomatic, bytesMax } };
+}
+
+/** Adds a shard whose founders begin with an empty disk. Each gets an incarnation of its own (PL-7). */
+function withShard(state: DirectoryState, group: number, nodes: readonly number[]): Change {
+  const isActive = (node: number) => state.members.get(node)?.state === "active";
+  if (nodes.length === 0 || new Set(nodes).size < nodes.length || !nodes.every(isActive)) {
+    return misfit("the nodes for the new shard are no active members");
+  }
+  const founders = [...nodes]
+    .sort((a, b) => a - b)
+    .map((node, index) => ({ node, incarnation: state.lastIncarnation + 1 + index }));
+  const record: GroupRecord = { group, replicas: founders, move: undefined, founders };
+  const groups = [...state.groups, [group, record] as const].sort(([a], [b]) => a - b);
+  return { ...state, lastIncarnation: state.lastIncarnation + nodes.length, groups: new Map(groups) };
+}
+
+function misfit(why: string): Refused {
+  return new Refused("KHONSU_SHIFT_REFUSED", `Keys cannot be shifted so: ${why}`);
+}

@@ -1,0 +1,45 @@
+/**
+ * The keys at which transactions of one client, or of one node, have a turn or wait for one. A transaction
+ * without a turn that is about to commit such a key conflicts with those that wait for it, so it asks for a
+ * turn first.
+ */
+import type { Footprint } from "./advisory-locks.ts";
+
+export class AdvisoryLockTable {
+  /** How many transactions write the key. */
+  readonly #written = new Map<string, number>();
+  /** How many transactions read the key. */
+  readonly #read = new Map<string, number>();
+
+  add({ written, read }: Footprint): void {
+    for (const key of written) count(this.#written, key, 1);
+    for (const key of read) count(this.#read, key, 1);
+  }
+
+  remove({ written, read }: Footprint): void {
+    for (const key of written) count(this.#written, key, -1);
+    for (const key of read) count(this.#read, key, -1);
+  }
+
+  get isEmpty(): boolean {
+    return this.#written.size === 0 && this.#read.size === 0;
+  }
+
+  /** How many transactions have a turn at the key, or wait for one. */
+  wanted(key: string): number {
+    if (this.isEmpty) return 0;
+    return (this.#written.get(key) ?? 0) + (this.#read.get(key) ?? 0);
+  }
+
+  /** Whether a commit of these keys would conflict with a transaction on the board. */
+  meets({ written, read }: Footprint): boolean {
+    const isClaimed = (key: string) => this.#written.has(key);
+    return read.some(isClaimed) || written.some((key) => isClaimed(key) || this.#read.has(key));
+  }
+}
+
+function count(keys: Map<string, number>, key: string, by: number): void {
+  const left = (keys.get(key) ?? 0) + by;
+  if (left === 0) keys.delete(key);
+  else keys.set(key, left);
+}

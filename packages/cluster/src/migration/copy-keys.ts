@@ -1,0 +1,294 @@
+/**
+ * Takes a shift from where it stands to its end, at the leader of the source shard. Every step follows from
+ * the states of the two shards alone, so that another leader can continue, and a step that comes twice
+ * changes nothing.
+ *
+ * The keys are copied in passes while both shards serve. Each pass sends what was committed since the one
+ * before. Once a pass is short, the source shard closes the keys, gives them, and sends the rest. Then the
+ * target shard serves them.
+ */
+
+import type { Runtime } from "@khonsu/core";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX, type Version } from "@khonsu/core/isolation";
+import { xxHash32 } from "@khonsu/core/values";
+import { ClusterError } from "../errors.ts";
+import { KeyMap } from "../placement/key-map.ts";
+import { isWithin } from "../placement/span-table.ts";
+import type { KeyLayout } from "../ports/key-layout.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
+import type { ShardAccess } from "../ports/shard-access.ts";
+import type { ShardReplica } from "../replica/shard-replica.ts";
+import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
+import { LAST_ROUND, migrationOf, type ShardMigrationState } from "../shard/shard-migration.ts";
+import type { ShardValue } from "../shard/shard-value.ts";
+import { pause } from "../time/pause.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
+import { digestOf } from "./digest.ts";
+import type { MigrationStep } from "./migration-progress.ts";
+import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPieces } from "./pieces.ts";
+import { TargetVersion } from "./target-version.ts";
+
+export interface CopyOptions {
+  /** The replica of the source shard on this node, which leads. */
+  readonly giver: ShardReplica;
+  /** The layout after the shift, which is its last one. */
+  readonly layout: KeyLayout;
+  readonly shards: Pick<ShardAccess, "ask">;
+  readonly runtime: Runtime;
+  /** Whether to stop, because this replica does not lead any more or the shift is cancelled. */
+  readonly isOver: () => boolean;
+  readonly onProgress?: ((step: MigrationStep) => void) | undefined;
+  /** The pause after each piece while clients write little, in milliseconds. Default 30. */
+  readonly pieceMs?: number;
+  /** The most bytes of values in one entry of the target shard's log. Default 256 KiB. */
+  readonly pieceBytes?: number | undefined;
+}
+
+/** The keys are given once a pass is as short as this, in milliseconds. */
+const SHORT_PASS_MS = 50;
+/**
+ * Or once it has no more pieces than this. Where entries take long, as in a log beyond a network, no pass is
+ * short. One piece has the versions, and one tells where the pass ends.
+ */
+const FEW_PIECES = 2;
+/** How long prepared transactions may keep the keys from being given, in milliseconds. */
+const CLOSING_MS = 2000;
+/** How long a pass waits for them while the keys are still open, in milliseconds. It is within a lease. */
+const IN_DOUBT_MS = 10_000;
+/** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
+const WITHDRAWN_MS = 1000;
+/**
+ * How long one question for the target shard's digest may take, in milliseconds, and how often it is asked.
+ */
+const DIGEST_MS = 10_000;
+const DIGEST_REQUESTS = 6;
+
+type MigrationResponse = Extract<ShardResponse, { kind: "shifting" }>;
+
+/**
+ * Resolves with whether the target shard owns the keys, and both shards had the same. Rejects if a shard does
+ * not answer; the next call continues.
+ *
+ * @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the shards do not have the same. Then the source shard
+ * keeps the keys.
+ */
+export async function copyKeys(options: CopyOptions): Promise<boolean> {
+  const copy = new Copy(options);
+  while (!options.isOver() && !copy.isGivenUp) if (await copy.advance()) return true;
+  return false;
+}
+
+class Copy {
+  readonly #options: CopyOptions;
+  readonly #keys: KeyMap;
+  readonly #migration: ReturnType<typeof migrationOf>;
+  readonly #target: TargetVersion;
+  readonly #pieceBytes: number;
+
+  constructor(options: CopyOptions) {
+    this.#options = options;
+    this.#keys = new KeyMap(options.layout);
+    this.#migration = migrationOf(options);
+    this.#target = new TargetVersion(options.shards, this.#migration.taker);
+    this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
+  }
+
+  /** The source shard's log may tell of a cancellation before the directory on this node does. */
+  get isGivenUp(): boolean {
+    return this.#options.giver.log.machine.shifting.isWithdrawn(this.#migration.number, LAST_ROUND);
+  }
+
+  /** Makes one pass. Resolves with whether the shift is done. */
+  async advance(): Promise<boolean> {
+    const { giver, runtime } = this.#options;
+    const { number } = this.#migration;
+    await this.#outwaitPrepared();
+    const target = await this.#tell(undefined);
+    if (target.edition >= number) {
+      this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
+      return this.#finish();
+    }
+    const { machine } = giver.log;
+    const isGiven = machine.shifting.edition >= number;
+    const begun = runtime.now();
+    const sent = await this.#pass(target.state, isGiven);
+    if (sent === undefined) return false;
+    if (isGiven) {
+      const { clock, versions } = giver.log.machine;
+      const { attempt, pieces } = sent;
+      await this.#tell({ kind: "take", shift: number, attempt, pieces, clock, gcFloor: versions.floor });
+    } else if (sent.now <= FEW_PIECES || runtime.now() - begun < SHORT_PASS_MS) await this.#give();
+    return false;
+  }
+
+  /** A transaction in doubt would keep the keys closed until recovery has decided it. */
+  async #outwaitPrepared(): Promise<void> {
+    const { giver, runtime } = this.#options;
+    const { clock, shifting } = giver.log.machine;
+    if (shifting.edition >= this.#migration.number || shifting.state.closing !== undefined) return;
+    await giver.log.until(() => giver.log.machine.watermark >= clock, runtime, IN_DOUBT_MS);
+  }
+
+  /**
+   * Sends the versions since the last pass.
+   *
+   * @returns the position of the target shard afterwards, and how many pieces were sent now; undefined if
+   * somebody
+   *   else has sent something meanwhile
+   */
+  async #pass(
+    { coming }: ShardMigrationState,
+    isGiven: boolean,
+  ): Promise<{ attempt: number; pieces: number; now: number } | undefined> {
+    const { giver, layout, pieceMs = 30, runtime } = this.#options;
+    const { machine } = giver.log;
+    const { number } = this.#migration;
+    const known = coming !== undefined && migrationOf(coming).number === number ? coming : undefined;
+    // SH-6: a deletion below the floor is purged and would not be sent.
+    const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.floor;
+    const after = isContinued ? known.upTo : undefined;
+    const attempt = isContinued ? known.attempt : (known?.attempt ?? 0) + 1;
+    // SH-4: a commit that is decided late may still come above the watermark, but not below it.
+    const upTo = isGiven ? machine.clock : machine.watermark;
+    // SH-5: this replica has not applied what another has sent.
+    if (after !== undefined && upTo < after) {
+      await pause(runtime, 10);
+      return undefined;
+    }
+    const before = isContinued ? known.pieces : 0;
+    let pieces = before;
+    const send = async (piece: Piece, isLast: boolean): Promise<boolean> => {
+      giver.leases.renew(after ?? upTo, runtime.now());
+      await this.#target.inherit(giver.log.machine.rules);
+      pieces++;
+      const command: MigrationCommand = {
+        kind: "receive",
+        shift: number,
+        attempt,
+        piece: pieces,
+        layout: pieces === 1 ? layout : undefined,
+        ...piece,
+        upTo: isLast ? upTo : undefined,
+      };
+      const encoded = encodeCommand(command);
+      const { digest } = await this.#tell(command);
+      if (!isGiven) giver.brake.copied(encoded.length, this.#isWanted);
+      // SH-7: a former leader may have sent other versions under the same number.
+      return digest === xxHash32(encoded, 0);
+    };
+    for (const versions of this.#versionsAfter(after, upTo)) {
+      for (const piece of await this.#piecesOf(versions)) {
+        if (this.#options.isOver() || !(await send(piece, false))) return undefined;
+        // SH-21: while the keys cannot be given, clients may write enough for any number of passes.
+        const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
+        if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
+          this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
+        if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
+      }
+    }
+    // SH-6: a floor that was proposed before the lease may have come meanwhile.
+    if (after !== undefined && after < machine.versions.floor) return undefined;
+    return (await send({ versions: [] }, true)) ? { attempt, pieces, now: pieces - before } : undefined;
+  }
+
+  /** TX-42. While older nodes are members, a large chunk travels whole, and may exceed their limit. */
+  async #piecesOf(versions: readonly ReceivedVersion[]): Promise<readonly Piece[]> {
+    const isLarge = isOversized(versions, this.#pieceBytes);
+    if (isLarge && !(await this.#target.takesFragments())) return [{ versions }];
+    const pieces = isLarge ? [...toFragments(versions, this.#pieceBytes)] : [{ versions }];
+    for (const piece of pieces) assertWithin(piece, this.#pieceBytes);
+    return pieces;
+  }
+
+  *#versionsAfter(
+    after: CommitTimestamp | undefined,
+    upTo: CommitTimestamp,
+  ): Generator<ReceivedVersion[], void> {
+    const { versions } = this.#options.giver.log.machine;
+    if (after !== undefined) {
+      yield* toPieces(versions.everythingAfter(after, this.#isWanted), after, upTo, this.#pieceBytes);
+      return;
+    }
+    const capture = versions.capture();
+    try {
+      yield* toPieces(this.#wanted(capture), after, upTo, this.#pieceBytes);
+    } finally {
+      capture.return();
+    }
+  }
+
+  readonly #isWanted = (key: string): boolean => isWithin(this.#migration.spans, this.#keys.hashOf(key));
+
+  *#wanted(versions: Iterable<Version<ShardValue>>): Generator<Version<ShardValue>, void> {
+    for (const version of versions) if (this.#isWanted(version.key)) yield version;
+  }
+
+  /** SH-11: the source shard's log decides whether the keys are given or the attempt is withdrawn. */
+  async #give(): Promise<void> {
+    if (this.isGivenUp) return;
+    const { giver, layout, runtime } = this.#options;
+    const { number } = this.#migration;
+    const { shifting } = giver.log.machine;
+    const { withdrawn } = shifting.state;
+    await this.#catchUpWithTarget();
+    const round = (withdrawn?.shift === number ? withdrawn.round : 0) + 1;
+    await giver.shift({ kind: "give", layout, round });
+    giver.brake.release();
+    const isGiven = () => giver.log.machine.shifting.edition >= number;
+    await giver.log.until(isGiven, runtime, CLOSING_MS);
+    if (isGiven()) return;
+    await giver.shift({ kind: "withdraw", shift: number, round });
+    if (!isGiven()) await pause(runtime, WITHDRAWN_MS);
+  }
+
+  /** SH-17: the position of a watch that has all commits of this shard is then above the target's floor. */
+  async #catchUpWithTarget(): Promise<void> {
+    const { giver, shards } = this.#options;
+    const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
+    const request = { kind: "read", time, isFresh: false, request: { keys: [], ranges: [] } } as const;
+    const response = await shards.ask(this.#migration.taker, request);
+    if (response.kind === "read") await giver.comeTo(response.at);
+  }
+
+  /** SH-12: the source shard forgets the keys once both shards are seen to have the same. */
+  async #finish(): Promise<boolean> {
+    const { giver, runtime } = this.#options;
+    const { number, taker } = this.#migration;
+    const { machine } = giver.log;
+    // The `forget` of a former leader may come at any time.
+    const isKept = () => machine.shifting.state.given.includes(number);
+    if (isKept()) {
+      // The target shard comes first, because its floor rises.
+      const digest = await this.#digestOfTarget();
+      const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
+      if (digest !== undefined && digest !== mine && isKept()) {
+        const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of shift ${number}`;
+        throw new ClusterError("KHONSU_INVARIANT_VIOLATED", message, { detail: { invariant: "SH-12" } });
+      }
+      await giver.shift({ kind: "forget", shift: number });
+    }
+    return true;
+  }
+
+  async #digestOfTarget(): Promise<number | undefined> {
+    const request = { kind: "shift", command: undefined, digest: { shift: this.#migration.number } } as const;
+    for (let asked = 1; ; asked++) {
+      try {
+        return (await this.#callTarget(request, DIGEST_MS)).digest;
+      } catch (error) {
+        if (asked === DIGEST_REQUESTS || this.#options.isOver()) throw error;
+      }
+    }
+  }
+
+  async #tell(command: MigrationCommand | undefined): Promise<MigrationResponse> {
+    return this.#callTarget({ kind: "shift", command });
+  }
+
+  async #callTarget(request: Extract<ShardRequest, { kind: "shift" }>, timeoutMs?: number) {
+    const response = await this.#options.shards.ask(this.#migration.taker, request, timeoutMs);
+    if (response.kind !== "shifting")
+      throw new Error(`Invariant: a step of a shift is answered, not ${response.kind}`);
+    return response;
+  }
+}

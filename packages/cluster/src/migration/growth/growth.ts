@@ -1,0 +1,206 @@
+/**
+ * Begins to divide or to merge a shard once a trigger has lasted and the cluster has rested. The node that
+ * leads the shard does it. Every node runs this, and the directory admits one shift at a time.
+ */
+
+import type { Runtime } from "@khonsu/core";
+import type { CallNode, Directory } from "../../directory/directory.ts";
+import { COOLDOWN_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../../directory/layout.ts";
+import { keysOf, migrationsOf } from "../../directory/migration-changes.ts";
+import { activeMembers, type DirectoryState } from "../../directory/state.ts";
+import type { ClusterNode } from "../../node/cluster-node.ts";
+import type { Span } from "../../ports/key-layout.ts";
+import { BackgroundTimer } from "../../time/background-timer.ts";
+import { Lasting } from "../../time/lasting.ts";
+import { pause } from "../../time/pause.ts";
+import type { ShardChange } from "../plan-migration.ts";
+import { busyCut, fairCut } from "./fair-cut.ts";
+import { mayTrigger, type Situation, type Trigger, triggersOf } from "./triggers.ts";
+import { type NodeUsage, type ReplicaUsage, UsageMeter, type UsageMeterOptions } from "./usage.ts";
+
+export interface GrowthOptions extends UsageMeterOptions {
+  readonly self: number;
+  readonly directory: Pick<Directory, "state">;
+  readonly node: Pick<ClusterNode, "replicaOf" | "replicas">;
+  readonly runtime: Runtime;
+  readonly ask: CallNode;
+  /** The limit of a shard unless the directory has one. Undefined: nothing is done until an operator asks. */
+  readonly bytesMax: number | undefined;
+  /** The time without a shift before one is begun, in milliseconds. Default: ten minutes. */
+  readonly restMs?: number | undefined;
+  readonly changeShards: (change: ShardChange) => Promise<void>;
+  readonly onProblem: (shard: number, error: unknown) => void;
+}
+
+/** What the leader of a shard is going to do with it, or why it does nothing. */
+export type Outlook =
+  /** The shard is divided after the rest. */
+  | "large"
+  /** The shard is divided if the load lasts. */
+  | "busy"
+  /** The shard is merged if it stays small and quiet. */
+  | "small"
+  /** One key or placement prefix has most of the data. */
+  | "indivisible-data"
+  /** One key or placement prefix has most of the requests, or many of them would need both halves. */
+  | "indivisible-load"
+  | "no-idle-node"
+  | "too-many-shards";
+
+export interface GrowthReport {
+  readonly isAutomatic: boolean;
+  readonly bytesMax: number;
+  readonly usage: NodeUsage;
+  /** By shard, for those that this node leads and that are outside the limits. */
+  readonly outlooks: ReadonlyMap<number, Outlook>;
+}
+
+/** A trigger that can be acted on. */
+interface Due {
+  readonly replica: ReplicaUsage;
+  readonly trigger: Exclude<Trigger, { kind: "held" }>;
+}
+
+/** How long each trigger has to last, in rests. By default these are five minutes and an hour. */
+const RESTS = { bytes: 0, load: 0.5, merge: 6 } as const;
+const OUTLOOKS = { bytes: "large", load: "busy", merge: "small" } as const;
+const ROUNDS_PER_COOLDOWN = 20;
+
+export class Growth {
+  readonly #options: GrowthOptions;
+  readonly #timer: BackgroundTimer;
+  readonly #meter: UsageMeter;
+  readonly #restMs: number;
+  readonly #rest = new Lasting();
+  #triggers = new Lasting();
+  /** The shards with keys in the last round. */
+  #shards: readonly number[] = [];
+  #outlooks = new Map<number, Outlook>();
+  /** Shards that no cut would make smaller, with their bytes at that time. */
+  readonly #indivisible = new Map<number, number>();
+
+  constructor(options: GrowthOptions) {
+    this.#options = options;
+    this.#timer = new BackgroundTimer(options.runtime);
+    this.#meter = new UsageMeter(options);
+    this.#restMs = options.restMs ?? COOLDOWN_MS_DEFAULT;
+    this.#schedule();
+  }
+
+  close(): void {
+    this.#timer.close();
+  }
+
+  report(): GrowthReport {
+    const { bytesMax: configured, directory } = this.#options;
+    const { bytesMax = configured, isAutomatic = bytesMax !== undefined } = directory.state?.growth ?? {};
+    const outlooks = isAutomatic ? this.#outlooks : new Map();
+    return { isAutomatic, bytesMax: bytesMax ?? SHARD_BYTES_DEFAULT, usage: this.#meter.usage(), outlooks };
+  }
+
+  #schedule(): void {
+    this.#timer.set(this.#restMs / ROUNDS_PER_COOLDOWN, () => {
+      void this.#round().finally(() => this.#schedule());
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { directory, onProblem, runtime } = this.#options;
+    this.#meter.measure();
+    const { state } = directory;
+    if (state === undefined || migrationsOf(state).underWay !== undefined) return;
+    this.#rest.beginRound(runtime.now());
+    const restedMs = this.#rest.note(`after shift ${migrationsOf(state).last}`);
+    const [due] = await this.#survey(state);
+    if (due === undefined || restedMs < this.#restMs) return;
+    await this.#begin(due, state).catch((error) => onProblem(due.replica.shard, error));
+  }
+
+  /** Looks at the shards that this node leads. Resolves with the triggers that have lasted. */
+  async #survey(state: DirectoryState): Promise<readonly Due[]> {
+    const { runtime, self } = this.#options;
+    const { bytesMax, isAutomatic, usage } = this.report();
+    const { shards } = keysOf(state);
+    // After a division every trigger begins again, so that no half is merged at once.
+    if (shards.some((shard) => !this.#shards.includes(shard))) this.#triggers = new Lasting();
+    this.#shards = shards;
+    this.#triggers.beginRound(runtime.now());
+    const situation = { state, shards, bytesMax, self, usage: new Map([[self, usage]]) };
+    const led = usage.replicas.filter(({ isLeader, shard }) => isLeader && shards.includes(shard));
+    const candidates = isAutomatic ? led.filter((replica) => mayTrigger(replica, situation)) : [];
+    if (candidates.length > 0) await this.#queryOthers(state, situation.usage);
+    this.#outlooks = new Map();
+    // Large shards come first.
+    return candidates.sort((a, b) => b.bytes - a.bytes).flatMap((each) => this.#dueFor(each, situation));
+  }
+
+  async #queryOthers(state: DirectoryState, usage: Map<number, NodeUsage>): Promise<void> {
+    const others = activeMembers(state).filter(({ node }) => !usage.has(node));
+    await Promise.allSettled(
+      others.map(async ({ node }) => {
+        const response = await this.#options.ask(node, { kind: "usage" });
+        if (response.kind === "usage") usage.set(node, response);
+      }),
+    );
+  }
+
+  #dueFor(replica: ReplicaUsage, situation: Situation): readonly Due[] {
+    const { shard } = replica;
+    const due: Due[] = [];
+    for (const trigger of triggersOf(replica, situation)) {
+      const obstacle = this.#obstacleTo(trigger, replica, situation.state);
+      if (obstacle !== undefined && !this.#outlooks.has(shard)) this.#outlooks.set(shard, obstacle);
+      if (obstacle !== undefined || trigger.kind === "held") continue;
+      this.#outlooks.set(shard, OUTLOOKS[trigger.kind]);
+      const lastedMs = this.#triggers.note(JSON.stringify([shard, trigger]));
+      if (lastedMs >= RESTS[trigger.kind] * this.#restMs) due.push({ replica, trigger });
+    }
+    return due;
+  }
+
+  #obstacleTo(trigger: Trigger, { bytes, shard }: ReplicaUsage, state: DirectoryState): Outlook | undefined {
+    switch (trigger.kind) {
+      case "held":
+        return trigger.why;
+      case "bytes": {
+        // A cut passes over all keys, so it is tried again only once the size has changed by much.
+        const before = this.#indivisible.get(shard) ?? 0;
+        return bytes < 1.5 * before && 1.5 * bytes > before ? "indivisible-data" : undefined;
+      }
+      case "load":
+        return this.#cutByLoad(shard, state) === undefined ? "indivisible-load" : undefined;
+      case "merge":
+        return undefined;
+    }
+  }
+
+  async #begin({ replica, trigger }: Due, state: DirectoryState): Promise<void> {
+    const { changeShards, directory } = this.#options;
+    const { shard } = replica;
+    // The survey and the cut take time. Meanwhile somebody may have begun a shift, or turned growth off.
+    const isCurrent = () => directory.state === state;
+    if (!isCurrent()) return;
+    if (trigger.kind === "merge") return changeShards({ kind: "merge", shard, into: trigger.into });
+    const spans =
+      trigger.kind === "load" ? this.#cutByLoad(shard, state) : await this.#cutByBytes(replica, state);
+    if (spans !== undefined && isCurrent()) await changeShards({ kind: "split", shard, spans });
+  }
+
+  #cutByLoad(shard: number, state: DirectoryState): readonly Span[] | undefined {
+    const keys = keysOf(state);
+    return busyCut(this.#meter.sampleOf(shard), keys, keys.spansOf(shard));
+  }
+
+  async #cutByBytes(
+    { bytes, shard }: ReplicaUsage,
+    state: DirectoryState,
+  ): Promise<readonly Span[] | undefined> {
+    const { node, runtime } = this.#options;
+    const keys = keysOf(state);
+    const { versions } = node.replicaOf(shard)!.log.machine;
+    const spans = await fairCut(versions, keys, keys.spansOf(shard), () => pause(runtime, 0));
+    if (spans === undefined) this.#indivisible.set(shard, bytes);
+    else this.#indivisible.delete(shard);
+    return spans;
+  }
+}

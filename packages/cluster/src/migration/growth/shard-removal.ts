@@ -1,0 +1,81 @@
+/**
+ * Has the directory remove a shard without keys, once nobody needs its outcomes any more (SH-15). The node
+ * that leads the shard does it. Every node runs this.
+ */
+import type { Runtime } from "@khonsu/core";
+import type { DirectoryCommand } from "../../directory/command.ts";
+import type { Directory } from "../../directory/directory.ts";
+import { keysOf, spareShards } from "../../directory/migration-changes.ts";
+import type { ClusterNode } from "../../node/cluster-node.ts";
+import { BackgroundTimer } from "../../time/background-timer.ts";
+import { Lasting } from "../../time/lasting.ts";
+
+export interface ShardRemovalOptions {
+  readonly directory: Pick<Directory, "listen" | "state">;
+  readonly node: Pick<ClusterNode, "replicaOf">;
+  readonly runtime: Runtime;
+  /** How long clients may ask for the outcome of a transaction, in milliseconds. */
+  readonly outcomeMs: number;
+  readonly change: (command: DirectoryCommand) => Promise<void>;
+  /** Receives the error of a removal that failed. A later round tries it again. */
+  readonly onProblem: (shard: number, error: unknown) => void;
+}
+
+/** The shortest time between two rounds, in milliseconds. */
+const ROUND_MIN_MS = 50;
+
+export class ShardRemoval {
+  readonly #options: ShardRemovalOptions;
+  readonly #timer: BackgroundTimer;
+  readonly #spare = new Lasting();
+  #isRunning = false;
+
+  constructor(options: ShardRemovalOptions) {
+    this.#options = options;
+    this.#timer = new BackgroundTimer(options.runtime);
+    options.directory.listen(() => this.#schedule());
+    this.#schedule();
+  }
+
+  close(): void {
+    this.#timer.close();
+  }
+
+  /** Begins a round if a shard is spare. Otherwise the next change of the directory begins it. */
+  #schedule(): void {
+    const { directory, outcomeMs } = this.#options;
+    const { state } = directory;
+    if (this.#isRunning || state?.shifts === undefined || spareShards(state).length === 0) return;
+    this.#isRunning = true;
+    this.#timer.set(Math.max(ROUND_MIN_MS, outcomeMs / 8), () => {
+      void this.#round().finally(() => {
+        this.#isRunning = false;
+        this.#schedule();
+      });
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { directory, onProblem, outcomeMs, runtime } = this.#options;
+    const state = directory.state!;
+    const keys = keysOf(state);
+    this.#spare.beginRound(runtime.now());
+    for (const shard of spareShards(state)) {
+      const epoch = keys.editionOf(shard);
+      if (this.#spare.note(`${shard} in ${epoch}`) < outcomeMs) continue;
+      await this.#remove(shard, epoch).catch((error) => onProblem(shard, error));
+    }
+  }
+
+  /** A shard without keys prepares and commits nothing, so any applied state of `edition` will do. */
+  async #remove(shard: number, edition: number): Promise<void> {
+    const { change, node } = this.#options;
+    const replica = node.replicaOf(shard);
+    if (replica?.consensus.status().isLeader !== true) return;
+    const { machine } = replica.log;
+    if (machine.shifting.edition !== edition) return;
+    // A participant that has not applied a commit would abort it once its home answers `expired`.
+    if (!machine.unfinished().next().done) return;
+    await change({ kind: "removeShard", shard, edition, idFloor: machine.lastCommittedBirth() });
+  }
+}

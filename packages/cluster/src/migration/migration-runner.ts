@@ -1,0 +1,153 @@
+/**
+ * Carries out the shift that the directory names. The node that leads the source shard does it, so that a new
+ * leader continues where the old one stopped. Every node runs this.
+ */
+
+import type { Runtime } from "@khonsu/core";
+import type { Directory } from "../directory/directory.ts";
+import { migrationsOf } from "../directory/migration-changes.ts";
+import type { ClusterNode } from "../node/cluster-node.ts";
+import type { KeyLayout, KeyMigration } from "../ports/key-layout.ts";
+import { LAST_ROUND } from "../shard/shard-migration.ts";
+import { BackgroundTimer } from "../time/background-timer.ts";
+import { jittered } from "../time/pause.ts";
+import { copyKeys } from "./copy-keys.ts";
+import { MigrationProgress, STALLED_MS, type StalledMigration } from "./migration-progress.ts";
+
+export interface MigrationRunnerOptions {
+  readonly directory: Directory;
+  readonly node: ClusterNode;
+  readonly runtime: Runtime;
+  /** Receives the error of a step that failed. The next round tries it again. */
+  readonly onProblem: (shard: number, error: unknown) => void;
+  /** Called again and again while the migration makes no progress. */
+  readonly onStalled?: ((migration: StalledMigration) => void) | undefined;
+  /** The time between two rounds, in milliseconds. */
+  readonly roundMs: number;
+  /** The most bytes of values in one log entry. Default 256 KiB. */
+  readonly pieceBytes?: number | undefined;
+}
+
+export class MigrationRunner {
+  readonly #options: MigrationRunnerOptions;
+  readonly #timer: BackgroundTimer;
+  readonly #stallTimer: BackgroundTimer;
+  /** Undefined unless this node has led the source shard since its last round. */
+  #progress: MigrationProgress | undefined;
+  #isRunning = false;
+  #isClosed = false;
+
+  constructor(options: MigrationRunnerOptions) {
+    this.#options = options;
+    this.#timer = new BackgroundTimer(options.runtime);
+    this.#stallTimer = new BackgroundTimer(options.runtime);
+    options.directory.listen(() => this.#look());
+    this.#look();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer.close();
+    this.#stallTimer.close();
+  }
+
+  /** The migration that this node carries out, if it makes no progress. */
+  get stalled(): StalledMigration | undefined {
+    const progress = this.#progress;
+    if (progress === undefined || progress.shift.number !== this.#inProgress()?.number) return undefined;
+    return this.#isLeading(progress.shift) ? progress.stalled : undefined;
+  }
+
+  #progressOf(migration: KeyMigration): MigrationProgress {
+    if (this.#progress?.shift.number !== migration.number) {
+      this.#progress = new MigrationProgress(migration, this.#options.runtime);
+      this.#reportStalls();
+    }
+    return this.#progress;
+  }
+
+  /** It has its own timer, because a step may wait for a long time. */
+  #reportStalls(): void {
+    const { onStalled } = this.#options;
+    if (onStalled === undefined || this.#inProgress() === undefined) return;
+    this.#stallTimer.set(STALLED_MS / 2, () => {
+      const { stalled } = this;
+      if (stalled !== undefined) onStalled(stalled);
+      this.#reportStalls();
+    });
+  }
+
+  /**
+   * Begins the next round if a shift is in progress. Otherwise the next change of the directory begins it.
+   */
+  #look(): void {
+    const { roundMs, runtime } = this.#options;
+    if (this.#isRunning || this.#isClosed || this.#inProgress() === undefined) return;
+    this.#isRunning = true;
+    this.#timer.set(jittered(runtime, 2 * roundMs), () => {
+      void this.#run().finally(() => {
+        this.#isRunning = false;
+        this.#look();
+      });
+    });
+  }
+
+  async #run(): Promise<void> {
+    const migration = this.#inProgress();
+    if (this.#isClosed || migration === undefined) return;
+    try {
+      await this.#advance(migration);
+    } catch (error) {
+      this.#progress?.fail(error);
+      // Another leader may have ended the shift meanwhile, and its target shard may be removed.
+      const isOpen = !this.#isClosed && this.#inProgress()?.number === migration.number;
+      if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.giver, error);
+    }
+  }
+
+  #inProgress(): KeyMigration | undefined {
+    const { state } = this.#options.directory;
+    return state === undefined ? undefined : migrationsOf(state).underWay;
+  }
+
+  async #advance(migration: KeyMigration): Promise<void> {
+    const { directory, node, runtime } = this.#options;
+    const { giver, number } = migration;
+    const { delimiter, shardCount } = directory.state!;
+    const { done } = migrationsOf(directory.state!);
+    const replica = node.replicaOf(giver);
+    if (replica === undefined || !this.#isLeading(migration)) {
+      this.#progress = undefined;
+      return;
+    }
+    const progress = this.#progressOf(migration);
+    const onProgress = progress.reach.bind(progress);
+    const layout: KeyLayout = { shardCount, delimiter, shifts: [...done, migration] };
+    const isGiven = () => replica.log.machine.shifting.edition >= number;
+    const isCancelled = () => {
+      const { isCancelled: is, underWay } = migrationsOf(directory.state!);
+      return underWay?.number !== number || (is && !isGiven());
+    };
+    const isOver = () => this.#isClosed || !this.#isLeading(migration) || isCancelled();
+    const { pieceBytes } = this.#options;
+    const options = { giver: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
+    if (await copyKeys(options)) {
+      await directory.change({ kind: "endShift", shift: number, isDone: true });
+    } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
+  }
+
+  /** SH-11: the source shard's log says whether the cancellation came in time. */
+  async #withdraw({ giver, number, taker }: KeyMigration, isGiven: () => boolean): Promise<void> {
+    const { directory, node } = this.#options;
+    if (migrationsOf(directory.state!).underWay?.number !== number) return;
+    const command = { kind: "withdraw", shift: number, round: LAST_ROUND } as const;
+    await node.replicaOf(giver)!.shift(command);
+    if (isGiven()) return;
+    await node.router.ask(taker, { kind: "shift", command });
+    await directory.change({ kind: "endShift", shift: number, isDone: false });
+  }
+
+  #isLeading({ giver }: KeyMigration): boolean {
+    return this.#options.node.replicaOf(giver)?.consensus.status().isLeader === true;
+  }
+}

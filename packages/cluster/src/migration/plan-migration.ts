@@ -1,0 +1,89 @@
+/** Chooses which keys to shift when a shard is divided, and the nodes of a new shard. */
+import { HashRing, placeShards } from "@khonsu/hash-ring";
+import type { DirectoryCommand } from "../directory/command.ts";
+import { keysOf, migrationsOf, shardsOf } from "../directory/migration-changes.ts";
+import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "../directory/state.ts";
+import { ClusterError } from "../errors.ts";
+import type { Span } from "../ports/key-layout.ts";
+
+export type ShardChange =
+  /** Gives keys of a shard to a shard without keys, or to a new one. */
+  | {
+      readonly kind: "split";
+      readonly shard: number;
+      /** The hashes to give. Default: the uppermost of `parts` equal parts. */
+      readonly spans?: readonly Span[];
+      /** Default 2. */
+      readonly parts?: number | undefined;
+      /** The edition of the shard that is meant, so that a repeated request does not divide it again. */
+      readonly edition?: number | undefined;
+    }
+  /** Gives all keys of a shard to another one. */
+  | { readonly kind: "merge"; readonly shard: number; readonly into: number }
+  /** Gives up the shift that is in progress. */
+  | { readonly kind: "cancel" }
+  /** Sets when shards are divided and merged by themselves. */
+  | ({ readonly kind: "setGrowth" } & GrowthPolicy);
+
+/** @returns the command for the directory; undefined if there is nothing to do */
+export function planMigration(state: DirectoryState, change: ShardChange): DirectoryCommand | undefined {
+  if (change.kind === "setGrowth") return change;
+  const { underWay } = migrationsOf(state);
+  if (change.kind === "cancel") {
+    return underWay === undefined ? undefined : { kind: "cancelShift", shift: underWay.number };
+  }
+  const keys = keysOf(state);
+  const spans = keys.spansOf(change.shard);
+  if (change.kind === "merge") {
+    if (spans.length === 0) return undefined;
+    return { kind: "beginShift", giver: change.shard, taker: change.into, spans, founders: [] };
+  }
+  const known = keys.editionOf(change.shard);
+  const { edition = known, parts = 2 } = change;
+  if (edition < known) return undefined;
+  if (edition > known) {
+    const message = `This node does not know yet which keys shard ${change.shard} has now`;
+    throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
+  }
+  if (spans.length === 0) {
+    throw new ClusterError("KHONSU_SHIFT_REFUSED", `Shard ${change.shard} cannot be divided: it has no keys`);
+  }
+  const taker = shardsOf(state).find((shard) => !keys.shards.includes(shard));
+  const founders = taker === undefined ? nodesForOneMore(state) : [];
+  return {
+    kind: "beginShift",
+    giver: change.shard,
+    taker,
+    spans: change.spans ?? upperPart(spans, parts),
+    founders,
+  };
+}
+
+/** The uppermost of `parts` equal parts of the hashes. */
+function upperPart(spans: readonly Span[], parts: number): Span[] {
+  let left = Math.floor((spans.reduce((sum, { from, to }) => sum + to - from, 0) * (parts - 1)) / parts);
+  const upper: Span[] = [];
+  for (const { from, to } of spans) {
+    const skipped = Math.min(left, to - from);
+    left -= skipped;
+    if (from + skipped < to) upper.push({ from: from + skipped, to });
+  }
+  return upper;
+}
+
+/** Where the ring puts a further shard while all others stay. */
+function nodesForOneMore(state: DirectoryState): readonly number[] {
+  const members = activeMembers(state);
+  const ring = new HashRing(
+    members.map(({ node, weight, zone }) => ({ id: node, weight, ...(zone === undefined ? {} : { zone }) })),
+  );
+  const previous = shardsOf(state).map((shard) =>
+    afterMove(state.groups.get(shard)!).map(({ node }) => node),
+  );
+  const placed = placeShards(ring, {
+    shardCount: previous.length + 1,
+    replicas: Math.min(state.replicas, members.length),
+    previous: [...previous, []],
+  });
+  return placed.at(-1)!;
+}

@@ -1,0 +1,82 @@
+/** Tests how old a replica says its data is, and how long it waits for the others (TX-35). */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import type { Consensus } from "../ports/consensus.ts";
+import { HybridClock } from "../time/hybrid-clock.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
+import { ShardLog } from "./shard-log.ts";
+import { StaleReads } from "./stale-reads.ts";
+
+const EPOCH_MS = 1_000_000;
+const at = (milliseconds: number) => ((EPOCH_MS + milliseconds) * 2048) as CommitTimestamp;
+
+type Barrier = "passes" | "hangs" | "fails";
+
+function openReplica() {
+  const runtime = new ManualRuntime();
+  const log = new ShardLog(0, () => {});
+  const clock = new HybridClock(() => EPOCH_MS + runtime.now());
+  const others: { barrier: Barrier } = { barrier: "passes" };
+  const consensus: Consensus = {
+    propose: async (command) => log.apply(1, command),
+    readBarrier: () => {
+      if (others.barrier === "hangs") return new Promise(() => {});
+      return others.barrier === "fails" ? Promise.reject(new Error("no majority")) : Promise.resolve();
+    },
+    status: () => ({ isLeader: false, leader: 2, applied: 1 }),
+  };
+  const advance = async (timestamp: CommitTimestamp) => {
+    log.apply(1, encodeCommand({ kind: "advance", timestamp }));
+  };
+  const reads = new StaleReads({ log, consensus, runtime, clock, advance });
+  /** The answer, and how long it took. */
+  const reach = async (since = 0, cut: readonly CommitTimestamp[] = []) => {
+    const began = runtime.now();
+    let answer: unknown;
+    let took = 0;
+    void reads.reach({ kind: "reach", since: since as CommitTimestamp, cut }).then((each) => {
+      answer = each;
+      took = runtime.now() - began;
+    });
+    await runtime.pass(1000);
+    return { answer, took };
+  };
+  return { advance, others, reach, runtime };
+}
+
+test("a replica that reaches a majority has everything, and comes to the time asked for", async () => {
+  const { reach } = openReplica();
+  expect(await reach(at(-50))).toEqual({ answer: { kind: "reach", upTo: at(-50), ageMs: 0 }, took: 0 });
+});
+
+test.each<Barrier>(["hangs", "fails"])(
+  "if the barrier %s, the age grows, and the wait is short",
+  async (barrier) => {
+    const { others, reach, runtime } = openReplica();
+    await reach(at(0));
+    others.barrier = barrier;
+    const first = await reach();
+    expect(first.took).toBeLessThanOrEqual(250);
+    await runtime.pass(5000);
+    const { answer, took } = await reach();
+    expect(answer).toEqual({ kind: "reach", upTo: at(0), ageMs: 7000 + took });
+    expect(took).toBeLessThanOrEqual(20);
+  },
+);
+
+test("what is hidden because other shards do not show it counts as missing since it was committed", async () => {
+  const { reach } = openReplica();
+  await reach(at(-50));
+  // The helper lets a second pass after each question.
+  const { answer } = await reach(0, [at(-400)]);
+  expect(answer).toEqual({ kind: "reach", upTo: at(-400), ageMs: 1400 });
+});
+
+test("after a restart without a majority, the log tells the age; an empty one tells nothing", async () => {
+  const { advance, others, reach } = openReplica();
+  others.barrier = "fails";
+  expect((await reach()).answer).toMatchObject({ kind: "unavailable" });
+  await advance(at(-3000));
+  expect((await reach()).answer).toEqual({ kind: "reach", upTo: at(-3000), ageMs: 4000 });
+});

@@ -1,0 +1,169 @@
+/** One node with three shards in virtual time, between which tests move keys. */
+import type { Runtime } from "@khonsu/core";
+import { copyKeys } from "../src/migration/copy-keys.ts";
+import { ClusterNode } from "../src/node/cluster-node.ts";
+import { LiveKeyMap } from "../src/placement/live-key-map.ts";
+import type { Consensus, LogApplication } from "../src/ports/consensus.ts";
+import type { KeyLayout, KeyMigration, Span } from "../src/ports/key-layout.ts";
+import type { Placement } from "../src/ports/placement.ts";
+import { ManualRuntime } from "./manual-runtime.ts";
+
+export const SHARDS = 3;
+
+/** A repeatable sequence (mulberry32). */
+function sequence(seed: number): () => number {
+  let state = seed;
+  return () => {
+    state = (state + 0x6d2b79f5) | 0;
+    let t = Math.imul(state ^ (state >>> 15), 1 | state);
+    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
+    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
+  };
+}
+
+/** A map of its own for each client, and one for the node, as in a cluster. */
+class TestPlacement extends LiveKeyMap implements Placement {
+  override get shardCount(): number {
+    return SHARDS;
+  }
+
+  replicasOf(): readonly number[] {
+    return [1];
+  }
+}
+
+export const BOOTSTRAPPED = { shardCount: 1, delimiter: undefined };
+
+export class World {
+  readonly time = new ManualRuntime();
+  readonly random: () => number;
+  readonly runtime: Runtime;
+  readonly placement = new TestPlacement(BOOTSTRAPPED);
+  readonly node: ClusterNode;
+  shifts: KeyMigration[] = [];
+  /** The probability that a replica restarts from its checkpoint before an entry. */
+  restores = 0.02;
+
+  /** The time that each entry takes at least, in milliseconds. */
+  readonly #entryMs: number;
+
+  constructor(seed: number, entryMs = 1, snapshotMs = 2000) {
+    this.#entryMs = entryMs;
+    this.random = sequence(seed);
+    this.runtime = {
+      now: () => this.time.now(),
+      random: this.random,
+      schedule: (milliseconds, run) => this.time.schedule(milliseconds, run),
+    };
+    this.node = ClusterNode.start({
+      self: 1,
+      placement: this.placement,
+      transport: { ask: async () => ({ kind: "unavailable", message: "there is one node" }) },
+      openConsensus: async (_, application) => this.#openLog(application),
+      runtime: this.runtime,
+      wallClock: () => 1_000_000 + this.time.now(),
+      retention: { snapshotMs, outcomeMs: 2000, everyMs: 100 },
+    });
+  }
+
+  async open(): Promise<void> {
+    for (let shard = 0; shard < SHARDS; shard++) {
+      const self = { node: 1, incarnation: 1 };
+      await this.node.openReplica(shard, { self, start: { kind: "found", voters: [self] } });
+    }
+  }
+
+  /** A log in which entries take a moment. It starts again from an image now and then. */
+  #openLog(application: LogApplication): Consensus {
+    let last: Promise<unknown> = Promise.resolve();
+    let index = 0;
+    const inOrder = <T>(run: () => T): Promise<T> => {
+      const next = last.then(() => this.pause(this.#entryMs + 3 * this.random())).then(run);
+      last = next.catch(() => {});
+      return next;
+    };
+    return {
+      propose: (command) =>
+        inOrder(() => {
+          if (this.random() < this.restores) application.restore(Buffer.concat([...application.save()]));
+          return application.apply(++index, command);
+        }),
+      readBarrier: () => inOrder(() => {}),
+      status: () => ({ isLeader: true, leader: 1, applied: index }),
+    };
+  }
+
+  /** Lets time pass until `work` has ended. Then the node is closed. */
+  async until<T>(work: () => Promise<T>): Promise<T> {
+    let isOver = false;
+    const result = work().finally(() => (isOver = true));
+    result.catch(() => {});
+    for (let step = 0; !isOver && step < 4000; step++) await this.time.pass(50);
+    this.node.close();
+    if (!isOver) throw new Error("It does not end");
+    return result;
+  }
+
+  pause(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => this.time.schedule(milliseconds, resolve));
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.random() * items.length)]!;
+  }
+
+  /** Moves a part of what a shard has to another one. The copier dies now and then, and another continues. */
+  async shift(): Promise<void> {
+    const keys = this.placement.keys;
+    const giver = this.pick(keys.shards);
+    const taker = this.pick(
+      Array.from({ length: SHARDS }, (_, shard) => shard).filter((each) => each !== giver),
+    );
+    const spans = keys.spansOf(giver).flatMap((span): Span[] => {
+      if (this.random() < 0.3) return [span];
+      const middle = span.from + Math.floor((span.to - span.from) * this.random());
+      return middle > span.from && this.random() < 0.8 ? [{ from: span.from, to: middle }] : [];
+    });
+    if (spans.length === 0) return;
+    this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
+    const layout: KeyLayout = { ...BOOTSTRAPPED, shifts: this.shifts };
+    for (let isDone = false; !isDone; ) {
+      // Nobody copies for a while, so that deletions are purged in the middle of a shift.
+      const { edition, state } = this.node.replicaOf(giver)!.log.machine.shifting;
+      const isServing = edition < this.shifts.length && state.closing === undefined;
+      if (isServing && this.random() < 0.1) await this.pause(2500);
+      const dies = this.random() < 0.5 ? this.time.now() + 200 * this.random() : Number.POSITIVE_INFINITY;
+      isDone = await this.copy(layout, () => this.time.now() > dies);
+    }
+    this.placement.learn(layout);
+  }
+
+  /** Moves these spans without interruption. */
+  async move(giver: number, taker: number, spans = this.placement.keys.spansOf(giver)): Promise<void> {
+    this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
+    const layout = { ...BOOTSTRAPPED, shifts: this.shifts };
+    await this.copy(layout, () => false);
+    this.placement.learn(layout);
+  }
+
+  /** Takes the last shift of a layout on until it is done or over. */
+  copy(layout: KeyLayout, isOver: () => boolean, pieceMs = 5): Promise<boolean> {
+    return copyKeys({
+      giver: this.node.replicaOf(layout.shifts.at(-1)!.giver)!,
+      layout,
+      shards: { ask: (...asked) => this.#ask(...asked) },
+      runtime: this.runtime,
+      isOver,
+      pieceMs,
+    });
+  }
+
+  /** Some steps of a shift come a second time, later. */
+  #ask(...[shard, request, timeoutMs]: Parameters<ClusterNode["router"]["ask"]>) {
+    const asked = this.node.router.ask(shard, request, timeoutMs);
+    if (this.random() < 0.2) {
+      void this.pause(200 * this.random()).then(() => this.node.router.ask(shard, request).catch(() => {}));
+    }
+    return asked;
+  }
+}

@@ -1,0 +1,129 @@
+/** Tests how a driver makes images: it captures the state at once, and takes one piece in each turn. */
+import { expect, test } from "vitest";
+import { takeCheckpoint } from "../src/driver/checkpoint-data.ts";
+import {
+  type AcceptorStorage,
+  crc32c,
+  Driver,
+  type DriverClock,
+  replicaId,
+  type Slot,
+  type StateMachine,
+} from "../src/index.ts";
+import { MemoryDisk } from "../src/testing/index.ts";
+
+test("an image is taken a piece in a turn, and is what the pieces are together", async () => {
+  const order: string[] = [];
+  const stateMachine = {
+    apply: () => undefined,
+    *save() {
+      for (const piece of ["one", "two", "three"]) {
+        order.push(piece);
+        yield Buffer.from(piece);
+      }
+    },
+    restore: () => {},
+  };
+  const clock = {
+    now: () => 0,
+    after: (_milliseconds: number, callback: () => void) => {
+      order.push("turn");
+      const immediate = setImmediate(callback);
+      return () => clearImmediate(immediate);
+    },
+  };
+  const storage = new MemoryDisk().open();
+  await storage.recover();
+  const saved: Uint8Array[] = [];
+  const spied = {
+    ...storage,
+    saveImage: async (_slot: Slot, checkpointData: Uint8Array) => void saved.push(checkpointData),
+  } as typeof storage;
+  const effect = { kind: "takeCheckpoint", slot: 7 as Slot, preface: Buffer.from("zero") } as const;
+  const taken = await takeCheckpoint({ clock, stateMachine, storage: spied }, effect);
+  expect(order).toEqual(["one", "turn", "two", "turn", "three", "turn"]);
+  expect(saved.map(String)).toEqual([String(new Uint8Array(Buffer.from("zeroonetwothree")))]);
+  expect(taken).toEqual({ kind: "checkpointTaken", slot: 7, size: 15, checksum: crc32c(saved[0]!) });
+});
+
+const SELF = replicaId(1);
+const LIMITS = { checkpointEntries: 10, retainEntries: 0 };
+
+/** A driver of a group with one member, whose log is what it has applied. */
+function openAlone(storage: AcceptorStorage, clock: DriverClock, machine: Partial<StateMachine> = {}) {
+  const log: string[] = [];
+  const configuration = { voters: [SELF], learners: [], retired: [], quorums: "majority" } as const;
+  return Driver.open({
+    replica: { self: SELF, seed: 1, start: { kind: "found", configuration }, ...LIMITS },
+    storage,
+    clock,
+    transport: { send: () => {} },
+    stateMachine: {
+      apply: (_slot, command) => log.push(String(command)),
+      save: () => [Buffer.from(JSON.stringify(log))],
+      restore: () => {},
+      ...machine,
+    },
+    onFenced: (error) => {
+      throw error;
+    },
+  });
+}
+
+/** A clock whose time passes by turns of the event loop. */
+function clockOfTurns(): DriverClock {
+  let turns = 0;
+  const after = (milliseconds: number, callback: () => void): (() => void) => {
+    const at = turns + milliseconds;
+    let immediate = setImmediate(function turn() {
+      turns++;
+      if (turns > at) callback();
+      else immediate = setImmediate(turn);
+    });
+    return () => clearImmediate(immediate);
+  };
+  return { now: () => turns, after };
+}
+
+test("an image becomes the checkpoint although the log has gone on by more than the next one is due after", async () => {
+  const storage = new MemoryDisk().open();
+  const saving: (() => void)[] = [];
+  const save = storage.saveImage.bind(storage);
+  storage.saveImage = async (slot, checkpointData) => {
+    await new Promise<void>((resolve) => saving.push(resolve));
+    await save(slot, checkpointData);
+  };
+  const clock = clockOfTurns();
+  // Beside a small image, the limit of entries alone decides when the next one is due.
+  const driver = await openAlone(storage, clock, { save: () => [Buffer.from("small")] });
+  const checkpoints: number[] = [];
+  for (let sequence = 1; sequence <= 100; sequence++) {
+    await driver.propose({ client: 1, sequence, command: Buffer.alloc(80, "x") });
+    await new Promise<void>((resolve) => clock.after(1, resolve));
+    expect(saving.length).toBeLessThanOrEqual(1);
+    if (sequence % 25 === 0) saving.shift()!();
+    checkpoints.push(driver.status().checkpoint);
+  }
+  await driver.close();
+  expect(checkpoints.at(-1)).toBeGreaterThan(50);
+  expect(new Set(checkpoints).size).toBeGreaterThan(2);
+});
+
+test("an image as large as the log is postponed until the state shrinks, also without a new entry", async () => {
+  const clock = clockOfTurns();
+  const command = new Uint8Array(2 ** 18);
+  let bytes = 0;
+  const driver = await openAlone(new MemoryDisk().open(), clock, {
+    apply: () => (bytes += command.length),
+    savedBytes: () => bytes,
+  });
+  const settled = () => new Promise<void>((resolve) => clock.after(1000, resolve));
+  for (let sequence = 1; sequence <= 25; sequence++) await driver.propose({ client: 1, sequence, command });
+  await settled();
+  expect(driver.status().checkpoint).toBe(0);
+  bytes /= 4;
+  await settled();
+  const { applied, checkpoint, trimmed } = driver.status();
+  await driver.close();
+  expect([checkpoint, trimmed]).toEqual([applied, applied]);
+});

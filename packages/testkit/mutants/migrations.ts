@@ -1,0 +1,275 @@
+// Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants migrations`
+// runs random shifts between shards under transfers, scans and watches over each one.
+
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+
+const cluster = (file: string) => `packages/cluster/src/${file}`;
+const MIGRATION = cluster("shard/shard-migration.ts");
+const MACHINE = cluster("shard/state-machine.ts");
+const COPY = cluster("migration/copy-keys.ts");
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "sh-1-reads",
+    description: "A question is answered whatever map of keys it was made by.",
+    file: MIGRATION,
+    search: "    if (epoch === this.#epoch) return undefined;",
+    replace: "    if (epoch >= 0) return undefined;",
+  },
+  {
+    name: "sh-1-commits",
+    description: "A transaction is certified whatever map of keys it was divided by.",
+    file: MIGRATION,
+    search: "return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);",
+    replace: "return !this.isClosedTo(transaction);",
+  },
+  {
+    name: "sh-1-ranges",
+    description: "The edition of a scan is not compared.",
+    file: cluster("shard/read.ts"),
+    search: "keys.length + ranges.length + rows.length === 0",
+    replace: "keys.length + rows.length === 0",
+  },
+  {
+    name: "sh-1-watch",
+    description: "A watch skips a second of commits when its keys move.",
+    file: cluster("watch/watch-position.ts"),
+    search: "({ part: each, after, origin })",
+    replace: "({ part: each, after: (after + 2048 * 1000) as CommitTimestamp, origin })",
+  },
+  {
+    name: "sh-2-edition-first",
+    description: "The edition of a commit is compared before its id is looked up.",
+    file: MACHINE,
+    search: "    const { status, change } = this.#table.apply(record);",
+    replace:
+      '    if (record.kind === "commit" && !this.shifting.serves(record.request)) return { status: { kind: "refused", reason: { kind: "moved" } }, installed: undefined };\n    const { status, change } = this.#table.apply(record);',
+  },
+  {
+    name: "sh-3-prepared",
+    description: "Keys are given while a prepared transaction touches them.",
+    file: MACHINE,
+    search:
+      "for (const { transaction } of this.#prepared.values()) if (shifting.isClosedTo(transaction)) return;",
+    replace: "",
+  },
+  {
+    name: "sh-4-clock",
+    description: "A pass counts as complete up to the clock, although older commits may still be decided.",
+    file: COPY,
+    search: "isGiven ? machine.clock : machine.watermark",
+    replace: "isGiven ? machine.clock : machine.clock",
+  },
+  {
+    name: "sh-5-lagging",
+    description: "A replica copies although the target shard has more than it has.",
+    file: COPY,
+    search: "after !== undefined && upTo < after",
+    replace: "after !== undefined && upTo < 0",
+  },
+  {
+    name: "sh-6-purged",
+    description: "A pass continues although deletions since the last one may be purged.",
+    file: COPY,
+    search: "known.upTo > 0 && known.upTo >= machine.versions.floor",
+    replace: "known.upTo > 0",
+  },
+  {
+    name: "sh-6-leftovers",
+    description: "The target shard keeps what came in an earlier attempt.",
+    file: MACHINE,
+    search: "      versions.removeOthers();\n",
+    replace: "",
+  },
+  {
+    name: "sh-7-any-piece",
+    description: "A piece counts although others before it have not come.",
+    file: MIGRATION,
+    search: "      coming.pieces + 1 === piece;",
+    replace: "      coming.pieces + 1 <= piece;",
+  },
+  {
+    name: "sh-8-last-pass",
+    description: "The target shard gets the keys without what was committed since the last pass.",
+    file: COPY,
+    search: "for (const versions of this.#versionsAfter(after, upTo)) {",
+    replace: "for (const versions of isGiven ? [] : this.#versionsAfter(after, upTo)) {",
+  },
+  {
+    name: "sh-8-ensure",
+    description: "Versions that an `ensure` made are not copied.",
+    file: cluster("migration/pieces.ts"),
+    search: "if (version.timestamp > upTo) continue;",
+    replace:
+      "if (version.timestamp > upTo || (version.value !== undefined && version.value === version.older?.value)) continue;",
+  },
+  {
+    name: "sh-9-clock",
+    description: "The target shard commits below timestamps that the source shard has answered.",
+    file: MACHINE,
+    search: "        this.#raiseClock(command.clock);\n",
+    replace: "",
+  },
+  {
+    name: "sh-9-floor",
+    description: "The target shard answers at snapshots of which the source shard has purged versions.",
+    file: MACHINE,
+    search: "        versions.raiseFloor(command.gcFloor);\n",
+    replace: "",
+  },
+  {
+    name: "sh-10-coming",
+    description: "Keys that are on their way show in the answers of the target shard.",
+    file: MIGRATION,
+    search: 'if (keys.shardOf(key) === this.#shard) return "own";',
+    replace:
+      'if (keys.shardOf(key) === this.#shard || (coming !== undefined && isWithin(kept, keys.hashOf(key)))) return "own";',
+  },
+  {
+    name: "sh-11-withdrawn",
+    description: "An attempt to give keys counts although it was withdrawn before it came.",
+    file: MIGRATION,
+    search: "const isWithdrawn = this.isWithdrawn(number, closing.round);",
+    replace: "const isWithdrawn = false;",
+  },
+  {
+    name: "sh-12-uncompared",
+    description: "The source shard forgets keys that the target shard does not have.",
+    file: COPY,
+    search: "digest !== undefined && digest !== mine",
+    replace: "digest !== undefined && mine === undefined",
+  },
+  {
+    name: "sh-13-during",
+    description: "A new shard purges old versions while they come.",
+    file: cluster("replica/threshold-keeper.ts"),
+    search: "machine.shifting.state.coming !== undefined",
+    replace: "false",
+  },
+  {
+    name: "sh-13-after",
+    description: "The target shard purges old versions as soon as it has the keys.",
+    file: cluster("node/cluster-node.ts"),
+    search: "if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);",
+    replace: "",
+  },
+  {
+    name: "sh-14-own-times",
+    description: "Shards are read at their own times although a shift has brought later commits.",
+    file: cluster("session/stale-snapshot.ts"),
+    search: "round >= ROUNDS_MAX || lowest < takenIn(responses)",
+    replace: "round >= ROUNDS_MAX",
+  },
+  {
+    name: "sh-15-unfinished",
+    description: "A home is removed before all participants have applied its commits.",
+    file: cluster("migration/growth/shard-removal.ts"),
+    search: "if (!machine.unfinished().next().done) return;",
+    replace: "",
+  },
+  {
+    name: "sh-15-floor",
+    description: "The floor of a removed shard is below its last commit.",
+    file: cluster("migration/growth/shard-removal.ts"),
+    search: "machine.lastCommittedBirth()",
+    replace: "Math.max(0, machine.idFloor)",
+  },
+  {
+    name: "sh-16-unknown",
+    description: "A removed home answers `unknown`.",
+    file: cluster("node/removed-shard.ts"),
+    search: 'return { kind: "expired" };',
+    replace: 'return { kind: "unknown" };',
+  },
+  {
+    name: "sh-16-all-expired",
+    description: "A removed home answers `expired` to new transactions too.",
+    file: cluster("node/removed-shard.ts"),
+    search: "birth <= idFloor",
+    replace: "idFloor >= 0",
+  },
+  {
+    name: "sh-1-newest",
+    description: "A read is compared with the present state without the shard's epoch.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "ranges, rows, edition }).kind",
+    replace: "ranges, rows }).kind",
+  },
+  {
+    name: "sh-9-waiting-read",
+    description: "A read that has waited for the keys keeps the clock from before they came.",
+    file: cluster("replica/shard-replica.ts"),
+    search: 'if (time.kind !== "exact") at = maximum(at, log.machine.clock);',
+    replace: "",
+  },
+  {
+    name: "sh-17-source-clock",
+    description: "The source gives its keys with a clock below the floor of the target.",
+    file: COPY,
+    search: "    await this.#catchUpWithTarget();",
+    replace: "",
+  },
+  {
+    name: "sh-17-idle",
+    description: "A watch is not told how far there were no commits before the keys moved.",
+    file: cluster("replica/previous-epoch.ts"),
+    search: "if (epoch !== this.#epoch || after < since) return after;",
+    replace: "if (epoch >= 0) return after;",
+  },
+  {
+    name: "sh-17-skips",
+    description: "A watch is moved past commits that it has not reported.",
+    file: cluster("replica/previous-epoch.ts"),
+    search: "Math.min(next - 1, this.#end)",
+    replace: "this.#end",
+  },
+  {
+    name: "sh-18-two-streams",
+    description: "A watch asks a merged shard once for the keys of each former shard.",
+    file: cluster("watch/cluster-watch.ts"),
+    search: "edition !== placement.keys?.editionOf(shard)",
+    replace: "edition === shard + 0.5",
+  },
+  {
+    name: "sh-19-stops",
+    description: "The target stops when an append comes again after its key was deleted and purged.",
+    file: cluster("shard/versions.ts"),
+    search: "if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;",
+    replace: "",
+  },
+  {
+    name: "sh-19-purged",
+    description: "What the target stores depends on whether it has purged a deletion.",
+    file: cluster("shard/versions.ts"),
+    search: "this.#newestReceived(key, timestamp);",
+    replace: "this.newest(key);",
+  },
+  {
+    name: "sh-20-overlap",
+    description: "A piece that overlaps the chunks of a value that have come is dropped.",
+    file: cluster("shard/versions.ts"),
+    search: "known < 0 || known >= chunks.length",
+    replace: "known !== 0",
+  },
+  {
+    name: "sh-21-repeated",
+    description: "A piece that is sent again counts as progress.",
+    file: cluster("migration/migration-progress.ts"),
+    search: "step.piece - known.piece) <= 0",
+    replace: "step.piece - known.piece) < 0",
+  },
+];
+
+export const migrationsMutants: MutantSuite = {
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
+  trial: {
+    kind: "command",
+    command: [
+      "sh",
+      "-c",
+      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/watch shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-migrations supervision",
+    ],
+    minutesMax: 10,
+  },
+  mutants,
+};
