@@ -1,7 +1,7 @@
 /**
- * Divides the outcomes of transactions into stores by their birth, the time in the transaction id. Each store
- * covers one span of time. When the floor rises, whole stores are dropped, and at most one has to be
- * searched. An outcome table keeps outcomes for minutes, and its floor rises every few seconds.
+ * Partitions transaction outcomes by start timestamp (`birth` in the transaction id). Each store covers one
+ * time span. When the expiry threshold rises, whole stores are dropped and at most one has to be scanned. An
+ * outcome table keeps outcomes for minutes, and its threshold rises every few seconds.
  */
 import type { Timestamp } from "./transaction-id.ts";
 
@@ -30,12 +30,12 @@ export class ByStartTime<S extends StartTimeStore> {
     return size;
   }
 
-  /** The store for a birth, if there is one. */
+  /** The store for a start timestamp, if there is one. */
   find(birth: Timestamp): S | undefined {
     return this.#spans.get(Math.floor(birth / SPAN));
   }
 
-  /** The store for a birth, which is created if necessary. */
+  /** Returns the store for a start timestamp, creating it if necessary. */
   obtain(birth: Timestamp): S {
     const span = Math.floor(birth / SPAN);
     let store = this.#spans.get(span);
@@ -46,7 +46,7 @@ export class ByStartTime<S extends StartTimeStore> {
     return store;
   }
 
-  /** Removes all entries with a birth up to `floor`. */
+  /** Removes all entries with a start timestamp up to `floor`. */
   deleteUpTo(floor: Timestamp): void {
     const last = Math.floor(floor / SPAN);
     for (const [span, store] of this.#spans) {
@@ -55,7 +55,7 @@ export class ByStartTime<S extends StartTimeStore> {
     }
   }
 
-  /** The stores, in the order of births. */
+  /** The stores, ordered by start timestamp. */
   stores(): S[] {
     return [...this.#spans].sort(([a], [b]) => a - b).map(([, store]) => store);
   }

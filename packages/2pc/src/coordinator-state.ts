@@ -11,11 +11,11 @@ import type { Merge } from "./vote.ts";
 export interface Task<P, V> {
   readonly id: TransactionId;
   /**
-   * Home and other participants, in ascending order. At the beginning of a transaction these are all
-   * participants. In a recovery they are the ones that are known to need the outcome.
+   * Home and other participants, in ascending order. For a new transaction these are all participants. In a
+   * recovery they are the ones that are known to need the outcome.
    */
   readonly participants: readonly ParticipantId[];
-  /** The request for each participant to certify. Empty in a recovery. */
+  /** The request that each participant certifies. Empty during recovery. */
   readonly requests: ReadonlyMap<ParticipantId, P>;
   readonly merge: Merge<V>;
 }
@@ -23,7 +23,7 @@ export interface Task<P, V> {
 export type CoordinatorState<V, R> =
   /** Waits for the votes of all participants except home. */
   | { readonly phase: "preparing"; readonly votes: ReadonlyMap<ParticipantId, V> }
-  /** Has asked home for the outcome, and waits for the answer. */
+  /** Has queried home for the outcome and waits for the response. */
   | { readonly phase: "inquiring" }
   /** Waits for home to decide. Home's decision may differ from the `proposal`. */
   | { readonly phase: "deciding"; readonly proposal: Proposal<V, R>; readonly doubted: boolean }
@@ -41,31 +41,31 @@ export type Proposal<V, R> =
    * vote is yes.
    */
   | { readonly kind: "vote"; readonly votes: V | undefined }
-  /** An abort, or the outcome that another participant has. */
+  /** An abort, or an outcome reported by another participant. */
   | Exclude<Outcome<V, R>, { kind: "expired" }>;
 
 export type CoordinatorInput<V, R> =
   | { readonly kind: "answered"; readonly from: ParticipantId; readonly status: Status<V, R> }
-  /** Requests or answers may have been lost, so the coordinator sends its requests again. */
+  /** Requests or responses may have been lost, so the coordinator resends its requests. */
   | { readonly kind: "retry" }
-  /** The phase has taken too long. */
+  /** The phase has timed out. */
   | { readonly kind: "timedOut" }
-  /** The client gives up. It cannot withdraw a decision that has been proposed. */
+  /** The client cancels. It cannot withdraw a decision that has already been proposed. */
   | { readonly kind: "cancelled" };
 
-/** The answer to the client. */
+/** The result reported to the client. */
 export type Result<V, R> =
   | Outcome<V, R>
   /**
-   * Home has not answered the proposal, which may still take effect. The outcome is reported later if it
+   * Home has not responded to the proposal, which may still take effect. The outcome is reported later if it
    * becomes known.
    */
   | { readonly kind: "inDoubt" };
 
 export type CoordinatorEffect<P, V, R> =
-  /** The request may be lost, repeated, delayed and reordered. */
+  /** The request may be lost, duplicated, delayed and reordered. */
   | { readonly kind: "send"; readonly to: ParticipantId; readonly request: Request<P, V, R> }
-  /** Answers the client: once with the outcome, or first with `inDoubt` and later with the outcome. */
+  /** Reports to the client: once with the outcome, or first with `inDoubt` and later with the outcome. */
   | { readonly kind: "report"; readonly result: Result<V, R> };
 
 export interface CoordinatorStep<P, V, R> {

@@ -3,12 +3,12 @@
  *
  * 1. The coordinator collects the votes of all other participants.
  * 2. It asks home to vote last and to decide.
- * 3. It answers the client.
+ * 3. It reports the result to the client.
  * 4. It sends the outcome to the other participants.
  *
- * The coordinator has no log. If it dies, another one finishes the transaction, and begins by asking home for
- * the outcome. Several coordinators may work on one transaction, because home keeps the first outcome and
- * answers all of them with it.
+ * The coordinator has no log. If it crashes, another coordinator finishes the transaction, starting by
+ * querying home for the outcome. Several coordinators may work on one transaction, because home records the
+ * first outcome and returns it to all of them.
  *
  * - TP-6 Participants other than home get only an outcome that was read from home's applied state.
  * - TP-7 Home is asked to commit only after all other participants have voted yes, and gets the merged value
@@ -16,7 +16,7 @@
  * - TP-8 The client gets only an outcome that is in home's log.
  *
  * The rules have no clock. The inputs `retry` and `timedOut` are safe at any moment; `paced-coordinator.ts`
- * decides when they come.
+ * decides when they are delivered.
  */
 import type {
   CoordinatorEffect,
@@ -50,8 +50,8 @@ type Rule<Ph extends Phase, E extends Event> = <P, V, R>(
 ) => CoordinatorStep<P, V, R>;
 
 /**
- * The rule for each phase and input. The compiler reports a missing one. Answers from participants that the
- * phase does not wait for are dropped before. Most ignored inputs are answers that come late or twice.
+ * The rule for each phase and input. The compiler reports a missing one. Responses from participants that the
+ * phase is not waiting for are dropped beforehand. Most ignored inputs are late or duplicate responses.
  */
 const RULES: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } = {
   preparing: {
@@ -120,12 +120,12 @@ export function beginTransaction<P, V, R>(task: Task<P, V>): CoordinatorStep<P, 
   return enter(task, { phase: "preparing", votes: new Map() });
 }
 
-/** Begins the recovery of a transaction that was found in doubt: asks home for the outcome. */
+/** Begins the recovery of a transaction that was found in doubt: queries home for the outcome. */
 export function beginRecovery<P, V, R>(task: Task<P, V>): CoordinatorStep<P, V, R> {
   return enter(task, { phase: "inquiring" });
 }
 
-/** The next state and its effects. Equal states and inputs give equal steps. */
+/** Returns the next state and its effects. The result depends only on the state and the input. */
 export function stepCoordinator<P, V, R>(
   task: Task<P, V>,
   state: CoordinatorState<V, R>,
@@ -133,14 +133,14 @@ export function stepCoordinator<P, V, R>(
 ): CoordinatorStep<P, V, R> {
   if (input.kind === "answered" && !expectsResponse(task, state, input.from)) return { state, effects: [] };
   const event = input.kind === "answered" ? input.status.kind : input.kind;
-  // The rule fits the state and the event, but the compiler cannot see that.
+  // The rule matches the state and the event, but the compiler cannot infer that.
   const rule = RULES[state.phase][event] as Rule<Phase, Event>;
   return rule<P, V, R>(task, state, input as InputOf<Event, V, R>);
 }
 
 /**
- * All participants may answer while votes are collected, only home until it has decided, and then only the
- * others.
+ * Responses are accepted from all participants during voting, from home alone until it decides, and from the
+ * others afterwards.
  */
 function expectsResponse<P, V, R>(
   task: Task<P, V>,
@@ -159,7 +159,7 @@ function resend<P, V, R>(task: Task<P, V>, state: CoordinatorState<V, R>): Coord
   return enter(task, state);
 }
 
-/** Enters a state, and sends the requests whose answers it waits for. */
+/** Enters a state and sends the requests whose responses it waits for. */
 function enter<P, V, R>(task: Task<P, V>, state: CoordinatorState<V, R>): CoordinatorStep<P, V, R> {
   return { state, effects: requests(task, state) };
 }
@@ -232,8 +232,8 @@ function proposeAbort<P, V, R>(
 }
 
 /**
- * An outcome from home is final. One from another participant must be right too, but only home's log counts,
- * so it is proposed.
+ * An outcome from home is final. One from another participant must also be correct, but only home's log is
+ * authoritative, so it is proposed to home.
  */
 function hearOutcome<P, V, R>(
   task: Task<P, V>,
@@ -245,7 +245,7 @@ function hearOutcome<P, V, R>(
   return enter(task, { phase: "deciding", proposal: status, doubted: false });
 }
 
-/** Answers the client, and sends the outcome to the other participants. */
+/** Reports the result to the client and sends the outcome to the other participants. */
 function conclude<P, V, R>(task: Task<P, V>, outcome: Outcome<V, R>): CoordinatorStep<P, V, R> {
   const waiting = task.participants.filter((participant) => participant !== task.id.home);
   const report: CoordinatorEffect<P, V, R> = { kind: "report", result: outcome };
@@ -255,8 +255,8 @@ function conclude<P, V, R>(task: Task<P, V>, outcome: Outcome<V, R>): Coordinato
 }
 
 /**
- * At the first timeout the client learns that the outcome is in doubt. At the second one the coordinator
- * leaves it to recovery.
+ * The first timeout reports to the client that the outcome is in doubt. The second leaves the transaction to
+ * recovery.
  */
 function doubt<P, V, R>(_: Task<P, V>, state: StateIn<"deciding", V, R>): CoordinatorStep<P, V, R> {
   if (state.doubted) return { state: { phase: "done" }, effects: [] };
@@ -264,8 +264,8 @@ function doubt<P, V, R>(_: Task<P, V>, state: StateIn<"deciding", V, R>): Coordi
 }
 
 /**
- * Tells home once all participants have applied a commit (TP-9). If the message is lost, home's recovery asks
- * them again.
+ * Notifies home once all participants have applied a commit (TP-9). If the message is lost, home's recovery
+ * queries them again.
  */
 function countApplied<P, V, R>(
   task: Task<P, V>,
@@ -286,9 +286,9 @@ function countApplied<P, V, R>(
 }
 
 /**
- * TP-1: no participant has another outcome than home. A participant that answers `expired` has applied the
- * outcome and forgotten it: each participant of a commit was prepared, and a participant does not forget what
- * is prepared (TP-9).
+ * TP-1: every participant has the same outcome as home. A participant that responds `expired` has applied the
+ * outcome and then discarded it: every participant of a commit was prepared, and prepared transactions are
+ * never discarded (TP-9).
  */
 function assertAgreement<P, V, R>(
   task: Task<P, V>,

@@ -11,7 +11,7 @@ export interface DecisionLog<Record> {
   append(records: readonly Record[]): Promise<void>;
   /** All records in the order in which they were appended. */
   read(): Promise<readonly Record[]>;
-  /** Replaces all records atomically: after a crash the log has either the old ones or the new ones. */
+  /** Replaces all records atomically: after a crash the log contains either the old ones or the new ones. */
   replace(records: readonly Record[]): Promise<void>;
   /** Releases files and other resources. A second call does nothing. */
   close(): Promise<void>;

@@ -1,6 +1,6 @@
 /**
- * Tests a participant with its own log: what it answers after a restart, how requests share a write, and what
- * follows a failed write (TP-14).
+ * Tests a participant with its own log: responses after a restart, group commit of requests, and behaviour
+ * after a failed write (TP-14).
  */
 import { expect, test } from "vitest";
 import type { DecisionLog } from "./decision-log.ts";
@@ -16,7 +16,7 @@ interface Saved {
   readonly held: string[];
 }
 
-/** The smallest store that takes part: a map, and keys that are held. */
+/** A minimal participant store: a map and a set of locked keys. */
 class MapStore implements ParticipantStore<Write, number, string, Saved> {
   values = new Map<string, number>();
   held = new Set<string>();
@@ -60,7 +60,7 @@ async function open(medium: MemoryMedium, wrap = (log: DecisionLog<LogEntry>) =>
   return { store, participant };
 }
 
-test("TP-14: it answers what the log holds, and finds it again when it is opened", async () => {
+test("TP-14: responses reflect the log, and the state is recovered after reopening", async () => {
   const medium = { lines: [] };
   const first = await open(medium);
   expect(await first.participant.handle(prepare(1))).toEqual({ kind: "prepared", value: 1 });
@@ -72,7 +72,7 @@ test("TP-14: it answers what the log holds, and finds it again when it is opened
   expect(await second.participant.handle({ kind: "inquire", id: id(2) })).toMatchObject({ kind: "aborted" });
 });
 
-test("what is asked for while a write is in progress goes into one next write, and is answered in order", async () => {
+test("requests that arrive during a write are batched into the next write and answered in order", async () => {
   const writes: number[] = [];
   const { participant } = await open({ lines: [] }, (log) => ({
     append: async (records) => {
@@ -91,7 +91,7 @@ test("what is asked for while a write is in progress goes into one next write, a
   expect(writes.length).toBeLessThanOrEqual(2);
 });
 
-test("a compacted log opens to the same store and table", async () => {
+test("reopening a compacted log yields the same store and table", async () => {
   const medium: MemoryMedium = { lines: [] };
   const first = await open(medium);
   await first.participant.handle(prepare(1));
@@ -106,14 +106,14 @@ test("a compacted log opens to the same store and table", async () => {
   expect(await second.participant.handle(commit(2))).toMatchObject({ kind: "committed" });
 });
 
-test("the floor is in the log", async () => {
+test("the expiry threshold is persisted in the log", async () => {
   const medium = { lines: [] };
   await (await open(medium)).participant.raiseFloor(7);
   const { participant } = await open(medium);
   expect(await participant.handle(prepare(1))).toEqual({ kind: "expired" });
 });
 
-test("after a failed write nothing is answered any more", async () => {
+test("all requests are rejected after a failed write", async () => {
   const cause = new Error("disk full");
   const { participant, store } = await open({ lines: [] }, (log) => ({
     append: () => Promise.reject(cause),
@@ -130,7 +130,7 @@ test("after a failed write nothing is answered any more", async () => {
   expect(store.held.size).toBe(0);
 });
 
-test("refuses a malformed id or floor before it gets into the log", async () => {
+test("rejects a malformed id or expiry threshold before it reaches the log", async () => {
   const medium: MemoryMedium = { lines: [] };
   const { participant } = await open(medium);
   const malformed = { ...prepare(1), id: { birth: 0.5, random: 1, home: 0 } };

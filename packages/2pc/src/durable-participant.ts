@@ -1,7 +1,8 @@
 /**
  * A participant with its own log, such as a store that takes part in transactions with other stores. Each
- * request becomes a record. It is applied once the record is durable, and answered after that, so no crash
- * can undo what an answer says. Requests that arrive during a write are written together in the next one.
+ * request becomes a record. The record is applied once it is durable and the response is sent afterwards, so
+ * a crash cannot invalidate a response. Requests that arrive during a write are written together in the next
+ * one.
  */
 import type { DecisionLog } from "./decision-log.ts";
 import type { LogRecord, Request } from "./message.ts";
@@ -13,22 +14,24 @@ import type { ParticipantId, Timestamp, TransactionId } from "./transaction-id.t
 import type { Vote } from "./vote.ts";
 
 /**
- * The store that takes part. It is in memory, and is rebuilt from the log at open. So equal calls in equal
- * order must lead to equal states, without a clock or random numbers.
+ * The participant's store. It is held in memory and rebuilt from the log on open, so it must be
+ * deterministic: the same calls in the same order must produce the same state, without clocks or random
+ * numbers.
  */
 export interface ParticipantStore<P, V, R, S> {
   /**
    * Votes on a request, given all earlier changes. Must not change the store.
    *
-   * @param votes the merged votes of all other participants if this store is home and votes last. A yes has
-   *   them merged with its own.
+   * @param votes the merged votes of all other participants if this store is home and votes last. A yes vote
+   * merges them with its own value.
    */
   certify(request: P, id: TransactionId, votes: V | undefined): Vote<V, R>;
   /**
-   * Holds, installs or frees what a request needs. Must not fail, so `certify` has to find every obstacle.
+   * Locks, installs or releases the resources of a request. Must not fail, so `certify` has to detect every
+   * conflict.
    */
   change(change: Change<P, V>): void;
-  /** The whole state for `restore`, with what is held, as data that the log can store. */
+  /** The whole state for `restore`, including held locks, as data that the log can store. */
   save(): S;
   /** Restores a saved state. Called at most once, before all other methods. */
   restore(saved: S): void;
@@ -52,7 +55,7 @@ export class DurableParticipant<P, V, R, S> {
   #queue: Waiting<P, V, R>[] = [];
   /** The requests that are being written. */
   #batch: Waiting<P, V, R>[] = [];
-  /** Settles when the last requested write has ended. There is one write at a time. */
+  /** Settles when the last requested write has ended. Only one write runs at a time. */
   #turn: Promise<void> = Promise.resolve();
   #failure: { readonly cause: unknown } | undefined;
 
@@ -82,14 +85,14 @@ export class DurableParticipant<P, V, R, S> {
     return participant;
   }
 
-  /** The table of outcomes, for `Recovery`. It has only what is durable. */
+  /** The outcome table, for `Recovery`. It contains only durable state. */
   get table(): OutcomeTable<P, V, R> {
     return this.#table;
   }
 
   /**
-   * Carries out a request and answers it. Rejects with the cause if the log or the store has failed. Whether
-   * the request took effect is known only after the participant has been opened again.
+   * Executes a request and returns the response. Rejects with the cause if the log or the store has failed.
+   * Whether the request took effect is known only after the participant has been reopened.
    *
    * @throws RangeError if the request is not valid for this participant; see `checkRequest`
    */
@@ -101,16 +104,17 @@ export class DurableParticipant<P, V, R, S> {
   }
 
   /**
-   * Raises the floor. Ids with a birth up to the floor expire, and their finished outcomes are forgotten.
+   * Raises the expiry threshold. Ids with a start timestamp up to `floor` expire, and their finished outcomes
+   * are discarded.
    *
-   * @throws RangeError if the floor is not a safe integer
+   * @throws RangeError if `floor` is not a safe integer
    */
   async raiseFloor(floor: Timestamp): Promise<void> {
     checkExpiry(floor);
     await this.#enqueue({ kind: "floor", floor });
   }
 
-  /** Replaces the log by a checkpoint, after all earlier requests. */
+  /** Replaces the log with a checkpoint, after all earlier requests. */
   async compact(): Promise<void> {
     await this.#inTurn(() =>
       this.#log.replace([{ kind: "checkpoint", table: this.#table.checkpoint(), store: this.#store.save() }]),
@@ -144,7 +148,7 @@ export class DurableParticipant<P, V, R, S> {
     await run;
   }
 
-  /** TP-14: append, then apply, then answer. */
+  /** TP-14: append, then apply, then respond. */
   async #flush(): Promise<void> {
     this.#batch = this.#queue;
     this.#queue = [];

@@ -1,7 +1,7 @@
 /**
- * The error for a broken invariant of `docs/internals/spec/2pc.md`. The cause is a fault in this package, or
- * a caller that breaks its duties, such as a log that has lost records or a decision that was not read from
- * home. The caller must stop the participant, because a stopped participant is better than half a
+ * Thrown when an invariant of `docs/internals/spec/2pc.md` is violated. The cause is a bug in this package or
+ * a caller that breaks its contract, such as a log that lost records or a decision that was not read from
+ * home. The caller must stop the participant, because stopping is safer than applying half a
  * transaction.
  */
 export class InvariantViolation extends Error {

@@ -4,7 +4,7 @@
  * `@khonsu/2pc`: two-phase commit as state machines, without network, disk or clock.
  *
  * Start at `coordinator.ts` for the steps of a commit, and at `outcome-table.ts` for what a participant
- * records. `recovery.ts` finishes transactions whose coordinator has died.
+ * records. `recovery.ts` finishes transactions whose coordinator has crashed.
  */
 
 // Coordinating a transaction, and finishing one that was found in doubt.
@@ -14,7 +14,7 @@ export { type OutcomeClass, outcomeClass } from "./outcome-class.ts";
 export { type Beginning, PacedCoordinator, type PacedCoordinatorOptions } from "./paced-coordinator.ts";
 export { Recovery, type RecoveryOptions, type Rescue, type Unfinished } from "./recovery.ts";
 
-// Taking part: `OutcomeTable` for a replicated log, `DurableParticipant` for a log of one store.
+// Participants: `OutcomeTable` for a replicated log, `DurableParticipant` for the log of a single store.
 export { DurableParticipant, type DurableRecord, type ParticipantStore } from "./durable-participant.ts";
 export type {
   Applied,
@@ -29,7 +29,7 @@ export type {
 export { OutcomeTable } from "./outcome-table.ts";
 export { checkRequest } from "./request-check.ts";
 
-// Types that all of them use.
+// Shared types.
 export { InvariantViolation } from "./errors.ts";
 export type { LogRecord, Request, TransactionRecord } from "./message.ts";
 export type { AbortReason, Outcome, Status, StatusKind } from "./status.ts";

@@ -1,6 +1,6 @@
 /**
- * Random delays. The generator (mulberry32) has one number as its state, so that a coordinator with an equal
- * state gets equal delays. It is good enough to keep timers apart, and for nothing else.
+ * Random delays. The state of the generator (mulberry32) is a single number, so coordinators with equal
+ * states get equal delays. It is only good enough to spread out timers.
  */
 export class Jitter {
   #state: number;

@@ -1,14 +1,14 @@
-/** Pauses and timeouts, in ticks. The driver decides how long a tick is. */
+/** Retry delays and timeouts, in ticks. The driver defines the length of a tick. */
 export interface PaceOptions {
-  /** The first pause before a request is sent again. Each further pause is twice as long. Default: 4. */
+  /** The initial delay before a request is resent. Each further delay is twice as long. Default: 4. */
   readonly retryTicks: number;
-  /** The longest pause. Default: 64. */
+  /** The longest retry delay. Default: 64. */
   readonly retryTicksMax: number;
   /** How long a coordinator waits for votes before it proposes an abort. Default: 100. */
   readonly prepareTimeoutTicks: number;
   /**
-   * How long it waits for home's decision before it tells the client that the outcome is in doubt. Default:
-   * 200.
+   * How long it waits for home's decision before it reports to the client that the outcome is in doubt.
+   * Default: 200.
    */
   readonly decideTimeoutTicks: number;
   /**
@@ -17,8 +17,8 @@ export interface PaceOptions {
    */
   readonly inquireTimeoutTicks: number;
   /**
-   * How long a coordinator continues after it has answered the client, before it leaves the rest to recovery.
-   * Default: 1000.
+   * How long a coordinator continues after it has reported to the client, before it leaves the rest to
+   * recovery. Default: 1000.
    */
   readonly completeTimeoutTicks: number;
   /**
@@ -43,7 +43,7 @@ export function paceOptions(given: Partial<PaceOptions> = {}): PaceOptions {
   const options = { ...DEFAULT_PACE, ...given };
   for (const [name, ticks] of Object.entries(options)) {
     if (!Number.isSafeInteger(ticks) || ticks < 1) {
-      throw new RangeError(`${name} must be an integer of 1 or more: it is ${ticks}`);
+      throw new RangeError(`${name} must be an integer of 1 or more, but is ${ticks}`);
     }
   }
   return options;

@@ -6,18 +6,14 @@ import type { Result } from "./coordinator-state.ts";
 export type OutcomeClass =
   /** Committed everywhere, with the value of the decision. */
   | "committed"
-  /**
-   * No participant has applied it, and none will. The client may run the transaction again under a new id.
-   */
+  /** No participant has applied it, and none will. The client may retry the transaction under a new id. */
   | "not-applied"
   /**
-   * The participants have forgotten the outcome. The transaction committed long ago or never, and cannot take
+   * The participants have discarded the outcome. The transaction committed long ago or never, and cannot take
    * effect later.
    */
   | "unknown-settled"
-  /**
-   * It may still take effect. The client may ask again, or send the same request again, under the same id.
-   */
+  /** It may still take effect. The client may query again or resend the same request under the same id. */
   | "unknown-in-flight";
 
 const CLASSES: Readonly<Record<Result<unknown, unknown>["kind"], OutcomeClass>> = {

@@ -18,7 +18,7 @@ export type Entry<P, V, R> =
       readonly state: "committed";
       readonly id: TransactionId;
       readonly value: V;
-      /** At home, the participants that have not acknowledged the commit. Elsewhere empty. */
+      /** At home, the participants that have not acknowledged the commit. Empty at other participants. */
       readonly unacknowledged: readonly ParticipantId[];
     }
   | { readonly state: "aborted"; readonly id: TransactionId; readonly reason: AbortReason<R> };
@@ -29,9 +29,9 @@ export type Entry<P, V, R> =
  */
 export type Unfinished<P, V, R> = Exclude<Entry<P, V, R>, { state: "aborted" }>;
 
-/** Stores the value of a decision as a number, because a table has very many of them. */
+/** Encodes the value of a decision as a number, because a table holds very many of them. */
 export interface Packing<V> {
-  /** A finite number from which `unpack` makes an equal value; undefined if there is none. */
+  /** A finite number from which `unpack` restores an equal value; undefined if there is none. */
   pack(value: V): number | undefined;
   unpack(number: number): V;
 }
@@ -39,32 +39,32 @@ export interface Packing<V> {
 /** What the caller's store must do after a record was applied. */
 export type Change<P, V> =
   | { readonly kind: "none" }
-  /** Hold what the request needs, until it is installed or freed. */
+  /** Take the locks that the request needs, until it is installed or freed. */
   | { readonly kind: "hold"; readonly request: P; readonly value: V }
   /**
-   * Make the request's writes visible, and free what was held. At home there is no `hold` before, because it
-   * commits at once.
+   * Make the request's writes visible and release its locks. At home no `hold` precedes this, because home
+   * commits immediately.
    */
   | { readonly kind: "install"; readonly request: P; readonly value: V }
-  /** Free what was held. */
+  /** Release the request's locks. */
   | { readonly kind: "free"; readonly request: P };
 
 export interface Applied<P, V, R> {
-  /** The status of the transaction after the record, which is the answer to the sender. */
+  /** The status of the transaction after the record, which is returned to the sender. */
   readonly status: Status<V, R>;
   readonly change: Change<P, V>;
 }
 
 /**
- * Votes on a request, from the store's applied state alone. Called at most once for an id, and never for an
+ * Votes on a request, using only the store's applied state. Called at most once for an id, and never for an
  * expired one.
  *
- * @param votes the merged votes of all other participants, at home. A yes has them merged with its own.
- *   Undefined at other participants.
+ * @param votes the merged votes of all other participants, at home. A yes vote merges them with its own
+ * value. Undefined at other participants.
  */
 export type Certify<P, V, R> = (request: P, id: TransactionId, votes: V | undefined) => Vote<V, R>;
 
-/** The whole table, in the order of ids. */
+/** The whole table, ordered by id. */
 export interface TableSnapshot<P, V, R> {
   readonly floor: Timestamp;
   /** The number of entries, if it is known. */
@@ -72,7 +72,7 @@ export interface TableSnapshot<P, V, R> {
   readonly entries: Iterable<Entry<P, V, R>>;
 }
 
-/** The whole table as plain data, equal for equal tables. */
+/** The whole table as plain data. Equal tables yield equal checkpoints. */
 export interface TableCheckpoint<P, V, R> extends TableSnapshot<P, V, R> {
   readonly entries: readonly Entry<P, V, R>[];
 }

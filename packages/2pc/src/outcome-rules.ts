@@ -1,6 +1,6 @@
 /**
  * The transition table of a participant: what each log record does in each state of its transaction.
- * `outcome-table.ts` carries it out, and has the invariants.
+ * `outcome-table.ts` executes it and lists the invariants.
  */
 import type { Entry } from "./outcome-entry.ts";
 import type { Outcome } from "./status.ts";
@@ -10,11 +10,11 @@ export type State = Entry<unknown, unknown, unknown>["state"] | "unknown" | "exp
 
 /**
  * The action for each kind of record:
- * - `answer`: answer with the recorded status.
+ * - `answer`: respond with the recorded status.
  * - `certify`: certify the request, and record the vote.
- * - `settle`: record the outcome of the record.
- * - `answerHome`: as `answer`, at home. Elsewhere the record is an error, because other participants get only
- *   home's outcome.
+ * - `settle`: record the outcome that the record carries.
+ * - `answerHome`: like `answer` at home. Elsewhere the record is an error, because other participants get
+ *   only home's outcome.
  * - `note`: record which participants have applied the commit.
  */
 export interface Rules {

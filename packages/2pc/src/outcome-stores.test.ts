@@ -1,4 +1,4 @@
-/** Compares the data structures of an outcome table with plain maps whose keys are the ids as text. */
+/** Compares the data structures of an outcome table with plain maps keyed by formatted ids. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
@@ -8,7 +8,8 @@ import { compareTransactionIds, formatTransactionId, type TransactionId } from "
 import { TransactionMap } from "./transaction-map.ts";
 
 /**
- * Few births, so that many are equal, and some in other spans; random parts that differ above 32 bits only.
+ * Few start timestamps, so that many collide, plus some in other spans. Random parts differ only above 32
+ * bits.
  */
 const id: fc.Arbitrary<TransactionId> = fc.record({
   birth: fc.oneof(fc.nat({ max: 5 }), fc.nat({ max: 2 ** 23 }), fc.maxSafeNat()),
@@ -39,7 +40,7 @@ function inOrder(known: Known): (readonly [TransactionId, number])[] {
     .map((each) => [each.id, each.value] as const);
 }
 
-test("a map by transaction id holds what a map by its text would", () => {
+test("TransactionMap behaves like a map keyed by the formatted id", () => {
   const property = fc.property(steps, (all) => {
     const map = new TransactionMap<number>();
     const known: Known = new Map();
@@ -66,7 +67,7 @@ test("a map by transaction id holds what a map by its text would", () => {
   fc.assert(property, { numRuns: howMany(100, 1000) });
 });
 
-test("settled commits are found until the floor passes their birth, and a copy is not changed any more", () => {
+test("settled commits are found until they expire, and a copy is unaffected by later changes", () => {
   const property = fc.property(steps, steps, (before, after) => {
     const table = new ByStartTime(() => new SettledCommits());
     const known: Known = new Map();

@@ -1,4 +1,4 @@
-/** Tests how a participant votes, records outcomes and forgets them, one log record at a time. */
+/** Tests how a participant votes, records outcomes and expires them, one log record at a time. */
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
@@ -28,7 +28,7 @@ const prepare: TransactionRecord<string, number, string> = {
 const decide = (outcome: Decide) => ({ kind: "decide", id: ID, outcome }) as const;
 const acknowledge = (...participants: number[]) => ({ kind: "acknowledge", id: ID, participants }) as const;
 
-test("a yes holds, and the outcome installs or frees what was held", () => {
+test("a yes vote takes locks, and the outcome installs the writes or releases the locks", () => {
   const table = tableAt(1);
   expect(table.apply(prepare)).toEqual({
     status: { kind: "prepared", value: 3 },
@@ -43,7 +43,7 @@ test("a yes holds, and the outcome installs or frees what was held", () => {
   expect(other.apply(decide(ABORT)).change).toEqual({ kind: "free", request: "w" });
 });
 
-test("TP-4: a known id is answered and not certified again", () => {
+test("TP-4: a known id returns its recorded status and is not certified again", () => {
   const certify = vi.fn(yes);
   const table = tableAt(0, certify);
   const first = table.apply(prepare);
@@ -53,7 +53,7 @@ test("TP-4: a known id is answered and not certified again", () => {
   expect(certify).toHaveBeenCalledTimes(1);
 });
 
-test("a no is recorded, a refusal is not", () => {
+test("a no vote is recorded, but a refusal is not", () => {
   const no = tableAt(2, () => ({ kind: "no", reason: "conflict" }));
   const status = { kind: "aborted", reason: { kind: "vote", participant: 2, reason: "conflict" } };
   expect(no.apply(prepare)).toEqual({ status, change: { kind: "none" } });
@@ -63,7 +63,7 @@ test("a no is recorded, a refusal is not", () => {
   expect(refused.statusOf(ID)).toEqual({ kind: "unknown" });
 });
 
-test("TP-5: at or below the floor an unknown id is expired, above it is not", () => {
+test("TP-5: an unknown id is expired only at or below the expiry threshold", () => {
   const certify = vi.fn(yes);
   const table = tableAt(0, certify);
   table.raiseFloor(5);
@@ -75,7 +75,7 @@ test("TP-5: at or below the floor an unknown id is expired, above it is not", ()
   expect(table.statusOf({ ...ID, birth: 6 })).toEqual({ kind: "unknown" });
 });
 
-test("a floor never falls", () => {
+test("the expiry threshold never decreases", () => {
   const table = tableAt(0);
   table.raiseFloor(5);
   table.raiseFloor(4);
@@ -86,7 +86,7 @@ test("a floor never falls", () => {
   expect(table.floor).toBe(5);
 });
 
-test("TP-9: home keeps a commit below the floor until all others have acknowledged it", () => {
+test("TP-9: home keeps a commit below the expiry threshold until all others have acknowledged it", () => {
   const table = tableAt(0);
   table.apply(prepare);
   table.apply(decide(COMMIT));
@@ -98,7 +98,7 @@ test("TP-9: home keeps a commit below the floor until all others have acknowledg
   expect([...table.unfinished()]).toEqual([]);
 });
 
-test("TP-9: another participant keeps what is prepared below the floor, and its outcome until the floor moves on", () => {
+test("TP-9: a non-home participant keeps a prepared transaction below the threshold, and its outcome until the threshold rises", () => {
   const table = tableAt(1);
   table.apply(prepare);
   table.raiseFloor(5);
@@ -109,7 +109,7 @@ test("TP-9: another participant keeps what is prepared below the floor, and its 
   expect(table.statusOf(ID).kind).toBe("expired");
 });
 
-test("TP-10: expired frees what is prepared and leaves an outcome alone", () => {
+test("TP-10: expired releases a prepared transaction and leaves an outcome unchanged", () => {
   const prepared = tableAt(1);
   prepared.apply(prepare);
   expect(prepared.apply(decide(EXPIRED))).toMatchObject({
@@ -125,7 +125,7 @@ test("TP-10: expired frees what is prepared and leaves an outcome alone", () => 
   });
 });
 
-test("TP-2: home answers a second decision with the first", () => {
+test("TP-2: home responds to a second decision with the first one", () => {
   const table = tableAt(0);
   table.apply(prepare);
   table.apply(decide(ABORT));
@@ -135,7 +135,7 @@ test("TP-2: home answers a second decision with the first", () => {
   });
 });
 
-test("what cannot be in a correct log stops a participant and changes nothing", () => {
+test("a record that a correct log cannot contain stops the participant and changes nothing", () => {
   const unprepared = tableAt(1);
   expect(() => unprepared.apply(decide(COMMIT))).toThrow(InvariantViolation);
   expect(unprepared.checkpoint().entries).toEqual([]);
@@ -151,7 +151,7 @@ test("what cannot be in a correct log stops a participant and changes nothing", 
   ).toThrow("TP-6");
 });
 
-test("an only participant certifies and commits at once, with nobody to acknowledge it", () => {
+test("a sole participant certifies and commits immediately, and needs no acknowledgements", () => {
   const table = tableAt(0);
   expect(
     table.apply({ kind: "commit", id: ID, participants: [ID.home], request: "w", votes: undefined }),
@@ -162,7 +162,7 @@ test("an only participant certifies and commits at once, with nobody to acknowle
   expect([...table.unfinished()]).toEqual([]);
 });
 
-test("a table made from a checkpoint is the table", () => {
+test("a table restored from a checkpoint equals the original", () => {
   const table = tableAt(0);
   table.apply(prepare);
   table.apply({ ...prepare, id: { ...ID, birth: 4 } });
@@ -174,7 +174,7 @@ test("a table made from a checkpoint is the table", () => {
   expect([...restored.unfinished()]).toHaveLength(2);
 });
 
-test("a snapshot stays as it was, whatever is applied before its entries are read", () => {
+test("a snapshot is unaffected by records applied before its entries are read", () => {
   const packing = { pack: (value: number) => value, unpack: (number: number) => number };
   const table = new OutcomeTable(0, yes, undefined, packing);
   const alone = (birth: number): TransactionRecord<string, number, string> => ({
@@ -197,7 +197,7 @@ test("a snapshot stays as it was, whatever is applied before its entries are rea
   expect([snapshot.floor, snapshot.size, [...snapshot.entries]]).toEqual([-1, 3, before.entries]);
 });
 
-test("which values are kept as numbers shows nowhere", () => {
+test("packing values as numbers is not observable", () => {
   const id = fc.record({ birth: fc.nat({ max: 12 }), random: fc.nat({ max: 1 }), home: fc.nat({ max: 1 }) });
   const record = fc
     .tuple(

@@ -4,12 +4,15 @@
  * of the home participant and not in a coordinator's.
  *
  * - TP-2 The decision is the first outcome applied at home; a recorded outcome never changes.
- * - TP-3 Home commits only what it has certified, has no outcome, and has the votes of all the others.
- * - TP-4 Nothing is certified twice: a known id is answered with what is recorded.
- * - TP-5 An unknown id at or below the floor is expired: it gets no vote and leaves no trace.
- * - TP-9 An outcome stays until the floor passes its birth, and a commit at home until every other
- *   participant has recorded that it applied it; what is prepared stays until it has an outcome.
- * - TP-10 `expired` frees only what is still prepared.
+ * - TP-3 Home commits only a transaction that it has certified, that has no outcome yet, and that has the
+ *   votes of all other participants.
+ * - TP-4 Nothing is certified twice: a known id gets the recorded status.
+ * - TP-5 An unknown id at or below the expiry threshold (`floor`) is expired: it gets no vote and leaves no
+ *   trace.
+ * - TP-9 An outcome is kept until the expiry threshold passes its start timestamp, and a commit at home until
+ *   every other participant has recorded that it applied it. A prepared transaction is kept until it has an
+ *   outcome.
+ * - TP-10 `expired` releases only transactions that are still prepared.
  */
 import { ByStartTime } from "./by-start-time.ts";
 import { InvariantViolation } from "./errors.ts";
@@ -55,9 +58,9 @@ export class OutcomeTable<P, V, R> {
   #floor: Timestamp;
 
   /**
-   * @param checkpoint the initial state. Default: an empty table with the floor -1, which is below every
-   *   birth
-   * @param packing stores values of decisions as numbers. Default: none are
+   * @param checkpoint the initial state. Default: an empty table with the expiry threshold -1, which is below
+   * every start timestamp
+   * @param packing stores values of decisions as numbers. Default: no packing
    */
   constructor(
     self: ParticipantId,
@@ -72,7 +75,7 @@ export class OutcomeTable<P, V, R> {
     for (const entry of checkpoint?.entries ?? []) this.#put(entry);
   }
 
-  /** Ids with a birth up to the floor are expired unless they have an entry. */
+  /** The expiry threshold: ids with a start timestamp up to it are expired unless they have an entry. */
   get floor(): Timestamp {
     return this.#floor;
   }
@@ -82,7 +85,7 @@ export class OutcomeTable<P, V, R> {
     return this.#unfinished.size + this.#settled.size + this.#finished.size;
   }
 
-  /** The status of a transaction, which answers an inquiry. */
+  /** The status of a transaction, as returned for an inquiry. */
   statusOf(id: TransactionId): Status<V, R> {
     const entry = this.#entryOf(id);
     switch (entry?.state) {
@@ -100,7 +103,7 @@ export class OutcomeTable<P, V, R> {
   /**
    * Applies the next log record.
    *
-   * @throws InvariantViolation if a correct log cannot have the record. The table has not changed then.
+   * @throws InvariantViolation if a correct log cannot contain the record. The table is then unchanged.
    */
   apply(record: TransactionRecord<P, V, R>): Applied<P, V, R> {
     const rules = RULES[this.#stateOf(record.id)];
@@ -121,10 +124,10 @@ export class OutcomeTable<P, V, R> {
   }
 
   /**
-   * Raises the floor, and forgets the entries below it that TP-9 does not keep. A lower floor changes
-   * nothing.
+   * Raises the expiry threshold and discards the entries below it that TP-9 does not retain. A lower
+   * threshold has no effect.
    *
-   * @throws RangeError if the floor is not a safe integer
+   * @throws RangeError if `floor` is not a safe integer
    */
   raiseFloor(floor: Timestamp): void {
     checkExpiry(floor);
@@ -142,15 +145,15 @@ export class OutcomeTable<P, V, R> {
     return this.#unfinished.values();
   }
 
-  /** The whole table in the order of ids. It is equal on all replicas that have applied the same records. */
+  /** The whole table ordered by id. It is equal on all replicas that have applied the same records. */
   checkpoint(): TableCheckpoint<P, V, R> {
     const { floor, entries } = this.snapshot();
     return { floor, entries: [...entries] };
   }
 
   /**
-   * As `checkpoint`, but entries are made as the caller iterates. Records that are applied meanwhile do not
-   * change it.
+   * Like `checkpoint`, but entries are created lazily during iteration. Records that are applied meanwhile do
+   * not change it.
    */
   snapshot(): TableSnapshot<P, V, R> {
     const others = this.#listOf();
@@ -169,7 +172,7 @@ export class OutcomeTable<P, V, R> {
     return entries.sort((a, b) => compareTransactionIds(a.id, b.id));
   }
 
-  /** Merges `others` and the commits of all spans in the order of ids. It sorts one span at a time. */
+  /** Merges `others` and the commits of all spans in id order. It sorts one span at a time. */
   *#inOrder(
     others: readonly Entry<P, V, R>[],
     spans: readonly SettledCommits[],

@@ -1,4 +1,4 @@
-/** Tests the pauses between a coordinator's retries, and what it does when answers are late or missing. */
+/** Tests a coordinator's retry delays, and its behaviour when responses are late or missing. */
 import { expect, test } from "vitest";
 import type { CoordinatorEffect, Task } from "./coordinator-state.ts";
 import { PacedCoordinator } from "./paced-coordinator.ts";
@@ -22,7 +22,7 @@ const summary = (effects: Effects) =>
     effect.kind === "send" ? `${effect.to} ${effect.request.kind}` : effect.result.kind,
   );
 
-/** The ticks at which something is done, and what. */
+/** The ticks at which the coordinator acts, with its effects. */
 function ticks(paced: PacedCoordinator<string, number, string>, count: number): Map<number, string[]> {
   const done = new Map<number, string[]>();
   for (let tick = 1; tick <= count; tick += 1) {
@@ -32,7 +32,7 @@ function ticks(paced: PacedCoordinator<string, number, string>, count: number): 
   return done;
 }
 
-test("asks again after pauses that double up to a limit, whoever has not answered", () => {
+test("resends to participants that have not responded, with delays that double up to a limit", () => {
   const pace = { retryTicks: 4, retryTicksMax: 16 };
   const paced = new PacedCoordinator<string, number, string>(three, { seed: 1, ...pace });
   expect(summary(paced.begin("transaction"))).toEqual(["1 prepare", "2 prepare"]);
@@ -48,7 +48,7 @@ test("asks again after pauses that double up to a limit, whoever has not answere
   }
 });
 
-test("equal seeds keep step, others do not", () => {
+test("equal seeds give equal timing, and different seeds do not", () => {
   const schedule = (seed: number) => {
     const paced = coordinator({ seed });
     paced.begin("transaction");
@@ -58,7 +58,7 @@ test("equal seeds keep step, others do not", () => {
   expect(schedule(5)).not.toEqual(schedule(6));
 });
 
-test("votes that are late abort, a decision that is late is in doubt once, and what comes later is reported", () => {
+test("late votes abort; a late decision is reported in doubt once, and the outcome is reported when it arrives", () => {
   const paced = coordinator({ prepareTimeoutTicks: 10, decideTimeoutTicks: 20, retryTicks: 64 });
   paced.begin("transaction");
   expect(ticks(paced, 10).get(10)).toEqual(["0 decide"]);
@@ -67,7 +67,7 @@ test("votes that are late abort, a decision that is late is in doubt once, and w
   expect(summary(paced.answered(0, { kind: "committed", value: 3 }))).toEqual(["committed", "1 decide"]);
 });
 
-test("completing is left to others after its time", () => {
+test("completion is left to recovery after its timeout", () => {
   const paced = coordinator({ completeTimeoutTicks: 10, retryTicks: 64 });
   paced.begin("recovery");
   paced.answered(0, { kind: "committed", value: 3 });
@@ -77,21 +77,21 @@ test("completing is left to others after its time", () => {
   expect(ticks(paced, 100).size).toBe(0);
 });
 
-test.each(["transaction", "recovery"] as const)("a %s ends by itself when nobody answers", (how) => {
+test.each(["transaction", "recovery"] as const)("a %s terminates when no participant responds", (how) => {
   const paced = coordinator();
   paced.begin(how);
   ticks(paced, 5000);
   expect(paced.state.phase).toBe("done");
 });
 
-test("an only participant commits at once", () => {
+test("a sole participant commits immediately", () => {
   const alone = new PacedCoordinator<string, number, string>({ ...task, participants: [0] }, { seed: 1 });
   expect(summary(alone.begin("transaction"))).toEqual(["0 commit"]);
   expect(summary(alone.answered(0, { kind: "committed", value: 1 }))).toEqual(["committed"]);
   expect(alone.state.phase).toBe("done");
 });
 
-test("a client that gives up aborts what is not proposed yet, and nothing later", () => {
+test("cancelling aborts a transaction only until a decision is proposed", () => {
   const early = coordinator();
   early.begin("transaction");
   expect(summary(early.cancel())).toEqual(["0 decide"]);
@@ -102,7 +102,7 @@ test("a client that gives up aborts what is not proposed yet, and nothing later"
   expect(late.cancel()).toEqual([]);
 });
 
-test("home votes last: it is asked once all others have voted, and what it refuses is aborted", () => {
+test("home votes last, after all other participants, and its refusal aborts the transaction", () => {
   const paced = new PacedCoordinator<string, number, string>(three, { seed: 1 });
   expect(summary(paced.begin("transaction"))).toEqual(["1 prepare", "2 prepare"]);
   expect(paced.answered(0, { kind: "prepared", value: 9 })).toEqual([]);
@@ -117,7 +117,7 @@ test("home votes last: it is asked once all others have voted, and what it refus
   expect(paced.answered(0, { kind: "refused", reason: "limit" })).toEqual([]);
 });
 
-test("what home refuses after it was in doubt is not in doubt twice", () => {
+test("a refusal by home after an in-doubt report is not reported in doubt again", () => {
   const paced = coordinator({ decideTimeoutTicks: 20, retryTicks: 64 });
   paced.begin("transaction");
   paced.answered(1, { kind: "prepared", value: 4 });
@@ -127,7 +127,7 @@ test("what home refuses after it was in doubt is not in doubt twice", () => {
   expect(reports.filter((report) => report === "inDoubt")).toHaveLength(1);
 });
 
-test("TP-1: a participant that did the opposite of home stops the coordinator", () => {
+test("TP-1: a participant whose outcome contradicts home stops the coordinator", () => {
   const paced = coordinator();
   paced.begin("recovery");
   paced.answered(0, { kind: "committed", value: 3 });
@@ -137,7 +137,7 @@ test("TP-1: a participant that did the opposite of home stops the coordinator", 
 test.each([
   ["home is not a participant", { participants: [1, 2] }, {}],
   ["participants are not ascending", { participants: [1, 0] }, {}],
-  ["a participant is there twice", { participants: [0, 0] }, {}],
+  ["a participant is listed twice", { participants: [0, 0] }, {}],
   ["the id is malformed", { id: { birth: -1, random: 0, home: 0 } }, {}],
   ["a tick count is not positive", {}, { retryTicks: 0 }],
 ])("refuses it if %s", (_, wrong, options) => {

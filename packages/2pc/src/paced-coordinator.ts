@@ -1,7 +1,7 @@
 /**
- * Adds timing to a coordinator: turns ticks into retries and timeouts. The pauses between retries double, and
- * are random, so that several coordinators of one transaction do not act at the same moments. The timing
- * affects only the speed, because the rules in `coordinator.ts` are safe with any.
+ * Adds timing to a coordinator: turns ticks into retries and timeouts. The delays between retries double and
+ * have jitter, so that several coordinators of one transaction do not act at the same time. Timing affects
+ * only liveness, because the rules in `coordinator.ts` are safe under any timing.
  */
 import { beginRecovery, beginTransaction, stepCoordinator } from "./coordinator.ts";
 import type {
@@ -21,11 +21,11 @@ import { checkTransactionId, formatTransactionId, type ParticipantId } from "./t
 export type Beginning = "transaction" | "recovery";
 
 export interface PacedCoordinatorOptions extends Partial<PaceOptions> {
-  /** The seed of the random pauses: any number, a different one for each coordinator. */
+  /** The seed of the random delays: any number, a different one for each coordinator. */
   readonly seed: number;
   /**
-   * The result of `paceOptions`, instead of all other options. It saves checking them for each of many
-   * coordinators.
+   * The result of `paceOptions`, used instead of all other options. It avoids validating them for every
+   * coordinator.
    */
   readonly pace?: PaceOptions;
 }
@@ -49,14 +49,13 @@ export class PacedCoordinator<P, V, R> {
     this.#jitter = new Jitter(seed);
   }
 
-  /** The present state, for metrics and tests. */
+  /** The current state, for metrics and tests. */
   get state(): CoordinatorState<V, R> {
     return this.#state;
   }
 
   /**
-   * Starts the coordinator. Call it once. The caller carries out the effects of this call and of all later
-   * ones.
+   * Starts the coordinator. Call it once. The caller executes the effects of this call and of all later ones.
    *
    * @throws RangeError if a transaction begins without a request for each participant
    */
@@ -72,14 +71,14 @@ export class PacedCoordinator<P, V, R> {
   }
 
   /**
-   * Passes the answer of a participant. Answers to other coordinators of the same transaction are allowed
-   * too.
+   * Delivers a participant's response. Responses to other coordinators of the same transaction are also
+   * accepted.
    */
   answered(from: ParticipantId, status: Status<V, R>): readonly CoordinatorEffect<P, V, R>[] {
     return this.#step({ kind: "answered", from, status });
   }
 
-  /** Called when the client gives up. */
+  /** Called when the client cancels. */
   cancel(): readonly CoordinatorEffect<P, V, R>[] {
     return this.#step({ kind: "cancelled" });
   }
@@ -111,7 +110,10 @@ export class PacedCoordinator<P, V, R> {
     this.#retryAt = this.#ticksInPhase + this.#jitter.around(pause);
   }
 
-  /** The timeout of the phase. Every phase has one, so a coordinator ends even if no participant answers. */
+  /**
+   * The timeout of the phase. Every phase has one, so a coordinator terminates even if no participant
+   * responds.
+   */
   #timeoutTicks(): number {
     const { prepareTimeoutTicks, inquireTimeoutTicks, decideTimeoutTicks, completeTimeoutTicks } = this.#pace;
     switch (this.#state.phase) {

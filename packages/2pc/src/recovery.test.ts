@@ -14,15 +14,15 @@ const preparedAt = (self: number, count = 1) => {
 const ticks = (recovery: Recovery, count: number): Rescue[] =>
   Array.from({ length: count }, () => recovery.tick()).flat();
 
-test("TP-11: what stays prepared is due within patience, again and again", () => {
+test("TP-11: a transaction that stays prepared is reported within the timeout, repeatedly", () => {
   const recovery = new Recovery(preparedAt(1), { seed: 1, patienceTicks: 10 });
-  // First seen at the first tick, due between half the patience and the whole of it later.
+  // First seen at the first tick, and due between half the timeout and the full timeout later.
   expect(ticks(recovery, 5)).toEqual([]);
   expect(ticks(recovery, 6)).toEqual([{ id: id(0), participants: [0, 1, 2] }]);
   expect(ticks(recovery, 100).length).toBeGreaterThanOrEqual(10);
 });
 
-test("what is finished in time is left alone", () => {
+test("a transaction that finishes in time is not reported", () => {
   const table = preparedAt(1);
   const recovery = new Recovery(table, { seed: 1, patienceTicks: 10 });
   ticks(recovery, 4);
@@ -30,7 +30,7 @@ test("what is finished in time is left alone", () => {
   expect(ticks(recovery, 100)).toEqual([]);
 });
 
-test("a commit at home is due for those who have not acknowledged it", () => {
+test("a commit at home is reported for the participants that have not acknowledged it", () => {
   const table = preparedAt(0);
   table.apply({ kind: "decide", id: id(0), outcome: { kind: "committed", value: 1 } });
   table.apply({ kind: "acknowledge", id: id(0), participants: [1] });
@@ -40,14 +40,14 @@ test("a commit at home is due for those who have not acknowledged it", () => {
   expect(ticks(recovery, 100)).toEqual([]);
 });
 
-test("many that are found at once are not all due at once", () => {
+test("transactions found at the same tick are not all reported at the same tick", () => {
   const recovery = new Recovery(preparedAt(1, 100), { seed: 1, patienceTicks: 20 });
   const perTick = Array.from({ length: 21 }, () => recovery.tick().length);
   expect(perTick.reduce((sum, count) => sum + count, 0)).toBe(100);
   expect(Math.max(...perTick)).toBeLessThan(40);
 });
 
-test("it is idle once nothing is unfinished", () => {
+test("recovery is idle once all transactions are finished", () => {
   const table = preparedAt(1);
   const recovery = new Recovery(table, { seed: 1, patienceTicks: 10 });
   recovery.tick();

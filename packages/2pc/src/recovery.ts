@@ -1,8 +1,8 @@
 /**
- * Finds transactions that are unfinished at a participant for too long, and says when a new coordinator has
- * to finish them. A prepared transaction is in doubt: its coordinator may have died, or the decision may have
- * been lost. A commit at home that a participant has not acknowledged may be unknown to that participant. The
- * new coordinator begins by asking home for the outcome.
+ * Finds transactions that stay unfinished at a participant for too long, and reports when a new coordinator
+ * has to finish them. A prepared transaction is in doubt: its coordinator may have crashed, or the decision
+ * may have been lost. A commit at home that a participant has not acknowledged may be unknown to that
+ * participant. The new coordinator starts by querying home for the outcome.
  *
  * TP-11: recovery repeats this until the transaction is finished, so no outage outlasts its cause.
  */
@@ -20,8 +20,8 @@ export interface Rescue {
 
 export interface RecoveryOptions extends Partial<PaceOptions> {
   /**
-   * The seed of the random delays. A different number for each node keeps them from recovering one
-   * transaction together.
+   * The seed of the random delays. Different seeds keep nodes from recovering the same transaction at the
+   * same time.
    */
   readonly seed: number;
 }
@@ -42,7 +42,7 @@ export interface Unfinished {
   >;
 }
 
-/** The largest ratio of remembered to unfinished transactions. */
+/** The maximum ratio of tracked to unfinished transactions. */
 const FINISHED_KEPT = 4;
 
 /**
@@ -66,8 +66,8 @@ export class Recovery {
   }
 
   /**
-   * Whether there was no unfinished transaction at the last tick. The caller may leave out ticks until there
-   * is one.
+   * Whether there was no unfinished transaction at the last tick. The caller may skip ticks until there is
+   * one.
    */
   get isIdle(): boolean {
     return this.#due.size === 0;
@@ -91,7 +91,7 @@ export class Recovery {
       rescues.push({ id, participants: [...others].sort((a, b) => a - b) });
       this.#due.set(id, this.#later());
     }
-    // Finished transactions are forgotten from time to time, and at once if no other is left.
+    // Finished transactions are pruned periodically, and immediately when no unfinished one is left.
     if (count === 0 ? !this.isIdle : this.#due.size > FINISHED_KEPT * count) this.#forgetFinished();
     return rescues;
   }

@@ -1,6 +1,6 @@
 /**
  * Checks a request before a participant appends it to its log, because every replica has to apply each record
- * of the log. If a checked request still breaks an invariant (TP-6), a coordinator has a fault.
+ * of the log. If a checked request still violates an invariant (TP-6), a coordinator has a bug.
  */
 import type { Request } from "./message.ts";
 import {
@@ -22,15 +22,15 @@ export function checkRequest(self: ParticipantId, request: Request<unknown, unkn
   switch (request.kind) {
     case "prepare":
       checkParticipants(id, request.participants);
-      if (!request.participants.includes(self)) refuse(request, `${self} is none of its participants`);
-      if (atHome) refuse(request, "home votes last, and commits at once");
+      if (!request.participants.includes(self)) refuse(request, `${self} is not one of its participants`);
+      if (atHome) refuse(request, "home votes last and commits without a prepare");
       return;
     case "commit":
       checkParticipants(id, request.participants);
-      if (!atHome) refuse(request, `it is for home, and this is ${self}`);
+      if (!atHome) refuse(request, `it is meant for home, but this is participant ${self}`);
       return;
     case "acknowledge":
-      if (!atHome) refuse(request, `it is for home, and this is ${self}`);
+      if (!atHome) refuse(request, `it is meant for home, but this is participant ${self}`);
       return;
     case "decide":
       if (atHome && request.outcome.kind === "expired") refuse(request, "home decides commit or abort");
@@ -48,13 +48,15 @@ export function checkParticipants(id: TransactionId, participants: readonly Part
   });
   if (ascending && participants.includes(id.home)) return;
   throw new RangeError(
-    `Participants of ${formatTransactionId(id)} must be ascending integers with its home: they are ${participants.join(", ")}`,
+    `Participants of ${formatTransactionId(id)} must be ascending integers that include its home, but are ${participants.join(", ")}`,
   );
 }
 
-/** @throws RangeError if the floor is not a safe integer. With NaN as the floor, no id would be expired. */
+/**
+ * @throws RangeError if `floor` is not a safe integer. With NaN as the threshold, no id would ever expire.
+ */
 export function checkExpiry(floor: Timestamp): void {
-  if (!Number.isSafeInteger(floor)) throw new RangeError(`A floor is a safe integer: it is ${floor}`);
+  if (!Number.isSafeInteger(floor)) throw new RangeError(`A floor must be a safe integer, but is ${floor}`);
 }
 
 function refuse({ kind, id }: Request<unknown, unknown, unknown>, why: string): never {

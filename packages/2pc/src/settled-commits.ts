@@ -1,11 +1,11 @@
 /**
  * Finished commits by transaction id, in one array of numbers. A table keeps hundreds of thousands of them
- * for minutes, in case a client asks again. As objects they would be most of the garbage collector's work.
+ * for minutes, in case a client retries. As objects they would cause most of the garbage collector's work.
  * The array is a hash table with linear probing.
  */
 import type { Timestamp, TransactionId } from "./transaction-id.ts";
 
-/** The numbers of a commit: birth + 1, random part, home, value. 0 marks a free place. */
+/** The fields of a commit: start timestamp + 1, random part, home, value. 0 marks a free slot. */
 const FIELDS = 4;
 const PLACES_MIN = 16;
 
@@ -17,19 +17,19 @@ export class SettledCommits {
     return this.#size;
   }
 
-  /** The value of an id; undefined without one. */
+  /** The value of an id; undefined if it has none. */
   get({ birth, random, home }: TransactionId): number | undefined {
     const at = this.#find(birth, random, home);
     return this.#numbers[at] === 0 ? undefined : this.#numbers[at + 3];
   }
 
-  /** Adds a commit. Invariant: the id has none yet. */
+  /** Adds a commit. Invariant: the id is not present yet. */
   add({ birth, random, home }: TransactionId, value: number): void {
     if (2 * (this.#size + 1) * FIELDS > this.#numbers.length) this.#refill(2 * this.#numbers.length, -1);
     this.#put(birth, random, home, value);
   }
 
-  /** Removes all commits with a birth up to `floor`. */
+  /** Removes all commits with a start timestamp up to `floor`. */
   deleteUpTo(floor: Timestamp): void {
     this.#refill(this.#numbers.length, floor);
   }
@@ -67,7 +67,7 @@ export class SettledCommits {
     this.#size++;
   }
 
-  /** The place of an id, or the free place where it belongs. There is always a free one. */
+  /** The slot of an id, or the free slot where it belongs. There is always a free slot. */
   #find(birth: number, random: number, home: number): number {
     const numbers = this.#numbers;
     const mask = numbers.length - 1;
@@ -80,7 +80,7 @@ export class SettledCommits {
     }
   }
 
-  /** Moves the commits with a birth above `floor` to a new array of the given length. */
+  /** Moves the commits with a start timestamp above `floor` to a new array of the given length. */
   #refill(length: number, floor: Timestamp): void {
     const old = this.#numbers;
     this.#numbers = new Float64Array(length);
@@ -92,7 +92,7 @@ export class SettledCommits {
   }
 }
 
-/** A hash with 29 bits, from the lower 32 bits of both numbers. */
+/** A 29-bit hash of the lower 32 bits of both numbers. */
 function hash(birth: number, random: number): number {
   let mixed = Math.imul((birth | 0) ^ Math.imul(random | 0, 0x9e37_79b1), 0x85eb_ca6b);
   mixed ^= mixed >>> 15;

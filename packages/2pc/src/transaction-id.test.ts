@@ -1,4 +1,4 @@
-/** Tests the order of transaction ids, and their form as text. */
+/** Tests the ordering and the text form of transaction ids. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareTransactionIds, formatTransactionId, parseTransactionId } from "./transaction-id.ts";
@@ -6,7 +6,7 @@ import { compareTransactionIds, formatTransactionId, parseTransactionId } from "
 const part = fc.nat(Number.MAX_SAFE_INTEGER);
 const id = fc.record({ birth: part, random: part, home: part });
 
-test("an id is what its text says", () => {
+test("an id round-trips through its text form", () => {
   fc.assert(
     fc.property(id, (some) => {
       expect(parseTransactionId(formatTransactionId(some))).toEqual(some);
@@ -14,7 +14,7 @@ test("an id is what its text says", () => {
   );
 });
 
-test("ids are ordered by birth, then random part, then home, and equal only to themselves", () => {
+test("ids are ordered by start timestamp, then random part, then home, and equal only to themselves", () => {
   const small = fc.nat(2);
   const few = fc.record({ birth: small, random: small, home: small });
   fc.assert(

@@ -1,34 +1,35 @@
 /**
- * Transaction ids. An id has three parts. The birth is the time at which the id was made. The home is the
- * participant whose log decides the outcome. A random number tells ids with the same birth and home apart. A
- * participant forgets old transactions by their birth: at or below its floor, ids are expired.
+ * Transaction ids. An id has three parts. `birth` is the start timestamp, the time at which the id was
+ * created. `home` is the participant whose log decides the outcome. A random number distinguishes ids with
+ * the same start timestamp and home. A participant discards old transactions by start timestamp: ids at or
+ * below its expiry threshold (`floor`) are expired.
  *
- * Each id stands for one request. A client that sends an id again must send the same request to the same
+ * Each id identifies one request. A client that resends an id must send the same request to the same
  * participants.
  */
 
-/** A participant has a log and votes, such as a shard. An integer from 0. */
+/** A participant, such as a shard, has a log and votes. Its id is a non-negative integer. */
 export type ParticipantId = number;
 
-/** A timestamp in units of the caller's choice: a safe integer from 0. Only the order matters here. */
+/** A timestamp in units of the caller's choice: a non-negative safe integer. Only the order matters here. */
 export type Timestamp = number;
 
 export interface TransactionId {
-  /** When the id was made, by the clock of its maker. It is compared only with floors. */
+  /** The start timestamp, by the clock of the id's creator. It is compared only with expiry thresholds. */
   readonly birth: Timestamp;
-  /** A random safe integer from 0, which tells ids with the same birth and home apart. */
+  /** A random non-negative safe integer that distinguishes ids with the same start timestamp and home. */
   readonly random: number;
   /** The participant whose log decides. */
   readonly home: ParticipantId;
 }
 
-/** The id as text: equal texts for equal ids. */
+/** Formats the id as text. Equal ids yield equal texts. */
 export function formatTransactionId({ birth, random, home }: TransactionId): string {
   return `${birth}.${random}.${home}`;
 }
 
 /**
- * The id in `text`.
+ * Parses the id in `text`.
  *
  * @throws RangeError unless `text` is a result of `formatTransactionId`
  */
@@ -45,15 +46,15 @@ export function checkTransactionId(id: TransactionId): void {
   for (const part of [id.birth, id.random, id.home]) {
     if (!Number.isSafeInteger(part) || part < 0) {
       throw new RangeError(
-        `A transaction id has three safe integers of 0 or more: it is ${formatTransactionId(id)}`,
+        `A transaction id must consist of three safe integers of 0 or more, but is ${formatTransactionId(id)}`,
       );
     }
   }
 }
 
 /**
- * Compares ids by birth, then random part, then home. Lists in this order do not depend on the order of
- * events.
+ * Compares ids by start timestamp, then random part, then home. Lists in this order do not depend on the
+ * order of events.
  */
 export function compareTransactionIds(a: TransactionId, b: TransactionId): number {
   return a.birth - b.birth || a.random - b.random || a.home - b.home;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { TransactionId } from "./transaction-id.ts";
 import { TransactionMap } from "./transaction-map.ts";
 
-test("ids with the same birth are deleted one by one, in any order", () => {
+test("ids with the same start timestamp can be deleted one by one in any order", () => {
   const ids = [1, 2, 3].map((random): TransactionId => ({ birth: 5, random, home: 0 }));
   for (const deleted of ids) {
     const map = new TransactionMap<number>();

@@ -1,13 +1,14 @@
 /**
- * A map with transaction ids as keys, which needs no text of an id. It finds ids by their birth; the few with
- * the same birth form a list. It iterates in the order of insertion, except for ids with the same birth.
+ * A map keyed by transaction id that avoids formatting ids as text. It looks ids up by start timestamp; the
+ * few that share one form a linked list. It iterates in insertion order, except among ids with the same start
+ * timestamp.
  */
 import type { Timestamp, TransactionId } from "./transaction-id.ts";
 
 interface Slot<T> {
   readonly id: TransactionId;
   value: T;
-  /** The next id with the same birth. */
+  /** The next id with the same start timestamp. */
   next: Slot<T> | undefined;
 }
 
@@ -33,7 +34,7 @@ export class TransactionMap<T> {
     this.#size++;
   }
 
-  /** @returns whether the map had the id */
+  /** @returns whether the map contained the id */
   delete(id: TransactionId): boolean {
     const slot = this.#slotOf(id);
     if (slot === undefined) return false;
@@ -48,7 +49,7 @@ export class TransactionMap<T> {
     return true;
   }
 
-  /** Removes all ids with a birth up to `floor`. */
+  /** Removes all ids with a start timestamp up to `floor`. */
   deleteUpTo(floor: Timestamp): void {
     for (const [birth, first] of this.#slots) {
       if (birth > floor) continue;

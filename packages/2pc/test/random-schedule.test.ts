@@ -1,8 +1,8 @@
 /**
- * Runs many transactions at once with the real timing, which the exploration leaves out. Messages are lost,
- * repeated and delayed, coordinators and participants crash, and floors rise. Then the faults stop. All
- * transactions must end within a limited number of ticks (TP-11), each at all participants or at none (TP-1),
- * and the clients must have been told the true outcomes (TP-8, TP-12).
+ * Runs many transactions concurrently with the real timing, which the exploration leaves out. Messages are
+ * lost, duplicated and delayed, coordinators and participants crash, and expiry thresholds rise. Then the
+ * faults stop. All transactions must end within a limited number of ticks (TP-11), each at all participants
+ * or at none (TP-1), and the clients must have received the true outcomes (TP-8, TP-12).
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -21,7 +21,7 @@ const rates: fc.Arbitrary<FaultRates> = fc.record({
 const TROUBLED_TICKS = 600;
 const HEALED_TICKS = 3000;
 
-test("whatever is lost and whoever dies, every transaction ends, all or nothing", () => {
+test("every transaction terminates atomically despite lost messages and crashes", () => {
   fc.assert(
     fc.property(fc.integer(), rates, (seed, faults) => {
       const town = new Town(seed, faults);
@@ -35,7 +35,7 @@ test("whatever is lost and whoever dies, every transaction ends, all or nothing"
   );
 });
 
-test("the faults are there: over a few seeds some transactions commit, abort, expire and are in doubt", () => {
+test("the faults take effect: across a few seeds, transactions commit, abort, expire and end in doubt", () => {
   const told = new Set<string>();
   for (let seed = 0; seed < 10; seed += 1) {
     const town = new Town(seed, {

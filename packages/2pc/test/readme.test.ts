@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 
-test("the example of the README runs as it stands and commits", async () => {
+test("the README example runs unchanged and commits", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const source = (name: string) => new URL(`../src/${name}`, import.meta.url).href;
   const example = /```ts\n(.*?)```/s

@@ -1,7 +1,7 @@
 /**
- * A simulation of a few participants and clients over an unreliable network. It remembers everything that
- * happened, for the checks. A prepared transaction locks its keys, so transactions can block each other. One
- * seed determines all random choices.
+ * A simulation of a few participants and clients over an unreliable network. It records the full history for
+ * the checks. A prepared transaction locks its keys, so transactions can block each other. One seed
+ * determines all random choices.
  */
 import type { CoordinatorEffect } from "../src/coordinator-state.ts";
 import type { TransactionRecord } from "../src/message.ts";
@@ -11,13 +11,14 @@ import { Recovery } from "../src/recovery.ts";
 import { formatTransactionId, type ParticipantId, type TransactionId } from "../src/transaction-id.ts";
 
 export interface FaultRates {
-  /** Share of messages that are lost, and that are delivered twice. */
+  /** The fractions of messages that are lost and that are delivered twice. */
   readonly loss: number;
   readonly repeat: number;
   /** Messages take from 1 to this many ticks. */
   readonly delayTicksMax: number;
   /**
-   * Chances a tick: that a coordinator dies, that a participant restarts from its log, that a floor rises.
+   * Probabilities per tick that a coordinator crashes, a participant restarts from its log, or an expiry
+   * threshold rises.
    */
   readonly coordinatorCrash: number;
   readonly participantRestart: number;
@@ -92,13 +93,13 @@ export class Town {
     if (this.#newWork && this.#happens(0.2)) this.#client();
   }
 
-  /** No more faults and no more clients. */
+  /** Stops injecting faults and starting clients. */
   heal(): void {
     this.#faults = NO_FAULTS;
     this.#newWork = false;
   }
 
-  /** What is still going on. */
+  /** The work that is still in progress. */
   unfinished(): string[] {
     const atMembers = this.#members.flatMap(({ table }, self) =>
       [...table.unfinished()].map(({ id, state }) => `${formatTransactionId(id)} is ${state} at ${self}`),
@@ -107,7 +108,7 @@ export class Town {
     return [...atMembers, ...held, ...this.#coordinators.map(({ state }) => state.phase)];
   }
 
-  /** What was wrong. */
+  /** The violations that were found. */
   problems(): string[] {
     return this.#transactions.flatMap(({ id, participants, told }) => {
       const name = formatTransactionId(id);
@@ -115,8 +116,9 @@ export class Town {
       const [first] = values;
       if (values.some((value) => value !== first)) return [`TP-1: ${name} is installed as ${values}`];
       if (told.has("committed") && first === undefined)
-        return [`TP-8: ${name} was told committed, and is not there`];
-      if (told.has("aborted") && first !== undefined) return [`TP-8: ${name} was told aborted, and is there`];
+        return [`TP-8: ${name} was reported committed, but is not installed`];
+      if (told.has("aborted") && first !== undefined)
+        return [`TP-8: ${name} was reported aborted, but is installed`];
       return [];
     });
   }
@@ -125,7 +127,7 @@ export class Town {
     return this.#transactions.flatMap((transaction) => [...transaction.told]);
   }
 
-  /** A client begins a transaction, or sends one again under its id. */
+  /** A client begins a transaction, or resends one under its id. */
   #client(): void {
     const again = this.#transactions[this.#below(TRANSACTIONS_MAX)];
     if (again !== undefined) {
@@ -166,7 +168,7 @@ export class Town {
     const status =
       request.kind === "inquire" ? member.table.statusOf(request.id) : this.#apply(member, request);
     this.#send(() => {
-      // An answer to one that has died since reaches nobody.
+      // A response to a coordinator that has since crashed is dropped.
       if (this.#coordinators.includes(coordinator))
         this.#follow(coordinator, coordinator.answered(to, status));
     });
@@ -190,7 +192,7 @@ export class Town {
     member.table.raiseFloor(floor);
   }
 
-  /** A member as its log makes it: new, or after a restart. */
+  /** Builds a member from its log, initially or after a restart. */
   #member(self: ParticipantId, log: Member["log"]): Member {
     const held = new Set<string>();
     const table = new OutcomeTable<Booking, number, string>(self, ({ key }, { birth }, votes) =>
@@ -226,9 +228,7 @@ export class Town {
     return this.#below(2 ** 32) < chance * 2 ** 32;
   }
 
-  /**
-   * A random integer from 0 to `limit` − 1: a linear congruence, of whose state only the upper bits are used.
-   */
+  /** A random integer from 0 to `limit` − 1: uses the upper bits of a linear congruential generator. */
   #below(limit: number): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) >>> 0;
     const upper = this.#random >>> 8;

@@ -1,18 +1,18 @@
 /**
- * The errors of this package. Each has a stable `code` to compare, and tells whether the same call can
- * succeed later. `docs/errors.md` says what to do about each.
+ * The errors of this package. Each has a stable `code` to compare, and indicates whether the call is
+ * retryable. `docs/errors.md` says what to do about each.
  */
 import { KhonsuError } from "@khonsu/core/errors";
 export type EtcdErrorCode =
   /** An option has an invalid value. The message names it. */
   | "KHONSU_INVALID_OPTION"
-  /** No member of etcd answered in time. What was asked may have been done. Retryable. */
+  /** No etcd member responded in time. The request may have been executed. Retryable. */
   | "KHONSU_ETCD_UNREACHABLE"
-  /** The database of etcd has reached its quota. Retryable, once there is room. */
+  /** The etcd database has reached its quota. Retryable once space has been freed. */
   | "KHONSU_ETCD_NO_SPACE"
-  /** etcd does not know the user, or the user may not touch the keys of the cluster. */
+  /** etcd does not know the user, or the user may not access the cluster's keys. */
   | "KHONSU_ETCD_ACCESS_DENIED"
-  /** An endpoint belongs to another etcd than the others. */
+  /** An endpoint belongs to a different etcd cluster than the others. */
   | "KHONSU_ETCD_MISMATCH"
   /** etcd does not accept a request, for example because `--max-request-bytes` is below its default. */
   | "KHONSU_ETCD_REFUSED"
@@ -20,7 +20,7 @@ export type EtcdErrorCode =
   | "KHONSU_ETCD_LOG_MISSING"
   /** A command may be applied later, once. Retryable. */
   | "KHONSU_OUTCOME_UNKNOWN"
-  /** Too many commands wait. Nothing was done. Retryable. */
+  /** Too many commands are queued. The command was not proposed. Retryable. */
   | "KHONSU_OVERLOADED"
   /** Only the leader can do this. Retryable, at the leader. */
   | "KHONSU_NOT_LEADER"
@@ -28,14 +28,16 @@ export type EtcdErrorCode =
   | "KHONSU_LEARNER_BEHIND"
   /** The other replica did not take over leadership in time. Retryable. */
   | "KHONSU_TRANSFER_TARGET_BEHIND"
-  /** The replica is closed or has stopped. Nothing was done. */
+  /** The replica is closed or has stopped. The call had no effect. */
   | "KHONSU_REPLICA_STOPPED"
   /** The replica was removed from its group. */
   | "KHONSU_REPLICA_RETIRED"
-  /** etcd has another history than this replica has applied: it was restored from a backup, or replaced. */
+  /**
+   * etcd's history differs from the one this replica has applied: it was restored from a backup, or replaced.
+   */
   | "KHONSU_LOG_DIVERGED"
   /**
-   * An invariant of docs/internals/spec/etcd-log.md does not hold. The replica stops, so that replicas do not
+   * An invariant of docs/internals/spec/etcd-log.md was violated. The replica stops, so that replicas do not
    * diverge.
    */
   | "KHONSU_INVARIANT_VIOLATED";
@@ -59,7 +61,7 @@ export class EtcdError extends KhonsuError<EtcdErrorCode> {
   }
 }
 
-/** Checks an invariant, also in production, because a stopped replica is better than a forked log. */
+/** Checks an invariant, even in production, because a stopped replica is safer than a forked log. */
 export function invariant(holds: boolean, id: string, message: string): asserts holds {
   if (!holds) throw new EtcdError("KHONSU_INVARIANT_VIOLATED", `${id} violated: ${message}`);
 }

@@ -1,5 +1,5 @@
 /**
- * The logs of a node's groups in one etcd. They share the requests, the watch and the lease of the node.
+ * The logs of a node's groups in one etcd cluster. They share the node's requests, watch and lease.
  * `EtcdLogs.open` is the `OpenConsensus` of a node.
  */
 
@@ -19,29 +19,29 @@ import { SpaceWatch } from "./log/space-watch.ts";
 export interface EtcdLogsOptions {
   readonly etcd: Etcd;
   readonly runtime: Runtime;
-  /** Begins all keys. Two clusters may share a prefix. Default: "khonsu". */
+  /** The prefix of all keys. Two clusters may share a prefix. Default: "khonsu". */
   readonly prefix?: string | undefined;
-  /** How long a node that falls silent keeps its leadership, in seconds. Default 5. */
+  /** How long a node that stops responding keeps its leadership, in seconds. Default 5. */
   readonly leaseSeconds?: number | undefined;
   /**
-   * How long etcd keeps the history of its keys, in milliseconds, for everybody who uses this etcd. 0: it is
-   * not compacted from here. Default 60,000.
+   * How long etcd retains old revisions, in milliseconds. This affects every user of the etcd cluster. 0
+   * disables compaction by this node. Default 60,000.
    */
   readonly historyMs?: number | undefined;
   readonly limits?: Partial<LogLimits> | undefined;
-  /** Called when a replica has stopped for good, also when it was removed from its group. */
+  /** Called when a replica has stopped permanently, including when it was removed from its group. */
   readonly onStopped?: ((group: number, error: EtcdError) => void) | undefined;
-  /** Called when etcd becomes full or has room again, and when a warning begins or ends. */
+  /** Called when etcd becomes full or has free space again, and when a warning is raised or cleared. */
   readonly onSpaceChange?: (() => void) | undefined;
 }
 
 const LEASE_SECONDS = 5;
 const HISTORY_MS = 60_000;
 const AGAIN_MS = 250;
-/** How often groups are looked through for one without a leader, in milliseconds. */
+/** How often groups are checked for a missing leader, in milliseconds. */
 const CONSIDER_MS = 1000;
 
-/** What the groups of one cluster share. */
+/** The resources shared by the groups of one cluster. */
 interface Shared {
   readonly cluster: string;
   readonly keys: Keys;
@@ -69,7 +69,7 @@ export class EtcdLogs {
     return this.#shared?.space.failure ?? this.#failure;
   }
 
-  /** What will make etcd refuse writes unless an operator acts. */
+  /** Conditions that will make etcd reject writes unless an operator intervenes. */
   get warnings(): readonly string[] {
     return [this.#shared?.space.warning, this.#compactionWarning].filter((text) => text !== undefined);
   }
@@ -94,7 +94,7 @@ export class EtcdLogs {
       if (this.#closing.signal.aborted) await log.close();
       this.#logs.set(group, log);
       this.#failure = undefined;
-      // The watch may have told of changes before the replica was there.
+      // The watch may have reported changes before the replica was registered.
       log.refresh().catch(() => {});
       return log;
     } catch (error) {
@@ -125,14 +125,14 @@ export class EtcdLogs {
     if (this.#shared !== undefined) await dissolve(this.#options.etcd, this.#shared.keys, group);
   }
 
-  /** Closes all replicas, and gives up the node's leadership. The client of etcd stays open. */
+  /** Closes all replicas, and gives up the node's leadership. The etcd client stays open. */
   async close(): Promise<void> {
     this.#end();
     await Promise.all([...this.#logs.keys()].map((group) => this.drop(group)));
     await this.#shared?.lease.close();
   }
 
-  /** Stops everything, as a crash would: the lease runs out by itself. */
+  /** Stops everything, as a crash would: the lease is left to expire. */
   abandon(): void {
     this.#end();
     this.#shared?.lease.abandon();
@@ -189,7 +189,7 @@ export class EtcdLogs {
       this.#options.onSpaceChange?.();
   }
 
-  /** Follows the changes of all groups. After a break it reads what it may have missed. */
+  /** Watches the changes of all groups. After an interruption it reads the changes it may have missed. */
   async #watch(keys: Keys): Promise<void> {
     const { etcd, runtime } = this.#options;
     const { signal } = this.#closing;

@@ -2,7 +2,7 @@
  * `@khonsu/consensus-etcd`: the replicated logs of a cluster in etcd.
  *
  * `EtcdLogs` opens the log of each group, over an `EtcdClient`. `docs/internals/spec/etcd-log.md` numbers the
- * rules that the logs keep.
+ * invariants of the logs.
  */
 export type { EtcdTls } from "./client/endpoint.ts";
 export type { Change, Compare, Etcd, EtcdSpace, Operation, Range, Txn, WatchedRange } from "./client/etcd.ts";

@@ -1,4 +1,4 @@
-/** The client of etcd: members that fail, TLS, users, and what etcd refuses. */
+/** The etcd client: failing members, TLS, users and rejected requests. */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,12 +16,12 @@ const put = (value: string): Txn => ({
   success: [{ request: { case: "requestPut", value: { key, value: Buffer.from(value) } } }],
 });
 
-test.each(["", "10.0.0.1:2379/path", "ftp://a:1", "a b:1"])("%j is no endpoint", (endpoint) => {
+test.each(["", "10.0.0.1:2379/path", "ftp://a:1", "a b:1"])("%j is not a valid endpoint", (endpoint) => {
   const code = "KHONSU_INVALID_OPTION";
   expect(() => new EtcdClient({ endpoints: [endpoint] })).toThrow(expect.objectContaining({ code }));
 });
 
-describe.runIf(hasEtcd)("a client of etcd", () => {
+describe.runIf(hasEtcd)("the etcd client", () => {
   const ends: (() => void | Promise<void>)[] = [];
   afterEach(async () => {
     for (const end of ends.splice(0).reverse()) await end();
@@ -38,7 +38,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     return client;
   }
 
-  test("continues with another member when one is killed, and says when none answers", async () => {
+  test("fails over when a member is killed, and reports when no member responds", async () => {
     const etcd = await (await start(3)).ready();
     const client = connect({ endpoints: etcd.endpoints });
     await client.txn(put("one"));
@@ -51,7 +51,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     await expect(refused).rejects.toMatchObject({ code: "KHONSU_ETCD_UNREACHABLE", retryable: true });
   });
 
-  test("does not mix two etcds (ET-10)", async () => {
+  test("does not mix two etcd clusters (ET-10)", async () => {
     const [one, other] = [await (await start(1)).ready(), await (await start(1)).ready()];
     const client = connect({ endpoints: [...one.endpoints, ...other.endpoints] });
     await client.txn(put("one"));
@@ -60,7 +60,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     await expect(client.range({ key })).rejects.toMatchObject({ code: "KHONSU_ETCD_MISMATCH" });
   });
 
-  test("speaks TLS with a certificate of its own", async () => {
+  test("uses TLS with a client certificate", async () => {
     const authority = await makeCa("etcd's authority");
     const [server, own] = [await signedBy(authority, "etcd"), await signedBy(authority, "khonsu")];
     const folder = mkdtempSync(join(tmpdir(), "etcd-tls-"));
@@ -83,7 +83,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     await expect(stranger.range({ key })).rejects.toMatchObject({ code: "KHONSU_ETCD_UNREACHABLE" });
   });
 
-  test("gives its user's password, and asks for another token when etcd has forgotten one", async () => {
+  test("authenticates with a password, and requests a new token when etcd has dropped the old one", async () => {
     const etcd = await (await start(1)).ready();
     for (const name of ["root", "khonsu"]) {
       await etcd.ask("/v3/auth/user/add", { name, password: `of ${name}` });
@@ -114,7 +114,7 @@ describe.runIf(hasEtcd)("a client of etcd", () => {
     expect(await log.propose(command("two"))).toBe(2);
   });
 
-  test("a full etcd is named, and the log continues once there is room", async () => {
+  test("a full etcd is reported, and the log resumes once space is freed", async () => {
     const etcd = await (await start(1, { "quota-backend-bytes": String(24 * 2 ** 20) })).ready();
     const client = connect({ endpoints: etcd.endpoints });
     const limits = { proposeMs: 1000 };

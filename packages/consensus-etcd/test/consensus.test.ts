@@ -1,6 +1,6 @@
 /**
- * The logs pass the consensus suite on a real etcd while the network to it loses requests, answers, watches
- * and leases. `test:long` has an etcd of three members, also with a good network and while members are killed
+ * The logs pass the consensus suite on a real etcd while the network to it loses requests, responses, watches
+ * and leases. `test:long` uses a three-member etcd, also with a healthy network and while members are killed
  * (ET-2, ET-3, ET-4, ET-8).
  */
 import { consensusSuite } from "@khonsu/testkit/consensus-suite";
@@ -14,7 +14,7 @@ import { FaultyEtcd } from "./etcd/faulty-etcd.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
 
-describe.runIf(hasEtcd)("on members of etcd", () => {
+describe.runIf(hasEtcd)("on real etcd members", () => {
   let etcd: EtcdProcesses;
   let clients = 0;
   const connect = (): Etcd => new EtcdClient({ endpoints: etcd.endpoints });
@@ -36,7 +36,7 @@ describe.runIf(hasEtcd)("on members of etcd", () => {
   describe(`a group of three whose network fails, with seed ${SEED}`, () =>
     consensusSuite({ test, factory: () => new EtcdGroup(3, connectBadly) }));
 
-  describe.runIf(isLong)("a group of three while members of etcd are killed", () => {
+  describe.runIf(isLong)("a group of three while etcd members are killed", () => {
     let killing: Promise<void>;
     let isOver = false;
 

@@ -1,5 +1,6 @@
 /**
- * What the logs hold beyond the consensus suite: limits of etcd, slow replicas, lost leases, replaced data.
+ * Guarantees of the logs beyond the consensus suite: etcd's limits, slow replicas, lost leases, replaced
+ * data.
  */
 import type { Consensus, ReplicaIdentity, StartMode } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
@@ -23,7 +24,7 @@ const voters: readonly ReplicaIdentity[] = [1, 2, 3].map((node) => ({ node, inca
 interface Node {
   readonly etcd: FaultyEtcd;
   readonly logs: EtcdLogs;
-  /** Opens the replica of a group; of the first one unless another is named. */
+  /** Opens the replica of a group, by default the first group. */
   open(start?: StartMode, group?: number): Promise<{ log: Consensus; application: Recorder }>;
 }
 
@@ -61,7 +62,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     return node;
   }
 
-  test("a group that has ended leaves one key, and no replica goes on or begins again (ET-11)", async () => {
+  test("a dissolved group leaves one key, and no replica continues or restarts (ET-11)", async () => {
     const limits = { checkpointCommands: 5, retainEntries: 1 };
     const stopped: string[] = [];
     const first = nodeOf(1, { limits });
@@ -87,7 +88,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await other.log.propose(command("another group continues"));
   });
 
-  test("a replica catches up by reads whose ranges end after a few entries", async () => {
+  test("a replica catches up with reads whose ranges are limited to a few entries", async () => {
     const { log } = await nodeOf(1).open();
     for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));
     const late = nodeOf(2);
@@ -95,7 +96,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const txn = late.etcd.txn.bind(late.etcd);
     late.etcd.txn = async (request) => {
       const answer = await txn(request);
-      // The count is that of the whole range, which etcd has walked.
+      // The count covers the whole range that etcd has scanned.
       for (const { response } of answer.responses)
         if (response.case === "responseRange") counts.push(response.value.count);
       return answer;
@@ -105,7 +106,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(Math.max(...counts.map(Number))).toBe(16);
   });
 
-  test("a compaction that fails is a warning until one succeeds", async () => {
+  test("a failed compaction raises a warning until one succeeds", async () => {
     let changes = 0;
     const { etcd, logs, open } = nodeOf(1, { historyMs: 20, onSpaceChange: () => changes++ });
     etcd.compact = () => Promise.reject(new EtcdError("KHONSU_ETCD_ACCESS_DENIED", "permission denied"));
@@ -117,7 +118,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(changes).toBeGreaterThanOrEqual(2);
   });
 
-  test("commands larger than a request arrive whole, amid those of others, in one order (ET-5)", async () => {
+  test("commands larger than a request arrive intact and in one order among other writers' commands (ET-5)", async () => {
     const opened = await Promise.all([1, 2, 3].map((number) => nodeOf(number).open()));
     const names = opened.map((_, index) => `large ${index}`);
     const small = Array.from({ length: 60 }, (_, index) => `small ${index}`);
@@ -132,7 +133,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     for (const commands of others) expect(commands).toEqual(first);
   });
 
-  test("more groups than fit into a transaction of etcd continue at once", async () => {
+  test("more groups than fit into one etcd transaction make progress concurrently", async () => {
     const node = nodeOf(1);
     const groups = Array.from({ length: 150 }, (_, group) => group);
     const opened = await Promise.all(groups.map((group) => node.open(undefined, group)));
@@ -144,7 +145,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     );
   });
 
-  test("a replica whose watch is stuck comes back after checkpoints and a compaction (ET-6, ET-7)", async () => {
+  test("a replica whose watch is stuck recovers after checkpoints and a compaction (ET-6, ET-7)", async () => {
     const limits = { checkpointCommands: 20, retainEntries: 2 };
     const [fast, slow] = [nodeOf(1, { limits }), nodeOf(2, { limits })];
     const [writer, reader] = [await fast.open(), await slow.open()];
@@ -167,7 +168,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(await reader.log.propose(command("afterwards"))).toBe(201);
   });
 
-  test("barriers that come while reads are in progress share the next one (ET-8)", async () => {
+  test("barriers requested while reads are in progress share the next read (ET-8)", async () => {
     const node = nodeOf(1);
     const { application, log } = await node.open();
     const writer = await nodeOf(2).open();
@@ -195,7 +196,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await barriers.at(-1);
     expect(application.commands).toEqual(["later"]);
     await Promise.all(barriers);
-    // Apart from the barriers, the replica may look at the records of its group.
+    // Apart from the barriers, the replica may read its group's records.
     expect(requests).toBeLessThan(10);
   });
 
@@ -213,7 +214,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect([a, b].map(({ log }) => log.status().leader)).toEqual([undefined, undefined]);
   });
 
-  test("the lead goes to another node when one falls silent, and where it is handed over", async () => {
+  test("leadership moves to another node when the leader stops responding or transfers it", async () => {
     const [one, two] = [nodeOf(1), nodeOf(2)];
     const [a, b] = [await one.open(), await two.open()];
     await expect.poll(() => b.log.status().leader).toBe(1);
@@ -226,7 +227,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await expect(a.log.propose(command("late"))).rejects.toMatchObject({ code: "KHONSU_REPLICA_STOPPED" });
   });
 
-  test("a replica joins, votes once it has caught up, and ends when it is removed", async () => {
+  test("a replica joins, becomes a voter once it has caught up, and stops when it is removed", async () => {
     const one = await nodeOf(1).open();
     await one.log.propose(command("before"));
     await expect.poll(() => one.log.status().isLeader).toBe(true);
@@ -246,7 +247,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(admin!.membership()).toEqual({ voters, learners: [] });
   });
 
-  test("two clusters in one etcd have nothing in common (ET-1)", async () => {
+  test("two clusters in one etcd are isolated from each other (ET-1)", async () => {
     const one = await nodeOf(1).open();
     await one.log.propose(command("of the first"));
     cluster = `cluster-${++clusters}`;
@@ -256,19 +257,19 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(one.application.commands).toEqual(["of the first"]);
   });
 
-  test("a replica that was there before does not begin with an empty log", async () => {
+  test("a restarting replica does not start with an empty log", async () => {
     const opening = nodeOf(1).open({ kind: "restart" });
     await expect(opening).rejects.toMatchObject({ code: "KHONSU_ETCD_LOG_MISSING", retryable: true });
   });
 
-  test("a replica stops where etcd has another history than it has applied (ET-10)", async () => {
+  test("a replica stops when etcd's history differs from the one it has applied (ET-10)", async () => {
     const stopped: unknown[] = [];
     const onStopped = (_group: number, error: unknown) => stopped.push(error);
     const node = nodeOf(1, { onStopped });
     const { log } = await node.open();
     await log.propose(command("one"));
     await log.propose(command("two"));
-    // As if etcd was restored from a backup, and others have gone on there.
+    // Simulates an etcd that was restored from a backup and then written to by other replicas.
     const [first, last] = [`khonsu/${cluster}/log/0/`, `khonsu/${cluster}/log/00`].map((key) =>
       encoder.encode(key),
     );

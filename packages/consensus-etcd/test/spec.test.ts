@@ -1,6 +1,6 @@
 /**
- * Checks the table at the end of `docs/internals/spec/etcd-log.md`: the code and tests in each row name its
- * rule.
+ * Checks the table at the end of `docs/internals/spec/etcd-log.md`: the code and tests in each row cite its
+ * invariant.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -16,12 +16,12 @@ const rows = [...enforcement.matchAll(/^\| (ET-\d+) +\| (.*?) +\| (.*?) +\|$/gm)
 );
 const filesIn = (cell: string): string[] => [...cell.matchAll(/`([\w./-]+)`/g)].map((match) => match[1]!);
 
-test("every rule has one row", () => {
+test("every invariant has exactly one row", () => {
   expect(ids).toEqual(Array.from({ length: 11 }, (_, i) => `ET-${i + 1}`));
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });
 
-test.each(rows)("$id is named by the code and the tests that its row names", ({ code, id, tests }) => {
+test.each(rows)("$id is cited by the code and tests listed in its row", ({ code, id, tests }) => {
   for (const cell of [code, tests]) {
     expect(filesIn(cell)).not.toEqual([]);
     for (const path of filesIn(cell))
@@ -29,7 +29,7 @@ test.each(rows)("$id is named by the code and the tests that its row names", ({ 
   }
 });
 
-test("every rule that the code names is one of the list", () => {
+test("every invariant that the code cites is in the list", () => {
   const files = readdirSync(`${PACKAGE}src`, { recursive: true, withFileTypes: true }).filter((file) =>
     file.isFile(),
   );

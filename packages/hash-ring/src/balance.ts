@@ -1,19 +1,19 @@
 /**
- * Balances the loads of nodes by augmenting paths, as in bipartite flow. As long as a node has too many or
- * too few shards, it finds the shortest chain of moves from a node that can give to one that can take, and
- * carries it out. Only the two ends of a chain change their load, and each chain brings one of them nearer to
- * its bounds. So the algorithm ends, after few moves.
+ * Balances node loads with augmenting paths, as in bipartite flow. While a node has too many or too few
+ * shards, it finds and executes the shortest chain of moves from a node that can release a shard to one that
+ * can accept one. Only the two ends of a chain change their load, and each chain brings one of them closer to
+ * its bounds, so the algorithm terminates after few moves.
  */
 import type { NodeId } from "./ring-node.ts";
 import type { ShardId } from "./shard.ts";
 
 /** The loads of the nodes, their bounds, and the possible moves. */
 export interface Balance {
-  /** All nodes, in the order of ids. */
+  /** All nodes, ordered by id. */
   readonly nodes: readonly NodeId[];
   load(node: NodeId): number;
   bounds(node: NodeId): Bounds;
-  /** The best shard to move from `from` to `to`, but none of `except`; undefined if none may move. */
+  /** The best shard to move from `from` to `to`, excluding those in `except`; undefined if none may move. */
   movable(from: NodeId, to: NodeId, except: ReadonlySet<ShardId>): ShardId | undefined;
   move(shard: ShardId, from: NodeId, to: NodeId): void;
 }
@@ -30,25 +30,22 @@ interface Move {
   readonly to: NodeId;
 }
 
-/** Quotas are quotients of floating point numbers, so a whole number may come out slightly wrong. */
+/** Quotas are quotients of floating point numbers, so an integer result may have a small rounding error. */
 const ROUNDING = 1e-9;
 
-/**
- * The whole numbers that differ from `quota` by at most the factor `loadFactor`, but at least the two next to
- * it.
- */
+/** The integers within the factor `loadFactor` of `quota`, always including its floor and ceiling. */
 export function boundsAround(quota: number, loadFactor: number): Bounds {
   const least = Math.floor(quota / loadFactor + ROUNDING);
   const most = Math.max(Math.ceil(quota - ROUNDING), Math.floor(quota * loadFactor + ROUNDING));
   return { quota, least, most };
 }
 
-/** Moves shards until every node is within its bounds, or no chain of moves brings one nearer to them. */
+/** Moves shards until every node is within its bounds, or no chain of moves brings one closer to them. */
 export function balance(problem: Balance): void {
   for (;;) {
     const chain = improvement(problem);
     if (chain === undefined) return;
-    // The last move comes first, so that a node in the middle gives a shard before it takes one.
+    // The last move runs first, so that an intermediate node releases a shard before it receives one.
     for (const { shard, from, to } of chain.reverse()) problem.move(shard, from, to);
   }
 }
@@ -78,8 +75,8 @@ function chainOf(
   if (targets.length === 0) return undefined;
   const wanted = new Set(targets);
   const chains = new Map<NodeId, Move[]>(sources.map((source) => [source, []]));
-  // The map is also the queue of the search, because it iterates in the order of insertion and over entries
-  // that are added meanwhile.
+  // The map doubles as the search queue, because it iterates in insertion order and also visits entries added
+  // during iteration.
   for (const [from, chain] of chains) {
     const used = new Set(chain.map(({ shard }) => shard));
     const reached = problem.nodes.filter((node) => !chains.has(node));

@@ -5,7 +5,7 @@ import { nodes, token } from "../test/arbitraries.ts";
 import { LinearRing } from "../test/linear-ring.ts";
 import { HashRing } from "./hash-ring.ts";
 
-test("the owner of a token is the one that a linear scan finds", () => {
+test("the owner of a token matches a linear scan", () => {
   fc.assert(
     fc.property(nodes, fc.array(token, { minLength: 1, maxLength: 20 }), (some, tokens) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
@@ -34,16 +34,16 @@ test.each([
   ["an id above 32 bits", [{ id: 2 ** 32 }], {}],
   ["an id given twice", [{ id: 3 }, { id: 4 }, { id: 3 }], {}],
   ["a weight of nothing", [{ id: 1, weight: 0 }], {}],
-  ["a weight that is no number", [{ id: 1, weight: Number.NaN }], {}],
+  ["a weight that is not a number", [{ id: 1, weight: Number.NaN }], {}],
   ["a weight above 1000", [{ id: 1, weight: 1001 }], {}],
   ["no virtual nodes", [{ id: 1 }], { virtualNodes: 0 }],
-  ["too many virtual nodes a node", [{ id: 1 }], { virtualNodes: 65_537 }],
-  ["too many virtual nodes altogether", [{ id: 1, weight: 1000 }], { virtualNodes: 65_536 }],
+  ["too many virtual nodes per node", [{ id: 1 }], { virtualNodes: 65_537 }],
+  ["too many virtual nodes in total", [{ id: 1, weight: 1000 }], { virtualNodes: 65_536 }],
 ])("refuses %s", (_, some, options) => {
   expect(() => new HashRing(some, options)).toThrow(RangeError);
 });
 
-test("refuses what is no token", () => {
+test("rejects an invalid token", () => {
   const ring = new HashRing([{ id: 1 }]);
   for (const at of [-1, 0.5, 2 ** 32, Number.NaN]) expect(() => ring.ownerOf(at)).toThrow(RangeError);
 });

@@ -1,10 +1,10 @@
 /**
- * The ring of consistent hashing: 2^32 tokens in a circle. A token belongs to the virtual node on it, or to
- * the next one after it.
+ * The consistent hashing ring: 2^32 tokens in a circle. A token belongs to the virtual node at that token, or
+ * else to the next one after it.
  *
- * A ring is immutable, and a change of members makes another ring. Equal nodes and options give equal rings,
- * in any order of the nodes (HR-1 in docs/internals/spec/hash-ring.md). `test/linear-ring.ts` is a slow,
- * obvious version of the same.
+ * A ring is immutable, and a membership change creates a new ring. Equal nodes and options give equal rings,
+ * regardless of node order (HR-1 in docs/internals/spec/hash-ring.md). `test/linear-ring.ts` is a slow,
+ * reference implementation.
  */
 import { TOKEN_COUNT, type Token } from "./hash.ts";
 import { type Member, membersOf, type NodeId, type RingNode } from "./ring-node.ts";
@@ -17,7 +17,7 @@ import {
 } from "./virtual-node.ts";
 
 export interface HashRingOptions {
-  /** Virtual nodes of a node with weight 1: an integer from 1 to 65536. Default: 1024. */
+  /** The number of virtual nodes for a node with weight 1: an integer from 1 to 65536. Default: 1024. */
   readonly virtualNodes?: number;
 }
 
@@ -27,44 +27,46 @@ const VIRTUAL_NODES_TOTAL_MAX = 2 ** 24;
 export class HashRing {
   /** The members, sorted by id. */
   readonly members: readonly Member[];
-  /** Virtual nodes of a node with weight 1. */
+  /** The number of virtual nodes for a node with weight 1. */
   readonly virtualNodes: number;
   /** All virtual nodes in token order. */
   readonly points: VirtualNodes;
 
   /**
    * @param nodes at least one, at most 2^20
-   * @throws RangeError if there is no node, an id or a weight is out of range, an id occurs twice, or the
-   * virtual nodes are not an integer from 1 to 65536 or more than 2^24 over all nodes
+   * @throws RangeError if there is no node, an id or a weight is out of range, an id occurs twice,
+   * `virtualNodes` is not an integer from 1 to 65536, or there are more than 2^24 virtual nodes in total
    */
   constructor(nodes: readonly RingNode[], options: HashRingOptions = {}) {
     const { virtualNodes = DEFAULT_VIRTUAL_NODES } = options;
     if (!Number.isInteger(virtualNodes) || virtualNodes < 1 || virtualNodes > VIRTUAL_NODES_MAX) {
       throw new RangeError(
-        `virtualNodes must be an integer from 1 to ${VIRTUAL_NODES_MAX}: it is ${virtualNodes}`,
+        `virtualNodes must be an integer from 1 to ${VIRTUAL_NODES_MAX}, but is ${virtualNodes}`,
       );
     }
     if (nodes.length < 1 || nodes.length > MEMBER_COUNT_MAX) {
-      throw new RangeError(`A ring has from 1 to ${MEMBER_COUNT_MAX} nodes: there are ${nodes.length}`);
+      throw new RangeError(`A ring must have from 1 to ${MEMBER_COUNT_MAX} nodes, but has ${nodes.length}`);
     }
     this.members = membersOf(nodes);
     this.virtualNodes = virtualNodes;
     const total = this.members.reduce((sum, member) => sum + virtualNodeCount(member, virtualNodes), 0);
     if (total > VIRTUAL_NODES_TOTAL_MAX) {
-      throw new RangeError(`A ring has at most ${VIRTUAL_NODES_TOTAL_MAX} virtual nodes: these are ${total}`);
+      throw new RangeError(
+        `A ring can have at most ${VIRTUAL_NODES_TOTAL_MAX} virtual nodes, but has ${total}`,
+      );
     }
     this.points = placeVirtualNodes(this.members, virtualNodes);
   }
 
-  /** The node that owns `token`. Takes about log2 of the number of virtual nodes in steps. */
+  /** The node that owns `token`. Takes O(log n) steps for n virtual nodes. */
   ownerOf(token: Token): NodeId {
     return this.memberAt(this.firstPoint(token)).id;
   }
 
-  /** The index of the first virtual node at or after `token`, around the end of the circle. */
+  /** The index of the first virtual node at or after `token`, wrapping around at the end of the ring. */
   firstPoint(token: Token): number {
     if (!Number.isInteger(token) || token < 0 || token >= TOKEN_COUNT) {
-      throw new RangeError(`A token is an integer from 0 to 2^32 - 1: it is ${token}`);
+      throw new RangeError(`A token must be an integer from 0 to 2^32 - 1, but is ${token}`);
     }
     const { tokens } = this.points;
     let low = 0;

@@ -1,4 +1,4 @@
-/** Tests the hash function with published values of XXH32 (HR-1). */
+/** Tests the hash function against published XXH32 values (HR-1). */
 import { expect, test } from "vitest";
 import { hashBytes, hashIntegers } from "./hash.ts";
 
@@ -10,11 +10,11 @@ test.each([
   ["a", 0, 0x550d7456],
   ["abc", 0, 0x32d153ff],
   ["Nobody inspects the spammish repetition", 0, 0xe2293b2f],
-])("HR-1: %j with seed %i has the published XXH32", (text, seed, hash) => {
+])("HR-1: %j with seed %i matches the published XXH32 value", (text, seed, hash) => {
   expect(hashBytes(ascii(text), seed)).toBe(hash);
 });
 
-test("HR-1: a view into a larger buffer hashes as its bytes", () => {
+test("HR-1: a view into a larger buffer hashes only its own bytes", () => {
   const whole = ascii("xxabcxx");
   expect(hashBytes(whole.subarray(2, 5), 0)).toBe(0x32d153ff);
 });

@@ -7,7 +7,7 @@
  * `shard.ts` maps keys to shards, and `movement.ts` plans the moves between two placements.
  */
 
-// From keys to shards, from shards to nodes, and what moves when nodes change.
+// Mapping keys to shards and shards to nodes, and planning moves when nodes change.
 export { type ShardId, ShardMap, type ShardMapOptions, tokenOfShard } from "./shard.ts";
 export { HashRing, type HashRingOptions } from "./hash-ring.ts";
 export type { Member, NodeId, RingNode } from "./ring-node.ts";
@@ -15,7 +15,7 @@ export { preferenceList } from "./preference-list.ts";
 export { type Placement, type PlacementOptions, placeShards } from "./placement.ts";
 export { type MovementStep, planMovement, type ShardMovement } from "./movement.ts";
 
-// For other placements on the ring.
+// For building other placements on the ring.
 export { HashSeed, hashBytes, hashIntegers, TOKEN_COUNT, type Token } from "./hash.ts";
 export {
   ownedTokens,

@@ -1,14 +1,14 @@
 /**
- * Chooses the leaders of shards. A leader does most of the work of its shard, so each node should lead a part
- * of the shards in proportion to its weight. The first replica of a shard is its leader. Only the order of
- * the replicas changes here, not their nodes.
+ * Chooses the leaders of shards. A leader does most of the work of its shard, so each node should lead a
+ * share of the shards in proportion to its weight. The first replica of a shard is its leader. Only the order
+ * of the replicas changes here, not their nodes.
  */
 import { type Balance, balance, boundsAround } from "./balance.ts";
 import { shareOut } from "./quota.ts";
 import type { Member, NodeId } from "./ring-node.ts";
 import type { ShardId } from "./shard.ts";
 
-/** Puts one replica of each shard first, so that each node leads its part of the shards. */
+/** Moves one replica of each shard to the front, so that each node leads its share of the shards. */
 export function balanceLeaders(
   members: readonly Member[],
   placement: readonly (readonly NodeId[])[],

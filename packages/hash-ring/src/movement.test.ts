@@ -22,7 +22,7 @@ const change = fc.tuple(nodes, nodes, fc.nat(), fc.nat()).map(([old, next, pickO
   return { before, after };
 });
 
-test("HR-8: the steps lead to the later placement, and no shard is ever short of replicas", () => {
+test("HR-8: the steps lead to the new placement, and no shard is ever short of replicas", () => {
   fc.assert(
     fc.property(change, ({ before, after }) => {
       const plan = new Map(planMovement(before, after).map((movement) => [movement.shard, movement]));
@@ -41,7 +41,7 @@ test("HR-8: the steps lead to the later placement, and no shard is ever short of
   );
 });
 
-test("moves pair who leaves with who comes", () => {
+test("a move pairs a departing replica with an arriving one", () => {
   const [movement] = planMovement([[1, 2, 3]], [[4, 2, 5]]);
   expect(movement).toEqual({
     shard: 0,
@@ -59,13 +59,13 @@ test("moves pair who leaves with who comes", () => {
   });
 });
 
-test("more replicas are only added, fewer only removed, and a new leader alone moves nothing", () => {
+test("raising the replica count only adds, lowering it only removes, and a leader change moves nothing", () => {
   expect(planMovement([[1]], [[1, 2]])[0]!.moves).toEqual([{ from: undefined, to: 2 }]);
   expect(planMovement([[1, 2]], [[1]])[0]!.moves).toEqual([{ from: 2, to: undefined }]);
   expect(planMovement([[1, 2]], [[2, 1]])).toEqual([{ shard: 0, moves: [], steps: [], leader: 2 }]);
   expect(planMovement([[1, 2]], [[1, 2]])).toEqual([]);
 });
 
-test("refuses placements of different numbers of shards", () => {
+test("rejects placements with different shard counts", () => {
   expect(() => planMovement([[1]], [[1], [2]])).toThrow(RangeError);
 });

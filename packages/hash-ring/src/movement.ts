@@ -1,8 +1,8 @@
 /**
  * Plans the steps from one placement of replicas to another.
  *
- * HR-8: the steps run in order, one at a time, and lead each shard to its replicas in the later placement. A
- * new replica is added before an old one is removed. So a shard never has fewer replicas than the smaller of
+ * HR-8: the steps run in order, one at a time, and lead each shard to its replicas in the new placement. A
+ * new replica is added before an old one is removed, so a shard never has fewer replicas than the smaller of
  * its two placements.
  */
 import type { Placement } from "./placement.ts";
@@ -26,16 +26,13 @@ export interface ShardMovement {
    * The membership changes in order. Each new replica is added before the one that it replaces is removed.
    */
   readonly steps: readonly MovementStep[];
-  /**
-   * The new leader, if there is another one. The caller hands leadership over before it removes the old
-   * leader.
-   */
+  /** The new leader, if it changes. The caller transfers leadership before it removes the old leader. */
   readonly leader: NodeId | undefined;
 }
 
 /**
- * The movements from `before` to `after`, in the order of shards, without shards that stay the same. They are
- * independent, so the caller may carry out several at once.
+ * The movements from `before` to `after`, ordered by shard and omitting unchanged shards. They are
+ * independent, so the caller may run several concurrently.
  *
  * @throws RangeError if the placements differ in their number of shards
  */

@@ -12,7 +12,7 @@ import type { RingNode } from "./ring-node.ts";
 
 const ringOf = (some: readonly RingNode[]) => new HashRing(some, { virtualNodes: 16 });
 
-/** HR-3 and HR-6, counted from outside. */
+/** Checks HR-3 and HR-6 independently of the implementation. */
 function expectPlaced(ring: HashRing, placement: Placement, replicas: number): void {
   const zoneOf = new Map(ring.members.map(({ id, zone }) => [id, zone]));
   const perZone = replicasPerZoneMax(ring.members, replicas);
@@ -32,7 +32,7 @@ function expectPlaced(ring: HashRing, placement: Placement, replicas: number): v
   }
 }
 
-test("HR-3, HR-6: replicas are apart and quotas are met, from scratch and through a history of changes", () => {
+test("HR-3, HR-6: replicas are separated and quotas are met, initially and after a series of changes", () => {
   const shardCount = fc.constantFrom(1, 7, 16, 64, 100);
   fc.assert(
     fc.property(
@@ -64,7 +64,7 @@ test("nothing moves when nothing changes", () => {
   );
 });
 
-test("a node that leaves gives up its replicas, and only what then is above its quota moves besides", () => {
+test("when a node leaves, only its replicas and those that then exceed a quota move", () => {
   const all = Array.from({ length: 8 }, (_, index) => ({ id: index + 1 }));
   const before = placeShards(ringOf(all), { shardCount: 256, replicas: 3 });
   const after = placeShards(ringOf(all.slice(1)), { shardCount: 256, replicas: 3, previous: before });
@@ -72,7 +72,7 @@ test("a node that leaves gives up its replicas, and only what then is above its 
   expect(replicasMoved(before, after)).toBe(96);
 });
 
-test("a higher load factor leaves more shards where the ring alone has them, within its bounds", () => {
+test("a higher load factor keeps more shards at their ring positions, within its bounds", () => {
   const some = Array.from({ length: 8 }, (_, index) => ({ id: index + 1 }));
   const ring = ringOf(some);
   const alone = placeShards(ring, { shardCount: 256, replicas: 1, loadFactor: 10 });
@@ -88,7 +88,7 @@ test("a higher load factor leaves more shards where the ring alone has them, wit
   }
 });
 
-test("refuses what cannot be placed", () => {
+test("rejects options that cannot be satisfied", () => {
   const ring = ringOf([{ id: 1 }, { id: 2 }]);
   const good = { shardCount: 4, replicas: 2 };
   expect(() => placeShards(ring, { ...good, replicas: 3 })).toThrow(RangeError);

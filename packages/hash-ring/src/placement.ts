@@ -1,15 +1,15 @@
 /**
  * Places the replicas of a fixed number of shards on the nodes of a ring, with bounded loads (Mirrokni,
  * Thorup & Zadimoghaddam, SODA 2018). A replica goes to the first node of the shard's preference list that
- * has room. The ring alone would not be even with so few shards: the loads of 16 nodes with 256 shards differ
- * from their mean by about a quarter.
+ * has room. With so few shards the ring alone would be unbalanced: the loads of 16 nodes with 256 shards
+ * differ from their mean by about a quarter.
  *
  * With a previous placement, a replica moves only if its node has left or has too many, or if another node
- * has too few. So a placement depends on its history, and a cluster has to store it in its replicated
+ * has too few. A placement therefore depends on its history, and a cluster has to store it in its replicated
  * metadata.
  *
  * With the default load factor, and weights and zones that leave a choice:
- * - HR-6 each node holds its quota, rounded down or up; of equal nodes, the mean rounded down or up.
+ * - HR-6 each node holds its quota, rounded down or up; for equal nodes, that is the mean rounded down or up.
  * - HR-7 a node that joins N equal ones takes the new mean rounded down, and no other replica moves.
  */
 import { balance } from "./balance.ts";
@@ -26,15 +26,15 @@ export type Placement = readonly (readonly NodeId[])[];
 export interface PlacementOptions {
   /** The number of shards: an integer from 1 to 16384. */
   readonly shardCount: number;
-  /** Replicas of each shard: an integer from 1 to the number of nodes. */
+  /** The number of replicas per shard: an integer from 1 to the number of nodes. */
   readonly replicas: number;
   /**
    * The factor by which the load of a node may exceed its quota, or fall below it: from 1 to 10. With a
-   * larger factor more shards stay where the ring alone would place them. Default: 1, as even as whole
-   * numbers allow.
+   * larger factor more shards stay where the ring alone would place them. Default: 1, as even as integer
+   * counts allow.
    */
   readonly loadFactor?: number;
-  /** The placement to start from. It may have other nodes or another number of replicas. */
+  /** The placement to start from. It may have different nodes or a different number of replicas. */
   readonly previous?: Placement;
 }
 
@@ -43,17 +43,19 @@ const LOAD_FACTOR_MAX = 10;
 /**
  * Places every replica of every shard.
  *
- * @throws RangeError if an option is out of range, or `previous` has another number of shards
+ * @throws RangeError if an option is out of range, or `previous` has a different number of shards
  */
 export function placeShards(ring: HashRing, options: PlacementOptions): Placement {
   const { shardCount, replicas, loadFactor = 1, previous } = options;
   checkShardCount(shardCount);
   checkReplicas(ring, replicas);
   if (!(loadFactor >= 1 && loadFactor <= LOAD_FACTOR_MAX)) {
-    throw new RangeError(`loadFactor must be from 1 to ${LOAD_FACTOR_MAX}: it is ${loadFactor}`);
+    throw new RangeError(`loadFactor must be from 1 to ${LOAD_FACTOR_MAX}, but is ${loadFactor}`);
   }
   if (previous !== undefined && previous.length !== shardCount) {
-    throw new RangeError(`The placement before has ${previous.length} shards: shardCount is ${shardCount}`);
+    throw new RangeError(
+      `The previous placement has ${previous.length} shards, but shardCount is ${shardCount}`,
+    );
   }
   const seats = new Seats(ring, { shardCount, replicas, loadFactor });
   const shards = Array.from({ length: shardCount }, (_, shard) => shard);
@@ -74,9 +76,9 @@ function keep(seats: Seats, shard: ShardId, before: readonly NodeId[], replicas:
 }
 
 /**
- * Adds the missing replicas of a shard. It takes the first node of the preference list that has too few, else
- * the first that has room, else the first that is allowed. `balance` moves replicas afterwards if a node has
- * too many.
+ * Adds the missing replicas of a shard. It picks the first node in the preference list that has too few,
+ * otherwise the first that has room, otherwise the first that is allowed. `balance` moves replicas afterwards
+ * if a node has too many.
  */
 function fill(seats: Seats, shard: ShardId, replicas: number): void {
   while (seats.seatsOf(shard).length < replicas) {

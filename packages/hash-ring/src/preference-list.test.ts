@@ -9,7 +9,7 @@ import { LinearRing } from "../test/linear-ring.ts";
 import { HashRing } from "./hash-ring.ts";
 import { preferenceList } from "./preference-list.ts";
 
-test("the preference list is the one that a linear scan finds", () => {
+test("the preference list matches a linear scan", () => {
   fc.assert(
     fc.property(nodes, token, (some, at) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
@@ -21,7 +21,7 @@ test("the preference list is the one that a linear scan finds", () => {
   );
 });
 
-test("HR-3: nodes are distinct, and so are zones when there are as many as replicas", () => {
+test("HR-3: nodes are distinct, and so are zones when there are as many zones as replicas", () => {
   fc.assert(
     fc.property(nodes, token, (some, at) => {
       const zoneOf = new Map(some.map(({ id, zone }) => [id, zone ?? `alone ${id}`]));
@@ -35,7 +35,7 @@ test("HR-3: nodes are distinct, and so are zones when there are as many as repli
   );
 });
 
-test("the first of the preference list owns the token", () => {
+test("the first node in the preference list owns the token", () => {
   fc.assert(
     fc.property(nodes, token, (some, at) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
@@ -44,7 +44,7 @@ test("the first of the preference list owns the token", () => {
   );
 });
 
-test("refuses more replicas than nodes", () => {
+test("rejects more replicas than nodes", () => {
   const ring = new HashRing([{ id: 1 }, { id: 2 }]);
   for (const count of [0, 3, 1.5]) expect(() => preferenceList(ring, 0, count)).toThrow(RangeError);
 });

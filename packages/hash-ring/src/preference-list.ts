@@ -1,10 +1,10 @@
 /**
  * The preference list of a token: the nodes that should hold its replicas, in order. They are the first
- * distinct nodes on the circle from the token on (Dynamo, SOSP 2007, §4.3), except for nodes whose zone
+ * distinct nodes on the ring starting at the token (Dynamo, SOSP 2007, §4.3), except for nodes whose zone
  * already has its share of replicas.
  *
- * HR-3: the nodes are distinct, and no zone has more of them than it must for the list to be full. In
- * particular no two share a zone when there are as many zones as replicas.
+ * HR-3: the nodes are distinct, and no zone has more of them than is needed to fill the list. In particular
+ * no two share a zone when there are as many zones as replicas.
  */
 import type { Token } from "./hash.ts";
 import type { HashRing } from "./hash-ring.ts";
@@ -17,7 +17,7 @@ export function zoneSizes(members: readonly Member[]): ReadonlyMap<string, numbe
   return sizes;
 }
 
-/** The smallest limit of replicas in one zone that still allows `replicas` distinct nodes. */
+/** The smallest per-zone replica limit that still allows `replicas` distinct nodes. */
 export function replicasPerZoneMax(members: readonly Member[], replicas: number): number {
   const sizes = [...zoneSizes(members).values()];
   let limit = 1;
@@ -45,7 +45,7 @@ export function preferenceList(ring: HashRing, token: Token, count: number): rea
   return chosen;
 }
 
-/** All members, each once, in the order of the circle from `token` on. */
+/** All members, each once, in ring order starting at `token`. */
 export function* walk(ring: HashRing, token: Token): Generator<Member> {
   const { owners } = ring.points;
   const met = new Set<number>();

@@ -5,7 +5,7 @@ import { nodes } from "../test/arbitraries.ts";
 import { quotas, shareOut } from "./quota.ts";
 import { membersOf } from "./ring-node.ts";
 
-test("shares are in proportion to weight as long as nobody reaches the maximum", () => {
+test("shares are proportional to weight while no claim reaches its maximum", () => {
   const claim = (weight: number, max = 100) => ({ weight, max });
   expect(shareOut(12, [claim(1), claim(2), claim(3)])).toEqual([2, 4, 6]);
   expect(shareOut(12, [claim(1), claim(1), claim(10, 6)])).toEqual([3, 3, 6]);
@@ -25,7 +25,7 @@ test("the only node of a zone holds a replica of every shard when there are two 
   ]);
 });
 
-test("HR-5: quotas add up, and nobody's is more than all shards", () => {
+test("HR-5: quotas add up, and none exceeds the number of shards", () => {
   fc.assert(
     fc.property(nodes, fc.integer({ min: 1, max: 4096 }), fc.nat(), (some, shardCount, pick) => {
       const replicas = 1 + (pick % some.length);

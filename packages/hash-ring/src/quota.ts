@@ -1,10 +1,10 @@
 /**
  * Computes the quota of each node: how many replicas it should hold, in proportion to its weight. A shard has
  * at most one replica on a node, and at most `perZone` in a zone. So a node holds at most one replica of
- * every shard, and a zone at most `perZone` of every shard. Other nodes take what exceeds these limits.
+ * every shard, and a zone at most `perZone` of every shard. Any excess goes to the other nodes.
  *
- * HR-5: the quotas add up to the replicas of all shards, and an assignment that meets them (but for
- * fractions) exists.
+ * HR-5: the quotas add up to the replicas of all shards, and there is an assignment that meets them up to
+ * rounding.
  */
 import { replicasPerZoneMax } from "./preference-list.ts";
 import type { Member, NodeId } from "./ring-node.ts";
@@ -14,7 +14,7 @@ interface Claim {
   readonly max: number;
 }
 
-/** The quota of each node, a fraction, by id in the order of ids. */
+/** The fractional quota of each node, keyed and ordered by id. */
 export function quotas(
   members: readonly Member[],
   shardCount: number,
@@ -40,8 +40,8 @@ export function quotas(
 }
 
 /**
- * Shares `total` out in proportion to weight, but gives no claim more than its maximum. Each round fixes the
- * claims that reach their maximum, and the others share the rest. So there are at most as many rounds as
+ * Distributes `total` in proportion to weight, but gives no claim more than its maximum. Each round fixes the
+ * claims that reach their maximum, and the others share the rest, so there are at most as many rounds as
  * claims.
  */
 export function shareOut(total: number, claims: readonly Claim[]): readonly number[] {

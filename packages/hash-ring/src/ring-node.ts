@@ -3,17 +3,14 @@
  * that may fail together. It has no address, so that a node can change its address without moving data.
  */
 
-/** An integer from 0 to 2^32 − 1 that a node keeps for life and that no other node ever gets. */
+/** An integer from 0 to 2^32 − 1 that identifies a node permanently and is never reused. */
 export type NodeId = number;
 
 export interface RingNode {
   readonly id: NodeId;
   /** How much of the load this node takes, relative to the others: more than 0, at most 1000. Default: 1. */
   readonly weight?: number;
-  /**
-   * The nodes that may fail together, such as a rack, a room or a region. Default: each node has its own
-   * zone.
-   */
+  /** The failure domain, such as a rack, a room or a region. Default: each node has its own zone. */
   readonly zone?: string;
 }
 
@@ -21,7 +18,7 @@ export interface RingNode {
 export interface Member {
   readonly id: NodeId;
   readonly weight: number;
-  /** Equal for nodes that may fail together. A prefix keeps named zones apart from the default ones. */
+  /** Equal for nodes that may fail together. A prefix distinguishes named zones from the default ones. */
   readonly zone: string;
 }
 
@@ -36,11 +33,11 @@ const WEIGHT_MAX = 1000;
 export function membersOf(nodes: readonly RingNode[]): readonly Member[] {
   const members = nodes.map(({ id, weight = 1, zone }) => {
     if (!Number.isInteger(id) || id < 0 || id >= 2 ** 32) {
-      throw new RangeError(`A node id is an integer from 0 to 2^32 - 1: it is ${id}`);
+      throw new RangeError(`A node id must be an integer from 0 to 2^32 - 1, but is ${id}`);
     }
     if (!(weight > 0 && weight <= WEIGHT_MAX)) {
       throw new RangeError(
-        `The weight of node ${id} must be above 0 and at most ${WEIGHT_MAX}: it is ${weight}`,
+        `The weight of node ${id} must be above 0 and at most ${WEIGHT_MAX}, but is ${weight}`,
       );
     }
     return { id, weight, zone: zone === undefined ? `node:${id}` : `zone:${zone}` };

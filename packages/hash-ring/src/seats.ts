@@ -2,7 +2,7 @@
  * The working table of a placement: the nodes that hold a replica (a "seat") of each shard, and the shards of
  * each node.
  *
- * HR-3 holds at each moment: the seats of a shard are on distinct nodes, and no zone has more than `perZone`.
+ * HR-3 holds at all times: the seats of a shard are on distinct nodes, and no zone has more than `perZone`.
  */
 import { type Balance, type Bounds, boundsAround } from "./balance.ts";
 import type { HashRing } from "./hash-ring.ts";
@@ -40,7 +40,7 @@ export class Seats implements Balance {
     this.#shardsOf = new Map(this.nodes.map((id) => [id, new Set()]));
   }
 
-  /** The nodes with a seat of the shard. */
+  /** The nodes that hold a seat of the shard. */
   seatsOf(shard: ShardId): readonly NodeId[] {
     return this.#nodesOf[shard]!;
   }
@@ -80,10 +80,7 @@ export class Seats implements Balance {
     return this.#bounds.get(node)!;
   }
 
-  /**
-   * The shard that may move and has `to` earliest in its preference list; of several the one with the lowest
-   * number.
-   */
+  /** The movable shard that has `to` earliest in its preference list; ties go to the lowest shard number. */
   movable(from: NodeId, to: NodeId, except: ReadonlySet<ShardId>): ShardId | undefined {
     const held = this.#shardsOf.get(from)!;
     return this.#shardsByRank(to).find(
@@ -91,7 +88,7 @@ export class Seats implements Balance {
     );
   }
 
-  /** The shards without a seat on the node, in the order of the node's rank in their preference lists. */
+  /** The shards without a seat on the node, ordered by the node's rank in their preference lists. */
   #shardsByRank(node: NodeId): ShardId[] {
     const known = this.#ranked.get(node);
     if (known !== undefined) return known;
@@ -109,8 +106,8 @@ export class Seats implements Balance {
     nodes[nodes.indexOf(from)] = to;
     this.#shardsOf.get(from)!.delete(shard);
     this.#shardsOf.get(to)!.add(shard);
-    // The shard is removed from the list, because a new node takes thousands, and each search begins at the
-    // front.
+    // The shard is removed from the list, because a new node takes thousands of shards and each search starts
+    // at the front.
     const ranked = this.#shardsByRank(to);
     ranked.splice(ranked.indexOf(shard), 1);
     this.#ranked.delete(from);

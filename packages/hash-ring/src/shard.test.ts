@@ -21,13 +21,13 @@ test("keys spread evenly over the shards", () => {
   const map = new ShardMap({ shardCount: 64 });
   const counts = new Array<number>(64).fill(0);
   for (let index = 0; index < 64_000; index += 1) counts[map.shardOf(ascii(`account/${index}`))]! += 1;
-  // Chi-square with 63 degrees of freedom: 103.4 is exceeded once in a thousand; the keys are fixed, so is
-  // this.
+  // Chi-square with 63 degrees of freedom exceeds 103.4 once in a thousand. The keys are fixed, so the result
+  // is deterministic.
   const chiSquare = counts.reduce((sum, count) => sum + (count - 1000) ** 2 / 1000, 0);
   expect(chiSquare).toBeLessThan(103.4);
 });
 
-test("with a delimiter only what precedes the first one counts", () => {
+test("with a delimiter, only the part before its first occurrence is hashed", () => {
   const map = new ShardMap({ shardCount: 4096, delimiter: SLASH });
   const shard = map.shardOf(ascii("ledger/2026-11/1"));
   expect(map.shardOf(ascii("ledger/2026-12/7"))).toBe(shard);
@@ -37,7 +37,7 @@ test("with a delimiter only what precedes the first one counts", () => {
   expect(map.shardOf(ascii("/a"))).toBe(map.shardOf(ascii("")));
 });
 
-test("a scan stays in one shard exactly if its prefix contains the delimiter", () => {
+test("a scan stays in one shard if and only if its prefix contains the delimiter", () => {
   const map = new ShardMap({ shardCount: 4096, delimiter: SLASH });
   expect(map.shardOfPrefix(ascii("ledger/"))).toBe(map.shardOf(ascii("ledger/1")));
   expect(map.shardOfPrefix(ascii("ledger"))).toBeUndefined();
@@ -45,7 +45,7 @@ test("a scan stays in one shard exactly if its prefix contains the delimiter", (
   expect(new ShardMap({ shardCount: 1 }).shardOfPrefix(ascii("l"))).toBe(0);
 });
 
-test("a shard has one token, whatever the number of shards", () => {
+test("a shard has one token, regardless of the number of shards", () => {
   expect(new Set(Array.from({ length: 16_384 }, (_, shard) => tokenOfShard(shard))).size).toBe(16_384);
 });
 

@@ -3,10 +3,10 @@
  * changes its shard. Only the nodes of a shard change.
  *
  * With a delimiter, only the part of a key before it is hashed, the placement prefix. Keys with the same
- * prefix are in one shard, and a scan of them asks only this shard. A key without the delimiter is hashed
- * whole. So it is in the same shard as the keys whose placement prefix it is.
+ * prefix are in one shard, and a scan of them reads only that shard. A key without the delimiter is hashed in
+ * full, so it shares a shard with the keys that have it as their placement prefix.
  *
- * HR-4: the shard is the hash scaled to the number of shards. So each shard has one contiguous range of
+ * HR-4: the shard is the hash scaled to the number of shards, so each shard has one contiguous range of
  * hashes, and the lengths of the ranges differ by at most one.
  */
 import { HashSeed, hashBytes, hashIntegers, TOKEN_COUNT, type Token } from "./hash.ts";
@@ -34,24 +34,24 @@ export class ShardMap {
     checkShardCount(options.shardCount);
     const { delimiter } = options;
     if (delimiter !== undefined && !(Number.isInteger(delimiter) && delimiter >= 0 && delimiter <= 255)) {
-      throw new RangeError(`delimiter must be a byte, from 0 to 255: it is ${delimiter}`);
+      throw new RangeError(`delimiter must be a byte, from 0 to 255, but is ${delimiter}`);
     }
     this.shardCount = options.shardCount;
     this.delimiter = delimiter;
   }
 
-  /** The shard of a key in bytes. For text use UTF-8 everywhere. */
+  /** The shard of a key given as bytes. Always encode text keys as UTF-8. */
   shardOf(key: Uint8Array): ShardId {
     return Math.floor((this.hashOf(key) * this.shardCount) / TOKEN_COUNT);
   }
 
-  /** The hash that decides about the shard of a key. Keys with one placement prefix have the same. */
+  /** The hash that determines a key's shard. Keys with the same placement prefix have the same hash. */
   hashOf(key: Uint8Array): Token {
     const end = this.delimiter === undefined ? -1 : key.indexOf(this.delimiter);
     return hashBytes(end < 0 ? key : key.subarray(0, end), HashSeed.key);
   }
 
-  /** The shard with all keys that begin with `prefix`; undefined if they are in several shards. */
+  /** The shard that holds all keys that begin with `prefix`; undefined if they are in several shards. */
   shardOfPrefix(prefix: Uint8Array): ShardId | undefined {
     if (this.shardCount === 1) return 0;
     if (this.delimiter === undefined || !prefix.includes(this.delimiter)) return undefined;
@@ -66,6 +66,6 @@ export function tokenOfShard(shard: ShardId): Token {
 
 export function checkShardCount(shardCount: number): void {
   if (!Number.isInteger(shardCount) || shardCount < 1 || shardCount > SHARD_COUNT_MAX) {
-    throw new RangeError(`shardCount must be an integer from 1 to ${SHARD_COUNT_MAX}: it is ${shardCount}`);
+    throw new RangeError(`shardCount must be an integer from 1 to ${SHARD_COUNT_MAX}, but is ${shardCount}`);
   }
 }

@@ -11,7 +11,7 @@ import { ownedTokens, rangeMovements, tokenRanges } from "./token-range.ts";
 
 const ringOf = (some: readonly RingNode[]) => new HashRing(some, { virtualNodes: 8 });
 
-test("ranges cover the circle without gap or overlap, each with its owner", () => {
+test("ranges cover the ring without gaps or overlaps, each with its owner", () => {
   fc.assert(
     fc.property(nodes, (some) => {
       const ring = ringOf(some);
@@ -27,7 +27,7 @@ test("ranges cover the circle without gap or overlap, each with its owner", () =
   );
 });
 
-test("a token is in a movement exactly if its owner changes, and the movement says from where to where", () => {
+test("a token is in a movement if and only if its owner changes, and the movement names both owners", () => {
   fc.assert(
     fc.property(nodes, nodes, fc.array(token), (before, after, tokens) => {
       const [old, next] = [ringOf(before), ringOf(after)];
@@ -41,7 +41,7 @@ test("a token is in a movement exactly if its owner changes, and the movement sa
   );
 });
 
-test("HR-2: a node that joins takes ranges, and none moves between the others; one that leaves gives", () => {
+test("HR-2: when a node joins or leaves, ranges move only to or from that node", () => {
   fc.assert(
     fc.property(nodes, (some) => {
       fc.pre(some.length > 1);

@@ -6,14 +6,14 @@ import { TOKEN_COUNT, type Token } from "./hash.ts";
 import type { HashRing } from "./hash-ring.ts";
 import type { NodeId } from "./ring-node.ts";
 
-/** The tokens from `start` to `end`, both included. No range crosses the end of the circle. */
+/** The tokens from `start` to `end`, inclusive. No range wraps around the end of the ring. */
 export interface TokenRange {
   readonly start: Token;
   readonly end: Token;
   readonly owner: NodeId;
 }
 
-/** A range of tokens that has another owner in the later ring. */
+/** A range of tokens that has a different owner in the new ring. */
 export interface RangeMovement {
   readonly start: Token;
   readonly end: Token;
@@ -36,7 +36,7 @@ export function tokenRanges(ring: HashRing): readonly TokenRange[] {
   return ranges;
 }
 
-/** How many tokens each node owns, by id, in the order of ids. The sum is 2^32. */
+/** How many tokens each node owns, keyed and ordered by id. The sum is 2^32. */
 export function ownedTokens(ring: HashRing): ReadonlyMap<NodeId, number> {
   const owned = new Map(ring.members.map(({ id }) => [id, 0]));
   for (const { start, end, owner } of tokenRanges(ring))

@@ -1,5 +1,5 @@
 /**
- * Virtual nodes: each node has many tokens on the ring. So its share of the ring is close to its weight, and
+ * Virtual nodes: each node has many tokens on the ring, so its share of the ring is close to its weight, and
  * many other nodes take over its ranges when it leaves (Karger et al. 1997; Dynamo, SOSP 2007, §4.2).
  *
  * The tokens of a node depend only on its id. With a larger weight it keeps its tokens and gets more. So if a
@@ -9,9 +9,9 @@ import { HashSeed, hashIntegers } from "./hash.ts";
 import type { Member } from "./ring-node.ts";
 
 /**
- * Virtual nodes of a node with weight 1. The share of a node varies around the mean by about one part in the
- * square root of this; 1024 keeps the heaviest of 64 equal nodes within 1.15 times the mean, and 10 nodes
- * take 80 KiB.
+ * The number of virtual nodes for a node with weight 1. The share of a node varies around the mean by about
+ * one part in the square root of this; 1024 keeps the heaviest of 64 equal nodes within 1.15 times the mean,
+ * and 10 nodes take 80 KiB.
  */
 export const DEFAULT_VIRTUAL_NODES = 1024;
 
@@ -42,7 +42,8 @@ export function placeVirtualNodes(members: readonly Member[], perWeight: number)
   const numbers = Array.from({ length: largest }, (_, number) =>
     hashIntegers([number], HashSeed.virtualNode),
   );
-  // Token and owner in one number, which a typed array sorts without a comparison function; below 2^53.
+  // Token and owner packed into one number below 2^53, which a typed array sorts without a comparison
+  // function.
   const packed = new Float64Array(total);
   let next = 0;
   for (const [index, member] of members.entries()) {

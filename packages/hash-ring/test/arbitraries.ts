@@ -6,7 +6,7 @@ import type { RingNode } from "../src/ring-node.ts";
 
 export const token = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 
-/** From one to ten nodes with odd ids, some of equal zone, some without, some with other weights. */
+/** One to ten nodes with irregular ids. Some share a zone, some have none, and some have other weights. */
 export const nodes: fc.Arbitrary<RingNode[]> = fc.uniqueArray(
   fc.record(
     {
@@ -19,7 +19,7 @@ export const nodes: fc.Arbitrary<RingNode[]> = fc.uniqueArray(
   { selector: ({ id }) => id, minLength: 1, maxLength: 10 },
 );
 
-/** As many equal nodes as asked for, numbered from 1. */
+/** The requested number of equal nodes, numbered from 1. */
 export function equalNodes(count: number): RingNode[] {
   return Array.from({ length: count }, (_, index) => ({ id: index + 1 }));
 }

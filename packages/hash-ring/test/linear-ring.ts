@@ -1,6 +1,6 @@
 /**
- * A simple, slow ring to compare the real one with. It has all virtual nodes in a list, and scans the whole
- * list for each token. Both rings share the hash function and nothing else.
+ * A simple, slow ring that serves as a reference for the real one. It keeps all virtual nodes in a list, and
+ * scans the whole list for each token. Both rings share the hash function and nothing else.
  */
 import { HashSeed, hashIntegers } from "../src/hash.ts";
 import type { RingNode } from "../src/ring-node.ts";
@@ -43,7 +43,7 @@ export class LinearRing {
     }
   }
 
-  /** The nodes by how far ahead of the token their nearest virtual node is. */
+  /** The nodes, ordered by the distance from the token to their next virtual node. */
   #inOrderFrom(token: number): readonly RingNode[] {
     const distance = (node: RingNode) =>
       Math.min(

@@ -3,7 +3,7 @@ import type { Placement } from "../src/placement.ts";
 import type { NodeId } from "../src/ring-node.ts";
 
 /**
- * How many replicas each node holds, or with `leading` how many shards it leads; nodes without any included.
+ * How many replicas each node holds, or with `leading` how many shards it leads; includes nodes with none.
  */
 export function loads(placement: Placement, nodes: readonly { id: NodeId }[], leading = false): number[] {
   const count = new Map(nodes.map(({ id }) => [id, 0]));

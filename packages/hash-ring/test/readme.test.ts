@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 
-test("the example of the README runs as it stands, and moves replicas to the node that joins", async () => {
+test("the README example runs unchanged and moves replicas to the joining node", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const example = /```ts\n(.*?)```/s.exec(readme)![1]!;
   const source = example.replace("@khonsu/hash-ring", new URL("../src/index.ts", import.meta.url).href);

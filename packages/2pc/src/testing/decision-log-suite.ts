@@ -1,6 +1,6 @@
 /**
  * Tests a `DecisionLog` with any test runner. The caller passes the runner's `test` function, and a factory
- * that makes the medium of each case, such as a file.
+ * that creates the storage medium for each case, such as a file.
  */
 import assert from "node:assert/strict";
 import type { DecisionLog } from "../decision-log.ts";
@@ -8,14 +8,11 @@ import type { DecisionLog } from "../decision-log.ts";
 /** A record is any JSON object. The log returns it unchanged. */
 export type SuiteRecord = { readonly [name: string]: unknown };
 
-/**
- * The medium of one case. It is empty at first, and keeps its records when the log is closed and opened
- * again.
- */
+/** The medium of one case. It starts empty and keeps its records when the log is closed and reopened. */
 export interface SuiteMedium {
   open(): Promise<DecisionLog<SuiteRecord>>;
   /**
-   * Simulates a power failure: loses what is not durable, and makes open logs unusable. Only with
+   * Simulates a power failure: discards data that is not durable and makes open logs unusable. Only with
    * `supports.crash`.
    */
   crash?(): Promise<void>;
@@ -55,7 +52,7 @@ const ALWAYS: readonly Case[] = [
     },
   ],
   [
-    "records come back as they were appended, in order",
+    "records are read back unchanged, in append order",
     async (medium) => {
       const log = await medium.open();
       await log.append(records(1, 2));
@@ -66,7 +63,7 @@ const ALWAYS: readonly Case[] = [
     },
   ],
   [
-    "records are there when the log is opened again, and further ones go behind them",
+    "records survive reopening, and later appends follow them",
     async (medium) => {
       const first = await medium.open();
       await first.append(records(1, 2));
@@ -78,7 +75,7 @@ const ALWAYS: readonly Case[] = [
     },
   ],
   [
-    "what replaces all records takes their place, and further ones go behind it",
+    "replace substitutes all records, and later appends follow the replacement",
     async (medium) => {
       const first = await medium.open();
       await first.append(records(1, 2, 3));
@@ -91,7 +88,7 @@ const ALWAYS: readonly Case[] = [
     },
   ],
   [
-    "a second close does nothing, and a closed log refuses",
+    "a second close does nothing, and a closed log rejects calls",
     async (medium) => {
       const log = await medium.open();
       await log.close();
@@ -105,7 +102,7 @@ const ALWAYS: readonly Case[] = [
 
 const WITH_CRASH: readonly Case[] = [
   [
-    "what was appended or replaced survives a crash",
+    "appended and replaced records survive a crash",
     async (medium) => {
       const first = await medium.open();
       await first.append(records(1));
@@ -124,7 +121,7 @@ const WITH_CRASH: readonly Case[] = [
 
 const WITH_TEAR: readonly Case[] = [
   [
-    "a torn last record is cut off, and further ones go where it was",
+    "a torn last record is truncated, and later appends take its place",
     async (medium) => {
       const first = await medium.open();
       await first.append(records(1, 2));
@@ -143,7 +140,7 @@ const WITH_TEAR: readonly Case[] = [
 
 const WITH_FAILED_WRITE: readonly Case[] = [
   [
-    "an append that fails says so, nothing can be appended afterwards, and what was there before is kept",
+    "a failed append rejects, blocks later appends and keeps earlier records",
     async (medium) => {
       const first = await medium.open();
       await first.append(records(1));
@@ -154,7 +151,7 @@ const WITH_FAILED_WRITE: readonly Case[] = [
       const second = await medium.open();
       const kept = await second.read();
       assert.deepEqual(kept.slice(0, 1), records(1));
-      assert.ok(kept.length <= 2, "what was refused is not there");
+      assert.ok(kept.length <= 2, "a rejected record is not stored");
       await second.close();
     },
   ],

@@ -1,5 +1,5 @@
 /**
- * `@khonsu/2pc/testing`: a test suite for implementations of `DecisionLog`, and an implementation in memory.
+ * `@khonsu/2pc/testing`: a test suite for implementations of `DecisionLog`, and an in-memory implementation.
  */
 export {
   type DecisionLogSuiteOptions,

@@ -1,4 +1,4 @@
-/** Runs the test suite for decision logs on the one in memory. */
+/** Runs the decision log test suite on the in-memory implementation. */
 import { test } from "vitest";
 import { decisionLogSuite } from "./decision-log-suite.ts";
 import { MemoryDecisionLog, type MemoryMedium } from "./memory-decision-log.ts";

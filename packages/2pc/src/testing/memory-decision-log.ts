@@ -1,10 +1,10 @@
 /**
- * The reference implementation of `DecisionLog`, in memory. Its records survive `close`, as those of a file
- * do: a new log on the same medium has them. To simulate a crash, a test drops the log without closing it.
+ * The in-memory reference implementation of `DecisionLog`. Its records survive `close`, like those of a file:
+ * a new log on the same medium reads them. To simulate a crash, a test drops the log without closing it.
  */
 import type { DecisionLog } from "../decision-log.ts";
 
-/** Takes the place of the disk, and outlives the log. */
+/** Stands in for the disk and outlives the log. */
 export interface MemoryMedium {
   /** One line of JSON for each durable record. */
   lines: readonly string[];

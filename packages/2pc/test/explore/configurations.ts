@@ -1,6 +1,6 @@
 /**
  * The settings of the models that the exploration searches, such as the votes and the number of coordinators.
- * Each model is searched completely. The large ones take minutes.
+ * Each model is searched exhaustively. The large ones take minutes.
  */
 import type { Configuration } from "./world.ts";
 

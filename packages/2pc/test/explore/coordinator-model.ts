@@ -1,6 +1,6 @@
 /**
  * A coordinator in the model. It either runs the transaction from its first phase, or recovers it, and then
- * begins by asking the home participant for the outcome.
+ * starts by querying the home participant for the outcome.
  */
 import { beginRecovery, beginTransaction, stepCoordinator } from "../../src/coordinator.ts";
 import type {
@@ -15,7 +15,7 @@ export type ModelCoordinator = CoordinatorState<number, string>;
 export type ModelInput = CoordinatorInput<number, string>;
 export type ModelStep = CoordinatorStep<null, number, string>;
 
-/** Not begun, or crashed, which comes to the same since a coordinator remembers nothing. */
+/** Not started or crashed. The two are equivalent because a coordinator has no durable state. */
 export const DEAD: ModelCoordinator = { phase: "done" };
 
 export function begin(task: Task<null, number>, how: "transaction" | "recovery"): ModelStep {
@@ -26,7 +26,7 @@ export function step(task: Task<null, number>, state: ModelCoordinator, input: M
   return plain(stepCoordinator(task, state, input));
 }
 
-/** Equal states get equal keys: votes by participant, whatever the order in which they came in. */
+/** Equal states get equal keys: votes are sorted by participant, regardless of arrival order. */
 export function coordinatorKey(state: ModelCoordinator): string {
   if (state.phase !== "preparing") return JSON.stringify(state);
   return `preparing ${JSON.stringify([...state.votes].sort())}`;

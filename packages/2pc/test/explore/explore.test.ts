@@ -1,5 +1,6 @@
 /**
- * Searches every reachable state of the small models, and checks that no state breaks a rule of the protocol.
+ * Searches every reachable state of the small models, and checks that no state violates an invariant of the
+ * protocol.
  */
 import { expect, test } from "vitest";
 import { someOf } from "../../../../tools/properties/src/how-many.ts";
@@ -10,7 +11,7 @@ import { World } from "./world.ts";
 const STATES_MAX = 200_000;
 
 test.each(someOf(Object.entries(SMALL), 20))(
-  "every reachable state is right: %s",
+  "every reachable state satisfies the invariants: %s",
   (_, configuration) => {
     const { violation, states } = explore(new World(configuration), STATES_MAX);
     expect(violation).toBeUndefined();
@@ -19,7 +20,7 @@ test.each(someOf(Object.entries(SMALL), 20))(
   120_000,
 );
 
-test("what could happen does: some state has it committed, some aborted, some expired, some in doubt", () => {
+test("the exploration reaches committed, aborted, expired and in-doubt states", () => {
   const world = new World(SMALL["two participants, home's floor"]!);
   const reports = new Set<string>();
   const model = {

@@ -1,5 +1,5 @@
 /**
- * Breadth-first search over every reachable state of a model. The first state that breaks an invariant is
+ * Breadth-first search over every reachable state of a model. The first state that violates an invariant is
  * reported with the shortest schedule that leads to it.
  */
 
@@ -7,23 +7,20 @@ export interface Model<S> {
   readonly initial: S;
   /** Equal keys for equal states. */
   key(state: S): string;
-  /** Every step that can be taken, with a name for people. */
+  /** Every enabled step, with a readable name. */
   steps(state: S): Iterable<{ readonly label: string; readonly next: S }>;
-  /** What is wrong with the state, or undefined. */
+  /** The violation in this state, or undefined. */
   check(state: S): string | undefined;
 }
 
 export interface Exploration {
   readonly states: number;
   readonly steps: number;
-  /** What was found wrong, and the schedule that leads there. */
+  /** The violation that was found, and the schedule that leads to it. */
   readonly violation: { readonly message: string; readonly schedule: readonly string[] } | undefined;
 }
 
-/**
- * @throws Error if there are more than `statesMax` states, since a search that was cut short has shown
- *   nothing
- */
+/** @throws Error if there are more than `statesMax` states, since an incomplete search proves nothing */
 export function explore<S>(model: Model<S>, statesMax: number): Exploration {
   const queue: S[] = [model.initial];
   const reachedBy: Origin[] = [{ parent: 0, label: "" }];
@@ -47,15 +44,15 @@ export function explore<S>(model: Model<S>, statesMax: number): Exploration {
   return { states: queue.length, steps, violation: undefined };
 }
 
-/** How a state was reached first. */
+/** How a state was first reached. */
 interface Origin {
   readonly parent: number;
   readonly label: string;
 }
 
 /**
- * What is wrong with a state, or all that can follow it. An invariant that throws is wrong in this state,
- * too.
+ * Returns the violation in a state, or its successors. An invariant that throws in a step counts as a
+ * violation of this state.
  */
 function examine<S>(model: Model<S>, state: S) {
   try {

@@ -1,7 +1,7 @@
 /**
  * Checks that every state can be recovered (TP-11). It starts from a state in which all coordinators have
- * died, and delivers every new message. Recovery must then finish the transaction, and the participants must
- * agree. The order of messages does not matter here, because the exploration itself delivers late ones.
+ * crashed, and delivers every new message. Recovery must then finish the transaction, and the participants
+ * must agree. The order of messages does not matter here, because the exploration itself delivers late ones.
  */
 import type { Task } from "../../src/coordinator-state.ts";
 import { Recovery } from "../../src/recovery.ts";
@@ -12,7 +12,7 @@ import { agreementProblem } from "./verdict.ts";
 
 const ROUNDS_MAX = 4;
 
-/** What is still wrong after a few rounds of recovery, or undefined. */
+/** The problem that remains after a few rounds of recovery, or undefined. */
 export function heal(
   task: Task<null, number>,
   votes: readonly ModelVote[],
@@ -40,8 +40,8 @@ function rescues(number: ParticipantId, state: ParticipantState): (readonly Part
 }
 
 /**
- * Runs one recovery with every message delivered at once; when none is left and it still waits, its time is
- * up.
+ * Runs one recovery and delivers every message immediately. If it is still waiting when no message is left,
+ * it times out.
  */
 function run(task: Task<null, number>, votes: readonly ModelVote[], participants: ParticipantState[]): void {
   let { state, effects } = begin(task, "recovery");

@@ -18,11 +18,11 @@ export class Interner<T> {
   }
 }
 
-/** As an interner, for the members of sets that are bit masks. */
+/** An interner for the members of sets that are stored as bit masks. */
 export class BitInterner<T> extends Interner<T> {
   bit(value: T): number {
     const number = this.number(value);
-    if (number > 30) throw new Error("A bit mask holds 31 members at most");
+    if (number > 30) throw new Error("A bit mask holds at most 31 members");
     return 1 << number;
   }
 
@@ -32,7 +32,7 @@ export class BitInterner<T> extends Interner<T> {
   }
 }
 
-/** Remembers what a function of numbers gives. */
+/** Memoizes a function of numbers. */
 export function remembered<A extends readonly number[], T>(
   compute: (...numbers: A) => T,
 ): (...numbers: A) => T {

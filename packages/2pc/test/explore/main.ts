@@ -1,6 +1,6 @@
 /**
  * The program behind `pnpm explore [world…]`. It explores the models with the given names, or all of them,
- * including the large ones. It exits with 1 if a state breaks a rule.
+ * including the large ones. It exits with 1 if a state violates an invariant.
  */
 import { LARGE, SMALL } from "./configurations.ts";
 import { explore } from "./explorer.ts";

@@ -1,7 +1,7 @@
 /**
- * A participant in the model. It has the outcome table of the product, and remembers everything that ever
- * happened at the participant, even if the table has forgotten it. Each request is applied atomically, as in
- * the log of a real participant.
+ * A participant in the model. It uses the production outcome table and also records the participant's full
+ * history, including entries that the table has discarded. Each request is applied atomically, as in the log
+ * of a real participant.
  */
 import type { Request } from "../../src/message.ts";
 import type { TableCheckpoint } from "../../src/outcome-entry.ts";
@@ -10,7 +10,7 @@ import type { Status } from "../../src/status.ts";
 import type { ParticipantId, TransactionId } from "../../src/transaction-id.ts";
 import type { Vote } from "../../src/vote.ts";
 
-/** In the model a request is nothing, a vote carries a number, and a reason is a text. */
+/** In the model a request is empty, a vote carries a number, and a reason is a string. */
 export type ModelRequest = Request<null, number, string>;
 export type ModelStatus = Status<number, string>;
 export type ModelTable = OutcomeTable<null, number, string>;
@@ -24,7 +24,7 @@ export interface ParticipantState {
   readonly everInstalled: number | undefined;
   /** Whether it ever recorded an abort, by a vote or by a decision. */
   readonly everAborted: boolean;
-  /** Whether the store holds something. */
+  /** Whether the store holds locks. */
   readonly holding: boolean;
 }
 
@@ -36,7 +36,7 @@ export const FRESH: ParticipantState = {
   holding: false,
 };
 
-/** Applies a request, and checks all that can be checked at one participant. */
+/** Applies a request and checks the invariants that are local to one participant. */
 export function applyRequest(
   self: ParticipantId,
   vote: ModelVote,
@@ -64,15 +64,15 @@ export function applyRequest(
     throw new Error("TP-4: an id was certified twice");
   if (change.kind === "install" && before.everInstalled !== undefined)
     throw new Error("TP-2: installed twice");
-  if (change.kind === "free" && !before.holding) throw new Error("TP-2: freed what was not held");
+  if (change.kind === "free" && !before.holding) throw new Error("TP-2: freed a request that was not held");
   if (change.kind === "install" && request.kind !== "commit" && !before.holding) {
-    throw new Error("TP-3: installed what was not held");
+    throw new Error("TP-3: installed a request that was not held");
   }
   assertKept(before, after);
   return { after, status };
 }
 
-/** Raises the floor to the birth of the transaction. */
+/** Raises the expiry threshold to the transaction's start timestamp. */
 export function raiseFloor(
   self: ParticipantId,
   before: ParticipantState,
@@ -93,7 +93,10 @@ function neverAsked(): never {
   throw new Error("Nothing is certified here");
 }
 
-/** TP-2, TP-9: what is recorded stays or is forgotten as the rules say; what is held is what is prepared. */
+/**
+ * TP-2, TP-9: entries are kept or discarded according to the rules, and locks are held exactly while
+ * prepared.
+ */
 function assertKept(before: ParticipantState, after: ParticipantState): void {
   const [old, next] = [before.table.entries[0], after.table.entries[0]];
   if (after.holding !== (next?.state === "prepared")) throw new Error("TP-9: held and prepared differ");
@@ -106,7 +109,7 @@ function assertKept(before: ParticipantState, after: ParticipantState): void {
   }
 }
 
-/** Why something was aborted decides nothing; one reason for all keeps the states few. */
+/** The abort reason affects nothing, so using a single reason keeps the state space small. */
 export function normalized<T>(value: T): T {
   return JSON.parse(JSON.stringify(value), (key, inner) => (key === "reason" ? NO_REASON : inner));
 }

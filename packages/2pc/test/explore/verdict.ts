@@ -1,4 +1,4 @@
-/** Checks the rules that must hold in every state of the model, using everything that has happened before. */
+/** Checks the invariants that must hold in every state of the model, using the full history. */
 import type { ParticipantId, TransactionId } from "../../src/transaction-id.ts";
 import type { ModelVote, ParticipantState } from "./participant-model.ts";
 
@@ -22,7 +22,7 @@ export function agreementProblem(
   return retentionProblem(id, participants);
 }
 
-/** TP-9: home forgets a participant's need of a commit only once that participant has applied it. */
+/** TP-9: home stops tracking a participant of a commit only after that participant has applied it. */
 function retentionProblem(id: TransactionId, participants: readonly ParticipantState[]): string | undefined {
   const home = participants[id.home]!;
   if (home.everInstalled === undefined) return undefined;
@@ -33,7 +33,7 @@ function retentionProblem(id: TransactionId, participants: readonly ParticipantS
   return lost < 0 ? undefined : `TP-9: home dropped ${lost}, which has not applied the commit`;
 }
 
-/** TP-8: the client was told only what home's log held. */
+/** TP-8: the client received only outcomes that were in home's log. */
 export function reportProblem(
   participants: readonly ParticipantState[],
   reports: readonly string[],

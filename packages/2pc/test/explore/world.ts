@@ -1,11 +1,10 @@
 /**
  * The whole protocol as a finite model: one transaction, two or three participants, and several coordinators.
  * Every message that was sent can be delivered at any later moment, any number of times, or never. This
- * covers loss, delay, repetition and reordering. A coordinator may crash between any two inputs and begin
- * again.
+ * covers loss, delay, duplication and reordering. A coordinator may crash between any two inputs and restart.
  *
- * Participants and coordinators run the code of the product. Their steps depend only on a state and an input.
- * So each distinct pair is run once and its result is remembered, and a state of the model is a few numbers.
+ * Participants and coordinators run the production code. Their steps depend only on a state and an input. So
+ * each distinct pair is run once and its result is memoized, and a state of the model is a few numbers.
  */
 import type { Task } from "../../src/coordinator-state.ts";
 import type { ParticipantId, TransactionId } from "../../src/transaction-id.ts";
@@ -27,17 +26,20 @@ import { agreementProblem, reportProblem } from "./verdict.ts";
 export interface Configuration {
   /** How each participant votes; the first is home. A yes carries the participant's number plus one. */
   readonly votes: readonly ("yes" | "no" | "refused")[];
-  /** Coordinators that begin with the first phase: twins, or a client that retries. */
+  /** Coordinators that begin with the first phase: duplicate coordinators, or a retrying client. */
   readonly coordinators: number;
-  /** Coordinators that begin by asking home. */
+  /** Coordinators that start by querying home. */
   readonly recoverers: number;
-  /** The participants whose floors may pass the transaction. */
+  /** The participants whose expiry thresholds may pass the transaction. */
   readonly floors: readonly ParticipantId[];
-  /** Whether home may be asked to prepare, as it was before it voted last: its log may hold that. */
+  /**
+   * Whether home may be asked to prepare, as in the protocol before home voted last: its log may contain such
+   * a record.
+   */
   readonly mayPrepareHome?: boolean;
 }
 
-/** What matters of the world's state: numbers given out by the world, and sets as bit masks. */
+/** The relevant state of the model: interned numbers, and sets as bit masks. */
 export interface WorldState {
   readonly participants: readonly number[];
   readonly coordinators: readonly number[];
@@ -110,7 +112,7 @@ export class World implements Model<WorldState> {
     }
   }
 
-  /** What clients have been told. */
+  /** The results that were reported to clients. */
   reportsOf(state: WorldState): readonly string[] {
     return [...this.#reports.members(state.reports)];
   }
@@ -185,7 +187,7 @@ export class World implements Model<WorldState> {
     return { ...withParticipant(state, to, after), answers: state.answers | answer };
   }
 
-  /** Puts a coordinator's step into effect. */
+  /** Applies a coordinator's step. */
   #follow(state: WorldState, index: number, { state: next, effects }: ModelStep): WorldState {
     let { requests, reports } = state;
     for (const effect of effects) {

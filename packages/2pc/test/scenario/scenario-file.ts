@@ -4,7 +4,7 @@
  */
 
 export interface Block {
-  /** The comment above the directive, as it stands. */
+  /** The comment above the directive, verbatim. */
   readonly comment: string;
   readonly directive: string;
   readonly expected: string;

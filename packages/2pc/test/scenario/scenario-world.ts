@@ -2,17 +2,18 @@
  * Runs the directives of a scenario on participants and coordinators. The network delivers only what a
  * directive says. Participant 0 is home.
  *
- * - `participants yes yes no`: makes three participants with these votes. The value of a yes is the number of
- *   the participant plus one, or the merged value of the other votes if that is higher.
+ * - `participants yes yes no`: creates three participants with these votes. The value of a yes is the number
+ *   of the participant plus one, or the merged value of the other votes if that is higher.
  * - `begin c1`, `recover r1 [participants=0,1]`: starts a coordinator with this name.
- * - `crash c1`, `cancel c1`, `tick c1 100`: acts on the coordinator. `tick` passes 100 ticks.
- * - `watch 1 200`: runs the recovery of participant 1 for 200 ticks. The coordinators that it asks for begin.
- * - `deliver [to=1] [kind=prepare] [from=c1] [keep]`: delivers the first request that fits. With `keep` it
- *   can be delivered again.
- * - `answer [to=c1] [from=0]`: delivers the first answer that fits.
+ * - `crash c1`, `cancel c1`, `tick c1 100`: acts on the coordinator. `tick` advances 100 ticks.
+ * - `watch 1 200`: runs the recovery of participant 1 for 200 ticks. The coordinators that it requests are
+ *   started.
+ * - `deliver [to=1] [kind=prepare] [from=c1] [keep]`: delivers the first matching request. With `keep` it can
+ *   be delivered again.
+ * - `answer [to=c1] [from=0]`: delivers the first matching response.
  * - `run`: delivers all messages in order, until none is left.
- * - `lose [to=1] [kind=prepare]`: loses all messages that fit.
- * - `floor 0 5`: raises the floor of participant 0 to 5.
+ * - `lose [to=1] [kind=prepare]`: drops all matching messages.
+ * - `floor 0 5`: raises the expiry threshold of participant 0 to 5.
  * - `status`: prints the state of all participants.
  */
 import type { CoordinatorEffect, Task } from "../../src/coordinator-state.ts";
@@ -47,7 +48,7 @@ export class ScenarioWorld {
   #network: Message[] = [];
   #trace: string[] = [];
 
-  /** Carries out a directive and gives the trace of all that it led to. */
+  /** Executes a directive and returns the trace of its effects. */
   play(text: string): string {
     const directive = parseDirective(text);
     const verbs: Readonly<Record<string, (directive: Directive) => void>> = {
@@ -183,7 +184,7 @@ function matches(message: Message, named: ReadonlyMap<string, string>): boolean 
   return [...named].every(([name, value]) => fields[name] === value);
 }
 
-/** A request, status or result on one line: its kind, and what there is beside it. */
+/** A request, status or result on one line: its kind and its other fields. */
 function describe(
   what: Request<null, number, string> | Status<number, string> | { readonly kind: "inDoubt" },
 ): string {

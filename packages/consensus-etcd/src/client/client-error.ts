@@ -2,10 +2,13 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { EtcdError, type EtcdErrorCode } from "../errors.ts";
 
-/** The errors of etcd that say that the token of a user is no longer valid. */
+/** The etcd errors that indicate an expired or invalid auth token. */
 const STALE_TOKEN = /invalid auth token|revision of auth store is old/;
 
-/** A wrong password, and no user where etcd asks for one. Their codes are those of wrong requests. */
+/**
+ * A wrong password, or a missing user when etcd requires one. Their status codes are those of invalid
+ * requests.
+ */
 const NO_ACCESS = /authentication failed|user name is empty/;
 
 export function hasStaleToken(reason: unknown): boolean {
@@ -22,7 +25,8 @@ export function fromConnectError(address: string, reason: unknown): EtcdError {
 }
 
 function codeOf({ code, rawMessage }: ConnectError): EtcdErrorCode {
-  // After this error the request may have been carried out: the last one that fits is, and is refused too.
+  // After this error the request may have been executed: the last request that fits is applied and also
+  // rejected.
   if (rawMessage.includes("database space exceeded")) return "KHONSU_ETCD_NO_SPACE";
   if (NO_ACCESS.test(rawMessage)) return "KHONSU_ETCD_ACCESS_DENIED";
   switch (code) {
@@ -32,7 +36,7 @@ function codeOf({ code, rawMessage }: ConnectError): EtcdErrorCode {
     case Code.InvalidArgument:
     case Code.Unimplemented:
       return "KHONSU_ETCD_REFUSED";
-    // "authentication is not enabled", for a user that etcd does not need.
+    // "authentication is not enabled", returned when a user is given but etcd requires none.
     case Code.FailedPrecondition:
       return "KHONSU_ETCD_REFUSED";
     default:

@@ -1,4 +1,4 @@
-/** One member of etcd, with the calls to it over one HTTP/2 connection. */
+/** One etcd member. Calls to it share one HTTP/2 connection. */
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, createClient } from "@connectrpc/connect";
 import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
@@ -6,16 +6,16 @@ import { EtcdError } from "../errors.ts";
 import { Auth, KV, Lease, Maintenance, Watch } from "../gen/etcdserverpb/rpc_pb.ts";
 import { quotaInMetrics } from "./quota.ts";
 
-/** PEM texts. */
+/** PEM-encoded strings. */
 export interface EtcdTls {
-  /** The authority of the members' certificates. Default: those that Node trusts. */
+  /** The CA of the members' certificates. Default: those that Node trusts. */
   readonly authority?: string | undefined;
-  /** The certificate and key of this client, if etcd asks for one. */
+  /** The certificate and key of this client, if etcd requires one. */
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
 }
 
-/** etcd closes connections with more frequent pings than one in five seconds. */
+/** etcd closes connections that ping more often than once every five seconds. */
 const PING_INTERVAL_MS = 10_000;
 const PING_TIMEOUT_MS = 5000;
 
@@ -56,7 +56,7 @@ export class Endpoint {
     this.quota = (timeoutMs) => quotaInMetrics(url, options, timeoutMs);
   }
 
-  /** Ends the connection. The next call makes another. */
+  /** Closes the connection. The next call reconnects. */
   disconnect(reason: string): void {
     this.#connection.abort(new Error(reason));
   }

@@ -1,7 +1,6 @@
 /**
- * A client of etcd's v3 API over gRPC. It uses one member at a time and continues to the next when that one
- * does not answer. It never repeats a call by itself, because only the caller knows what a second one would
- * do.
+ * A client of etcd's v3 API over gRPC. It uses one member at a time and fails over to the next when that one
+ * does not respond. It never retries a call, because only the caller knows whether that is safe.
  */
 
 import { create } from "@bufbuild/protobuf";
@@ -20,16 +19,16 @@ import type { Change, Etcd, EtcdSpace, Range, Txn, WatchedRange } from "./etcd.t
 export interface EtcdClientOptions {
   /** The members, as "host:port" or as URLs. */
   readonly endpoints: readonly string[];
-  /** For members that speak TLS. */
+  /** For members that use TLS. */
   readonly tls?: EtcdTls | undefined;
   readonly user?: string | undefined;
   readonly password?: string | undefined;
-  /** How long a call may take, in milliseconds. Default 2,000. */
+  /** The call timeout in milliseconds. Default 2,000. */
   readonly callMs?: number | undefined;
 }
 
 const CALL_MS = 2000;
-/** The metrics are large, so the quota is read from them only with every so many requests for the space. */
+/** The metrics are large, so the quota is read from them only once per this many space checks. */
 const QUOTA_EVERY = 60;
 
 export class EtcdClient implements Etcd {
@@ -37,9 +36,9 @@ export class EtcdClient implements Etcd {
   readonly #options: EtcdClientOptions;
   /** The index of the endpoint in use. */
   #current = 0;
-  /** The token of the user, or its request. */
+  /** The user's auth token, or the pending request for it. */
   #token: Promise<string> | undefined = undefined;
-  /** The id of the etcd cluster that answered first. */
+  /** The id of the etcd cluster that responded first. */
   #cluster: bigint | undefined = undefined;
   #quota: Promise<number | undefined> | undefined = undefined;
   #spaceCalls = 0;
@@ -106,7 +105,7 @@ export class EtcdClient implements Etcd {
     const endpoint = this.#endpoint;
     const ended = new AbortController();
     const headers = await this.#headers(endpoint);
-    // A member that has lost its majority ends the watch, so that another member can be asked.
+    // A member that has lost its quorum ends the watch, so that the client can fail over.
     headers.set("hasleader", "true");
     const responses = endpoint.watch.watch(requests(ranges, ended.signal), {
       headers,
@@ -141,7 +140,7 @@ export class EtcdClient implements Etcd {
   async #call<R extends { readonly header?: ResponseHeader | undefined } | object | number>(
     call: (endpoint: Endpoint, options: CallOptions) => Promise<R>,
   ): Promise<R> {
-    if (this.#isClosed) throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The client of etcd is closed");
+    if (this.#isClosed) throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The etcd client is closed");
     const endpoint = this.#endpoint;
     const { callMs = CALL_MS } = this.#options;
     for (let isAgain = false; ; isAgain = true) {
@@ -153,7 +152,7 @@ export class EtcdClient implements Etcd {
         if (typeof response === "object" && "header" in response) this.#check(endpoint, response.header);
         return response;
       } catch (reason) {
-        // etcd checks the token before anything else, so nothing was done.
+        // etcd checks the token before anything else, so the request had no effect.
         if (isAgain || this.#token === undefined || !hasStaleToken(reason))
           throw this.#failed(endpoint, reason);
         this.#token = undefined;
@@ -161,20 +160,20 @@ export class EtcdClient implements Etcd {
     }
   }
 
-  /** Continues to the next endpoint, unless another call has done so, and returns the error to throw. */
+  /** Fails over to the next endpoint, unless another call has done so, and returns the error to throw. */
   #failed(endpoint: Endpoint, reason: unknown): EtcdError {
     const error = fromConnectError(endpoint.address, reason);
     const isLost = error.code === "KHONSU_ETCD_UNREACHABLE" || error.code === "KHONSU_ETCD_MISMATCH";
     if (isLost && endpoint === this.#endpoint && !this.#isClosed) {
       this.#current = (this.#current + 1) % this.#endpoints.length;
-      // Watches on the old connection end too, and begin again at the next endpoint.
+      // Watches on the old connection end too, and restart at the next endpoint.
       endpoint.disconnect("another member is used");
     }
     return error;
   }
 
   /**
-   * ET-10: checks that all endpoints belong to one etcd. Logs in two of them would fork.
+   * ET-10: checks that all endpoints belong to one etcd cluster. A log spread over two clusters would fork.
    *
    * @throws EtcdError `KHONSU_ETCD_MISMATCH`
    */
@@ -184,7 +183,7 @@ export class EtcdClient implements Etcd {
     if (header.clusterId === this.#cluster) return;
     throw new EtcdError(
       "KHONSU_ETCD_MISMATCH",
-      `The endpoint ${address} belongs to another etcd than those that answered before`,
+      `The endpoint ${address} belongs to another etcd cluster than the endpoints used before`,
     );
   }
 
@@ -204,7 +203,7 @@ export class EtcdClient implements Etcd {
   }
 }
 
-/** Asks for one watch a range, and keeps the stream open until `signal` is aborted. */
+/** Requests one watch per range and keeps the stream open until `signal` is aborted. */
 async function* requests(ranges: readonly WatchedRange[], signal: AbortSignal): AsyncGenerator<WatchRequest> {
   for (const { end, key, withDeletions } of ranges) {
     const filters = withDeletions ? [] : [WatchCreateRequest_FilterType.NODELETE];

@@ -1,9 +1,9 @@
 /**
- * What the logs need of etcd. `EtcdClient` implements it over the network. A test passes another, which loses
- * answers on purpose.
+ * The etcd operations that the logs need. `EtcdClient` implements them over the network. Tests pass an
+ * implementation that deliberately drops responses.
  *
- * Every call rejects with an `EtcdError`. After `KHONSU_ETCD_UNREACHABLE` and `KHONSU_ETCD_NO_SPACE` what was
- * asked may have been done, or may still be done later.
+ * Every call rejects with an `EtcdError`. After `KHONSU_ETCD_UNREACHABLE` and `KHONSU_ETCD_NO_SPACE` the
+ * request may have been executed, or may still be executed later.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
@@ -26,17 +26,17 @@ export type Operation = MessageInitShape<typeof RequestOpSchema>;
 export interface WatchedRange {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
-  /** Whether deletions are told too. */
+  /** Whether deletions are reported too. */
   readonly withDeletions: boolean;
 }
 
-/** A change of a key. The value is undefined if the key was deleted. */
+/** A change to a key. The value is undefined if the key was deleted. */
 export interface Change {
   readonly kv: KeyValue;
   readonly isDeleted: boolean;
 }
 
-/** The database of one member of etcd. */
+/** The database of one etcd member. */
 export interface EtcdSpace {
   /** The size of its file, which counts against the quota. */
   readonly bytes: number;
@@ -44,7 +44,7 @@ export interface EtcdSpace {
   readonly usedBytes: number;
   /** Undefined if etcd does not report it. */
   readonly quotaBytes: number | undefined;
-  /** Whether the alarm NOSPACE is raised, so that etcd refuses writes. */
+  /** Whether the NOSPACE alarm is raised, so that etcd rejects writes. */
   readonly isFull: boolean;
 }
 
@@ -52,19 +52,20 @@ export interface Etcd {
   /** Linearizable, unless the request says otherwise. */
   range(request: Range): Promise<RangeResponse>;
   txn(request: Txn): Promise<TxnResponse>;
-  /** Forgets what keys were before `revision`. */
+  /** Discards the revisions before `revision`. */
   compact(revision: bigint): Promise<void>;
   /** Resolves with the id of a new lease. */
   grantLease(seconds: number): Promise<bigint>;
-  /** Resolves with the seconds that the lease lasts from now on; 0 if it has run out. */
+  /** Resolves with the lease's remaining time in seconds; 0 if it has expired. */
   keepAlive(lease: bigint): Promise<number>;
   revokeLease(lease: bigint): Promise<void>;
   /**
-   * The changes of the ranges from now on. Yields an empty list first, once the watch is set up: a read that
-   * begins after it misses nothing. Ends if the watch breaks, also because it was too slow for etcd.
+   * Yields changes to the ranges from now on. Yields an empty list first, once the watch is set up: a read
+   * that begins after it misses nothing. Ends if the watch breaks, including when etcd cancels it for being
+   * too slow.
    */
   watch(ranges: readonly WatchedRange[], signal: AbortSignal): AsyncIterable<readonly Change[]>;
-  /** Without this method the logs learn of the quota only when a write is refused. */
+  /** Without this method the logs learn of the quota only when a write is rejected. */
   space?(): Promise<EtcdSpace>;
   close(): void;
 }

@@ -1,11 +1,11 @@
 /**
- * Appends the commands that this replica proposes. All commands that wait when a request leaves share an
- * entry. A few entries are in progress at a time, each at the place after the one before.
+ * Appends the commands that this replica proposes. All commands that are queued when a request is sent share
+ * one entry. A few entries are in flight at a time, at consecutive log positions.
  *
- * ET-2: an entry is created only where none is, directly after the last one.
+ * ET-2: an entry is created only at a free position, directly after the last one.
  *
- * ET-3: an entry whose outcome is not known is sent again as it is, at the same place. It goes to a later
- * place only once another entry has taken the place, since no attempt can succeed there any more.
+ * ET-3: an entry with an unknown outcome is resent unchanged at the same position. It moves to a later
+ * position only after another entry has taken that one, since no earlier attempt can then succeed.
  */
 import {
   type Compare,
@@ -29,30 +29,30 @@ import {
   type SharedRequests,
 } from "./shared-requests.ts";
 
-/** How many commands may wait. */
+/** The maximum number of queued commands. */
 const WAITING_MAX = 8192;
-/** How many entries may be in progress. */
+/** The maximum number of entries in flight. */
 const BATCHES_MAX = 4;
-/** How many entries a refused append reads at once. */
+/** How many entries a rejected append reads at once. */
 const READ_MAX = 16;
 
-/** An entry as etcd has it. */
+/** An entry as stored in etcd. */
 export type StoredEntry = Pick<KeyValue, "key" | "modRevision" | "value">;
 
 export interface AppenderOptions {
   readonly group: number;
-  /** Drawn again for each replica that opens. */
+  /** Generated randomly each time a replica opens. */
   readonly writer: string;
   readonly keys: Keys;
   readonly requests: SharedRequests;
   readonly applier: Applier;
-  /** Milliseconds since any fixed moment. */
+  /** Milliseconds since an arbitrary fixed point. */
   readonly now: () => number;
   /** Applies entries of the log. @returns false if there is a gap before them */
   readonly learn: (entries: readonly StoredEntry[]) => boolean;
-  /** Applies everything that was decided before the call, from a checkpoint if need be. */
+  /** Applies everything that was decided before the call, from a checkpoint if necessary. */
   readonly catchUp: () => Promise<void>;
-  /** Waits after the `failures`-th failure in a row. */
+  /** Backs off after `failures` consecutive failures. */
   readonly pause: (failures: number, error: unknown) => Promise<void>;
 }
 
@@ -70,15 +70,15 @@ interface Batch {
   readonly number: number;
   readonly value: Uint8Array;
   readonly isCut: boolean;
-  /** The proposal of each command. Empty once they were refused; the entry may still come. */
+  /** The proposal of each command. Empty once they were rejected; the entry may still be stored. */
   proposals: readonly Proposal[];
   /** Whether a request with the entry is in progress. */
   isSent: boolean;
-  /** The place of the last attempt. */
+  /** The log position of the last attempt. */
   place: number;
   /** Whether an attempt at `place` has an unknown outcome. */
   isInDoubt: boolean;
-  /** Once etcd has taken the entry. This replica may lack one before it. */
+  /** Set once etcd has stored the entry. This replica may still lack an earlier one. */
   stored: StoredEntry | undefined;
 }
 
@@ -89,10 +89,12 @@ export class Appender implements Append {
   #batches: Batch[] = [];
   #number = 0;
   #failures = 0;
-  /** Whether nothing is sent for a while, after a failure. */
+  /** Whether sending is backing off after a failure. */
   #isPausing = false;
   #stopped: EtcdError | undefined = undefined;
-  /** The place of the last checkpoint that this replica took. The entries before it were not seen. */
+  /**
+   * The position of the last checkpoint that this replica restored. It has not seen the entries before it.
+   */
   #jumpedTo = 0;
 
   constructor(options: AppenderOptions) {
@@ -103,7 +105,7 @@ export class Appender implements Append {
     return this.#waiting.length;
   }
 
-  /** The number of commands in the entries that are in progress. */
+  /** The number of commands in the entries that are in flight. */
   get inFlight(): number {
     return this.#batches.reduce((sum, { proposals }) => sum + proposals.length, 0);
   }
@@ -152,8 +154,8 @@ export class Appender implements Append {
   }
 
   /**
-   * Called after the state was replaced by a checkpoint that includes the entries up to `number`. An entry
-   * that lies before it, or may lie there, will not be seen.
+   * Called after the state was replaced by a checkpoint that includes the entries up to `number`. Entries
+   * that are, or may be, at earlier positions will never be seen.
    */
   onRestored(number: number): void {
     this.#jumpedTo = number;
@@ -176,7 +178,7 @@ export class Appender implements Append {
     this.#waiting = this.#waiting.filter((proposal) => !isOld(proposal));
   }
 
-  /** Refuses all commands. Those that are in progress may still be applied. */
+  /** Rejects all commands. Those that are in flight may still be applied. */
   stop(reason: EtcdError): void {
     if (this.#stopped !== undefined) return;
     this.#stopped = reason;
@@ -191,12 +193,12 @@ export class Appender implements Append {
     if (hasWork && !this.#isPausing && this.#stopped === undefined) this.#options.requests.append(this);
   }
 
-  /** The first undecided entry, if it has to be sent again. The others follow it one by one. */
+  /** The first undecided entry, if it has to be resent. The others follow it one by one. */
   #again(): Batch | undefined {
     const [first] = this.#batches;
     if (first === undefined || !isToBeSent(first)) return undefined;
-    // All entries before it are applied. If another one has the place of the last attempt, that attempt
-    // cannot succeed any more.
+    // All entries before it are applied. If another entry occupies the position of the last attempt, that
+    // attempt can no longer succeed.
     const place = this.#options.applier.position.number + 1;
     if (!first.isInDoubt || first.place < place) {
       first.place = place;
@@ -205,7 +207,7 @@ export class Appender implements Append {
     return first;
   }
 
-  /** Takes the commands that wait into an entry, unless one has to be sent again first. */
+  /** Batches the queued commands into an entry, unless an entry has to be resent first. */
   #begin(bytesMax: number): Batch | undefined {
     const last = this.#batches.at(-1);
     const isBlocked = this.#batches.some((batch) => batch.isCut || isToBeSent(batch));
@@ -219,8 +221,9 @@ export class Appender implements Append {
   }
 
   /**
-   * Takes as many commands as fit into an entry, and cuts one that fits into none. ET-5: the pieces of a
-   * command stay together, because no other entry of this replica is in progress beside them.
+   * Takes as many commands as fit into an entry, and splits a command that is too large for one entry. ET-5:
+   * the pieces of a command stay together, because no other entry of this replica is in flight at the same
+   * time.
    */
   #take(bytesMax: number): Pick<Batch, "isCut" | "number" | "proposals" | "value"> | undefined {
     const proposals: Proposal[] = [];
@@ -233,7 +236,7 @@ export class Appender implements Append {
       room -= COMMAND_OVERHEAD;
       const left = command.length - sent;
       if (left > room) {
-        // A command is cut only if it is first in a request of its own.
+        // A command is split only if it comes first in its own request.
         if (proposals.length > 0 || this.#batches.length > 0 || bytesMax < REQUEST_BYTES_MAX) break;
         isCut = true;
       }
@@ -282,12 +285,14 @@ export class Appender implements Append {
     // It is applied later if an entry before it is missing here, or while a checkpoint replaces the state.
     batch.stored = { key: keys.entry(group, batch.place), modRevision, value: batch.value };
     learn([]);
-    // A checkpoint that includes the entry may have come first.
+    // A checkpoint that includes the entry may have arrived first.
     if (batch.place <= applier.position.number && this.#batches.includes(batch)) this.#settleUnseen(batch);
     this.#offer();
   }
 
-  /** Another entry has the place, or this replica is behind, or the entry before is still in progress. */
+  /**
+   * Another entry occupies the position, or this replica is behind, or the previous entry is still in flight.
+   */
   #onRefused(batch: Batch, read: readonly KeyValue[]): void {
     const { catchUp, learn } = this.#options;
     const isFirst = this.#batches[0] === batch;
@@ -302,7 +307,7 @@ export class Appender implements Append {
       const message = "A command may be applied later: etcd refuses to take it again";
       const unknown = new EtcdError("KHONSU_OUTCOME_UNKNOWN", message, error);
       this.#refuse(batch.proposals, batch.isInDoubt ? unknown : error);
-      // Later entries count on this place, so an empty entry takes it.
+      // Later entries depend on this position being filled, so an empty entry takes it.
       this.#replaceByEmpty(batch);
     } else batch.isInDoubt = true;
     this.#pauseFor(this.#options.pause(this.#failures++, error));
@@ -329,8 +334,8 @@ export class Appender implements Append {
   }
 
   /**
-   * Gives up the entries whose outcome will never be known, because this replica has jumped over their
-   * places. The cluster may propose the commands again.
+   * Abandons the entries whose outcome will never be known, because this replica has skipped their positions.
+   * The cluster may propose the commands again.
    */
   #giveUpLost(): void {
     for (const batch of [...this.#batches]) {
@@ -344,7 +349,7 @@ export class Appender implements Append {
   #refuse(proposals: readonly Proposal[], error: EtcdError): void {
     for (const proposal of proposals) {
       proposal.reject(error);
-      // The rest of a command that was cut is not sent.
+      // The remainder of a split command is not sent.
       if (this.#waiting[0] === proposal) this.#waiting.shift();
     }
   }
@@ -353,7 +358,7 @@ export class Appender implements Append {
     this.#batches = this.#batches.filter((each) => each !== batch);
   }
 
-  /** The commands were applied, and this replica got their effect in a checkpoint. */
+  /** The commands were applied, and this replica received their effects through a checkpoint. */
   #settleUnseen(batch: Batch): void {
     this.#remove(batch);
     const whole = batch.isCut ? batch.proposals.slice(0, -1) : batch.proposals;

@@ -1,31 +1,31 @@
 /**
- * Applies the entries of a group's log in order, whichever way they come: from the watch, as the answer to an
- * append, or from a read. It puts the pieces of cut commands together. Its state is a function of the log, so
- * it is the same on every replica, and so are the indexes that it gives to commands (ET-4).
+ * Applies the entries of a group's log in order, whether they come from the watch, an append response or a
+ * read. It reassembles split commands. Its state is a function of the log, so the state and the indexes that
+ * it assigns to commands are the same on every replica (ET-4).
  */
 import type { LogApplication } from "@khonsu/cluster";
 import { bytes, list, record, string, uint } from "@khonsu/cluster/wire";
 import { invariant } from "../errors.ts";
 import { decodeEntry, decodeWith, encodeWith, type LogEntry } from "./log-entry.ts";
 
-/** An entry that was applied: its number, and the revision of etcd that created it. */
+/** An entry that was applied: its number, and the etcd revision that created it. */
 export interface Position {
   readonly number: number;
   readonly revision: bigint;
 }
 
-/** What became of each of an entry's commands. */
+/** The outcome of each command in an entry. */
 export type Outcome =
   | { readonly kind: "applied"; readonly result: unknown }
-  /** The command goes on in the writer's next entry. */
+  /** The command continues in the writer's next entry. */
   | { readonly kind: "cut" }
   /** The pieces before this one were dropped, so the command is not applied. */
   | { readonly kind: "dropped" };
 
-/** The pieces of a command whose end is not there yet. */
+/** The pieces of a command whose last piece has not arrived yet. */
 interface Unfinished {
   readonly writer: string;
-  /** The number that the writer gave the entry of the last piece. */
+  /** The number that the writer assigned to the entry with the last piece. */
   readonly number: number;
   /** The number of that entry in the log. */
   readonly at: number;
@@ -33,8 +33,8 @@ interface Unfinished {
 }
 
 /**
- * Pieces are dropped if the next one does not come within so many entries. Their writer has ended, and
- * checkpoints would carry them for ever.
+ * Pieces are dropped if the next one does not arrive within this many entries. Their writer has stopped, and
+ * checkpoints would otherwise carry them forever.
  */
 export const PIECES_KEPT_ENTRIES = 1000;
 
@@ -53,13 +53,13 @@ export class Applier {
   readonly #onEntry: (entry: LogEntry, outcomes: readonly Outcome[]) => void;
   #position: Position;
   #applied = 0;
-  /** By writer. A writer has at most one command that is cut. */
+  /** Keyed by writer. A writer has at most one incomplete split command. */
   #unfinished = new Map<
     string,
     { readonly number: number; readonly at: number; readonly pieces: Uint8Array[] }
   >();
 
-  /** @param start entry 0, which founded the log */
+  /** @param start entry 0, which bootstrapped the log */
   constructor(
     application: LogApplication,
     start: Position,
@@ -80,7 +80,7 @@ export class Applier {
   }
 
   /**
-   * Applies an entry if it is the next one, and ignores one that was applied before.
+   * Applies an entry if it is the next one, and ignores one that was already applied.
    *
    * @returns false if entries before it are missing
    */
@@ -94,7 +94,7 @@ export class Applier {
     return true;
   }
 
-  /** What a checkpoint needs beside the image of the application. */
+  /** The state that a checkpoint needs in addition to the application's data. */
   save(): Uint8Array {
     const all = [...this.#unfinished].map(([writer, { at, number, pieces }]) => ({
       writer,
@@ -106,7 +106,7 @@ export class Applier {
   }
 
   /**
-   * Continues after a checkpoint, once the application has its image.
+   * Resumes from a checkpoint, after the application has restored its data.
    *
    * @param saved what `save` returned
    */

@@ -1,20 +1,20 @@
-/** The record that names the newest image of a group, as JSON in etcd. */
+/** The record that points to a group's newest checkpoint, stored as JSON in etcd. */
 import type { KeyValue } from "../gen/etcdserverpb/rpc_pb.ts";
 import type { Position } from "./applier.ts";
 import { decodeJson, encodeJson } from "./json.ts";
 
 export interface CheckpointRecord {
-  /** The last entry that the image includes, and its revision. */
+  /** The last entry that the checkpoint includes, and its revision. */
   readonly entry: number;
   readonly revision: string;
-  /** The first entry that stays beside the image. */
+  /** The first entry that is retained with the checkpoint. */
   readonly first: number;
   /** The index of the last command that it includes. */
   readonly applied: number;
   readonly image: string;
   readonly pieces: number;
   readonly bytes: number;
-  /** How many of the bytes are the image. What follows is that of `Applier.save`. */
+  /** The length of the application's data. The remaining bytes come from `Applier.save`. */
   readonly imageBytes: number;
   readonly crc32: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Decides when a replica writes a checkpoint, and which entries stay beside it. The leader writes them. If it
- * does not, another replica does after twice the time.
+ * Decides when a replica writes a checkpoint and which entries are retained with it. The leader writes
+ * checkpoints. If it does not, another replica does at twice the threshold.
  */
 import type { LogApplication } from "@khonsu/cluster";
 import type { Applier } from "./applier.ts";
@@ -8,13 +8,16 @@ import type { EtcdCheckpoints } from "./checkpoints.ts";
 
 /** When a group writes a checkpoint. */
 export interface CheckpointLimits {
-  /** Commands after which a checkpoint is written. Default 65,536. */
+  /** The number of commands after which a checkpoint is written. Default 65,536. */
   readonly checkpointCommands: number;
-  /** Bytes of entries after which one is written, or as many as the last image has. Default 64 MiB. */
+  /**
+   * The bytes of entries after which a checkpoint is written, or the size of the last checkpoint if that is
+   * larger. Default 64 MiB.
+   */
   readonly checkpointBytes: number;
   /**
-   * Entries that stay for replicas that lag a little. They take at most a quarter of `checkpointBytes`.
-   * Default 8192.
+   * The number of entries retained for slightly lagging replicas. They take at most a quarter of
+   * `checkpointBytes`. Default 8192.
    */
   readonly retainEntries: number;
 }
@@ -27,13 +30,13 @@ export interface CheckpointingOptions {
   /** The name of the replica in the log. */
   readonly writer: string;
   readonly isLeader: () => boolean;
-  /** Receives the error if a checkpoint could not be written. The entries stay until the next one. */
+  /** Receives the error if a checkpoint could not be written. The entries are retained until the next one. */
   readonly onFailure: (error: unknown) => void;
 }
 
 export class Checkpointing {
   readonly #options: CheckpointingOptions;
-  /** The commands and bytes since the last checkpoint of this replica, or of another. */
+  /** The commands and bytes since the last checkpoint by any replica. */
   #since = { commands: 0, bytes: 0 };
   /** The sizes of the last entries that were applied, in order. */
   #sizes: number[] = [];
@@ -76,7 +79,7 @@ export class Checkpointing {
     const { checkpoints, isLeader, limits } = this.#options;
     const timeouts = isLeader() ? 1 : 2;
     const { bytes, commands } = this.#since;
-    // A large image is not written again for a few commands.
+    // A large checkpoint is not rewritten for a few commands.
     const hasMany = commands >= timeouts * limits.checkpointCommands && bytes * 16 >= checkpoints.bytes;
     return hasMany || bytes >= timeouts * Math.max(limits.checkpointBytes, checkpoints.bytes);
   }
@@ -84,7 +87,7 @@ export class Checkpointing {
   async #save(): Promise<void> {
     const { applier, application, checkpoints, onFailure, writer } = this.#options;
     const { applied, position } = applier;
-    // A checkpoint of another replica may be newer than what was applied here.
+    // Another replica's checkpoint may be newer than the state applied here.
     this.onWritten();
     if (position.number <= checkpoints.entry) return;
     const name = `${String(position.number).padStart(16, "0")}-${writer}`;
@@ -92,7 +95,7 @@ export class Checkpointing {
     await checkpoints.write(name, state, this.#firstKept(position.number)).catch(onFailure);
   }
 
-  /** The first entry that stays. The last one always does. */
+  /** The first entry to retain. The last entry is always retained. */
   #firstKept(last: number): number {
     const { checkpointBytes, retainEntries } = this.#options.limits;
     let room = checkpointBytes / 4;

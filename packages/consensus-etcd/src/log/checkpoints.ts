@@ -1,13 +1,13 @@
 /**
- * Checkpoints of a group in etcd. An image of the application lies there in pieces, and the checkpoint record
- * names the newest one. Entries that the image includes are deleted afterwards.
+ * A group's checkpoints in etcd. The application's data is stored in pieces, and the checkpoint record points
+ * to the newest checkpoint. Entries that a checkpoint includes are deleted afterwards.
  *
- * ET-6: a piece is written only while the record is the one that its writer means to replace, and the record
- * changes together with the deletion of all other images. So two replicas that write checkpoints do not harm
- * each other: one of them stops, and nothing of it remains.
+ * ET-6: a piece is written only while the record is still the one its writer intends to replace, and the
+ * record is updated atomically with the deletion of all other checkpoints. Two replicas that write
+ * checkpoints concurrently therefore do not interfere: one of them stops and leaves nothing behind.
  *
- * ET-7: entries are deleted from the oldest on, after a checkpoint that includes them. The last entry that a
- * checkpoint includes stays, because appends and reads refer to it.
+ * ET-7: entries are deleted oldest first, after a checkpoint that includes them. The last entry that a
+ * checkpoint includes is retained, because appends and reads refer to it.
  */
 import { crc32 } from "node:zlib";
 import type { Runtime } from "@khonsu/core";
@@ -24,16 +24,16 @@ export interface SavedState {
   readonly position: Position;
   /** The index of the last command that was applied. */
   readonly applied: number;
-  /** The pieces of the application's image, which are taken over time. */
+  /** The pieces of the application's checkpoint data, which are consumed lazily. */
   readonly image: Iterable<Uint8Array>;
-  /** As `Applier.save`. */
+  /** The result of `Applier.save`. */
   readonly remainder: Uint8Array;
 }
 
 const PIECE_BYTES = 1024 * 1024;
 /** How many entries are deleted at once. etcd does nothing else meanwhile. */
 const DELETED_MAX = 1000;
-/** How long a request is repeated while etcd does not answer. */
+/** How long a request is retried while etcd does not respond. */
 const TIMEOUT_MS = 10_000;
 
 export interface CheckpointsOptions {
@@ -47,7 +47,7 @@ export class EtcdCheckpoints {
   readonly #options: CheckpointsOptions;
   readonly #key: Uint8Array;
   #newest: (CheckpointRecord & { readonly modRevision: bigint }) | undefined = undefined;
-  /** The image that is being read. */
+  /** The checkpoint that is being read. */
   #opened: StoredCheckpoint | undefined = undefined;
 
   constructor(options: CheckpointsOptions) {
@@ -60,7 +60,7 @@ export class EtcdCheckpoints {
     return this.#newest?.entry ?? 0;
   }
 
-  /** The size of the newest image. */
+  /** The size of the newest checkpoint. */
   get bytes(): number {
     return this.#newest?.bytes ?? 0;
   }
@@ -70,7 +70,7 @@ export class EtcdCheckpoints {
     return this.#newest?.first ?? 0;
   }
 
-  /** The progress of an image that is being read. */
+  /** The progress of the checkpoint that is being read. */
   get fetching(): { readonly received: number; readonly size: number } | undefined {
     return this.#opened && { received: this.#opened.received, size: this.#opened.size };
   }
@@ -81,8 +81,8 @@ export class EtcdCheckpoints {
   }
 
   /**
-   * Passes the newest image to `take`, which reads it. Resolves with what `take` does, or with undefined if
-   * there is no image.
+   * Passes the newest checkpoint to `take`, which reads it. Resolves with the result of `take`, or with
+   * undefined if there is no checkpoint.
    */
   async read<T>(take: (checkpointData: StoredCheckpoint) => Promise<T>): Promise<T | undefined> {
     const [record] = await this.#get(this.#key);
@@ -101,10 +101,11 @@ export class EtcdCheckpoints {
   }
 
   /**
-   * Writes a checkpoint, and deletes what it replaces. Stops if another replica has written one meanwhile.
+   * Writes a checkpoint, and deletes the data it replaces. Stops if another replica has written one
+   * meanwhile.
    *
-   * @param name differs from that of every other image, and all names have one length
-   * @param first the first entry that stays; not above the last one that the image includes
+   * @param name unique among checkpoints; all names have the same length
+   * @param first the first entry to retain; not above the last one that the checkpoint includes
    */
   async write(
     name: string,
@@ -136,7 +137,7 @@ export class EtcdCheckpoints {
     if (this.#newest?.image === name) await this.#trim(first);
   }
 
-  /** Changes something as long as the record is the one of revision `replaced`, and learns the record. */
+  /** Applies a change only if the record still has revision `replaced`, and refreshes the cached record. */
   async #change(replaced: bigint, success: NonNullable<Txn["success"]>): Promise<TxnResponse> {
     const read = rangeOf({ key: this.#key });
     const response = await this.#persistently((etcd) =>
@@ -151,7 +152,7 @@ export class EtcdCheckpoints {
     return response;
   }
 
-  /** Deletes the entries before `end`, from the oldest on. */
+  /** Deletes the entries before `end`, oldest first. */
   async #trim(end: number): Promise<void> {
     const { group, keys } = this.#options;
     for (;;) {

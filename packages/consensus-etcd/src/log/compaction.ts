@@ -1,7 +1,8 @@
 /**
- * Has etcd forget its history, which would fill its quota. The logs do not need it: their entries are keys of
- * their own. One node compacts in each interval, up to the revision at which the interval before began, so
- * that other users of the same etcd keep what they may still watch.
+ * Compacts etcd's revision history, which would otherwise fill its quota. The logs do not need the history,
+ * because each entry is a separate key. In each interval one node compacts up to the revision at which the
+ * previous interval began, so that other users of the same etcd keep the revisions they may still be
+ * watching.
  */
 import type { Runtime } from "@khonsu/core";
 import { compareModified, type Etcd, put, rangeOf, readBy } from "../client/etcd.ts";
@@ -11,9 +12,9 @@ export interface CompactionOptions {
   readonly etcd: Etcd;
   readonly keys: Keys;
   readonly runtime: Runtime;
-  /** In milliseconds. 0: never. */
+  /** In milliseconds. 0 disables compaction. */
   readonly everyMs: number;
-  /** Receives the error of each round, or undefined if it had none. */
+  /** Receives the error of each round, or undefined if it succeeded. */
   readonly onRound: (error: unknown) => void;
 }
 
@@ -23,7 +24,7 @@ const NOTHING = new Uint8Array();
 
 export class Compaction {
   readonly #options: CompactionOptions;
-  /** The record of the last interval, as this node knows it. */
+  /** The record of the last interval, as last seen by this node. */
   #known: bigint | undefined = undefined;
   #cancel: () => void = () => {};
   #isClosed = false;
@@ -49,7 +50,7 @@ export class Compaction {
     });
   }
 
-  /** The node that replaces the record compacts. The others learn the new record. */
+  /** The node that replaces the record compacts. The others read the new record. */
   async #round(): Promise<void> {
     const { etcd, keys } = this.#options;
     const key = keys.compacted;

@@ -1,9 +1,9 @@
 /**
- * The replicated log of one group in etcd, as a replica of the group sees it. docs/internals/spec/etcd-log.md
- * numbers the rules.
+ * The replicated log of one group in etcd, as seen by one replica. docs/internals/spec/etcd-log.md numbers numbers the
+ * invariants.
  *
- * `Appender` sends what is proposed. `LogReplay` applies what is in the log, in order, through `Applier`.
- * `Checkpointing` keeps the log short. `EtcdLeadership` and `EtcdMembership` are records beside the log.
+ * `Appender` sends proposals. `LogReplay` applies the log in order through `Applier`. `Checkpointing` keeps the
+ * log short. `EtcdLeadership` and `EtcdMembership` are records stored next to the log.
  */
 import {
   backoff,
@@ -31,9 +31,9 @@ import { persistently } from "./persistently.ts";
 import { LogReplay } from "./replay.ts";
 import type { SharedRequests } from "./shared-requests.ts";
 
-/** When a group writes a checkpoint, and how long its commands are tried. */
+/** When a group writes a checkpoint, and how long its commands are retried. */
 export interface LogLimits extends CheckpointLimits {
-  /** How long a command is tried, in milliseconds. Default 5,000. */
+  /** How long a command is retried, in milliseconds. Default 5,000. */
   readonly proposeMs: number;
 }
 
@@ -54,20 +54,20 @@ export interface EtcdLogOptions {
   readonly lease: NodeLease;
   readonly runtime: Runtime;
   readonly limits: LogLimits;
-  /** Called once when the replica has stopped for good. */
+  /** Called once when the replica has stopped permanently. */
   readonly onStopped: (error: EtcdError) => void;
 }
 
-/** A replica's view of its log, for people and metrics. */
+/** A replica's view of its log, for operators and metrics. */
 export interface EtcdLogReport {
   readonly role: "leader" | "follower" | "learner" | "outsider" | "fenced";
   /** The index of the last command that was applied. */
   readonly applied: number;
-  /** The last entry that was applied, the last one in a checkpoint, and the first one that is kept. */
+  /** The last entry that was applied, the last one in a checkpoint, and the first one that is retained. */
   readonly entry: number;
   readonly checkpoint: number;
   readonly trimmed: number;
-  /** Commands that wait here, and those that are being appended. */
+  /** The numbers of queued commands and of commands being appended. */
   readonly queued: number;
   readonly inFlight: number;
   readonly fetching: { readonly received: number; readonly size: number } | undefined;
@@ -120,7 +120,7 @@ export class EtcdLog implements Consensus {
     this.#options = options;
     const fence = new Fence((reason) => this.#onStopped(reason));
     this.#fence = fence;
-    // Entry 0 was created together with the record of the members.
+    // Entry 0 was created together with the membership record.
     const start = { number: 0, revision: members.createRevision };
     const applier = new Applier(application, start, (entry, outcomes) =>
       this.#appender.onEntry(entry, outcomes),
@@ -166,14 +166,14 @@ export class EtcdLog implements Consensus {
     this.#leadership = new EtcdLeadership({
       ...options,
       self: how.self,
-      // Groups begin with different voters, so that their leaders are spread.
+      // Groups start with different voters, so that their leaders are spread across nodes.
       candidates: () => rotated(this.#membership.current.voters, group),
     });
     this.admin = {
       membership: () => this.#membership.current,
       changeMembers: async (kind, replica) => {
         if (this.#leadership.isLeader) return this.#membership.change(kind, replica);
-        throw new EtcdError("KHONSU_NOT_LEADER", "Cannot change the members: this replica does not lead");
+        throw new EtcdError("KHONSU_NOT_LEADER", "Cannot change the members: this replica is not the leader");
       },
       handOver: (to) => this.#leadership.handOver(to),
     };
@@ -210,14 +210,14 @@ export class EtcdLog implements Consensus {
     };
   }
 
-  /** Learns of changes that the watch reports. */
+  /** Handles a change that the watch reports. */
   onChange(named: Named, { isDeleted, kv }: Change): void {
     if (this.#fence.reason !== undefined) return;
     if (named.kind !== "entry") this.#onRecord(named.kind, isDeleted ? undefined : kv, kv.modRevision);
     else if (!this.#replay.learn([kv])) this.#replay.catchUp().catch(() => {});
   }
 
-  /** Reads everything that a broken watch may have missed. */
+  /** Reads everything that an interrupted watch may have missed. */
   async refresh(): Promise<void> {
     const { etcd, group, keys } = this.#options;
     const response = await etcd.txn({
@@ -229,7 +229,7 @@ export class EtcdLog implements Consensus {
     await this.#replay.catchUp();
   }
 
-  /** Looks whether the group has a leader, and whether this replica is to become a voter. */
+  /** Checks whether the group has a leader, and whether this replica should become a voter. */
   consider(): void {
     if (this.#fence.reason !== undefined) return;
     this.#leadership.consider();
@@ -252,7 +252,7 @@ export class EtcdLog implements Consensus {
     this.#fence.guard(() => {
       if (kind === "leader") this.#leadership.learn(record, revision);
       else if (record !== undefined) this.#learnRecord(kind, record);
-      // A group has no checkpoint at first, and always a record of its members.
+      // A new group has no checkpoint, but every group has a membership record.
       else if (kind === "members" || this.#checkpoints.entry > 0) {
         const message = `The ${kind} record of the group is gone from etcd, at revision ${revision}`;
         throw new EtcdError("KHONSU_LOG_DIVERGED", message);

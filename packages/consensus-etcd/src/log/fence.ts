@@ -1,4 +1,4 @@
-/** Whether a replica still takes part in its log. It stops for good at the first fault. */
+/** Tracks whether a replica is still active. The replica stops permanently at the first fault. */
 import { EtcdError } from "../errors.ts";
 
 export class Fence {
@@ -10,7 +10,7 @@ export class Fence {
     this.#onStopped = onStopped;
   }
 
-  /** Why the replica has stopped; undefined while it takes part. */
+  /** Why the replica has stopped; undefined while it is active. */
   get reason(): EtcdError | undefined {
     return this.#reason;
   }
@@ -26,7 +26,7 @@ export class Fence {
     this.#onStopped(reason);
   }
 
-  /** Runs a part that is synchronous. An error in it stops the replica, so that it does not diverge. */
+  /** Runs a synchronous section. An error in it stops the replica, so that it does not diverge. */
   guard<T>(run: () => T, otherwise: T): T {
     try {
       return run();

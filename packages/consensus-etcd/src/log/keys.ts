@@ -13,14 +13,14 @@
  */
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-/** Enough digits for every safe integer, so that the order of the keys is that of the numbers. */
+/** Enough digits for every safe integer, so that keys sort in numeric order. */
 const DIGITS = 16;
 
-/** The keys of a group that nodes watch, beside those of its log. */
+/** The keys of a group that nodes watch, in addition to its log entries. */
 export const RECORDS = ["members", "leader", "checkpoint"] as const;
 export type GroupRecord = (typeof RECORDS)[number];
 
-/** What a watched key stands for. */
+/** The meaning of a watched key. */
 export type Named =
   | { readonly kind: "entry"; readonly group: number; readonly number: number }
   | { readonly kind: GroupRecord; readonly group: number };
@@ -42,7 +42,7 @@ export class Keys {
     return this.#key(`log/${group}/${padded(number)}`);
   }
 
-  /** The entries of a group from `number` on, or up to `before`, which is not included. */
+  /** The entries of a group from `number` onwards, optionally up to but excluding `before`. */
   entries(group: number, from: number, before?: number): KeyRange {
     const end = before === undefined ? this.#key(`log/${group}0`) : this.entry(group, before);
     return { key: this.entry(group, from), end };
@@ -56,7 +56,7 @@ export class Keys {
     return this.#key(`image/${group}/${name}/${padded(piece)}`);
   }
 
-  /** All images of a group but the one called `name`. */
+  /** All checkpoints of a group except the one called `name`. */
   otherImages(group: number, name: string): readonly [KeyRange, KeyRange] {
     return [
       { key: this.#key(`image/${group}/`), end: this.#key(`image/${group}/${name}/`) },
@@ -64,7 +64,7 @@ export class Keys {
     ];
   }
 
-  /** All keys of a group but the record of its members, which sorts behind its other records. */
+  /** All keys of a group except its membership record, which sorts after its other records. */
   allButMembers(group: number): readonly KeyRange[] {
     return [
       this.entries(group, 0),
@@ -87,7 +87,7 @@ export class Keys {
     return { key: this.#key("group/"), end: this.#key("group0") };
   }
 
-  /** What a key of `allEntries` or `allRecords` stands for. */
+  /** Parses a key of `allEntries` or `allRecords`. */
   named(key: Uint8Array): Named | undefined {
     const [room, group, last] = decoder.decode(key).slice(this.#prefix.length).split("/");
     if (room === "log") return { kind: "entry", group: Number(group), number: Number(last) };

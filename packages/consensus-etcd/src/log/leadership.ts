@@ -1,6 +1,6 @@
 /**
- * Who leads a group: the replica that the group's record in etcd names, as long as its node keeps its lease.
- * Every replica can append and read, so a wrong leader costs time and nothing else (ET-9).
+ * A group's leader is the replica named in the group's record in etcd, as long as its node keeps its lease.
+ * Every replica can append and read, so a wrong leader only costs time (ET-9).
  */
 import type { ReplicaIdentity } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
@@ -36,18 +36,18 @@ const HAND_OVER_MS = 2000;
 export class EtcdLeadership {
   readonly #options: LeadershipOptions;
   #leader: Leader | undefined = undefined;
-  /** The revision of etcd at which the leader was as above. */
+  /** The etcd revision at which the leader above was observed. */
   #revision = 0n;
   #isClaiming = false;
   #isClosed = false;
-  /** Called at each change of the leader. */
+  /** Called whenever the leader changes. */
   readonly #listeners = new Set<() => void>();
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
   }
 
-  /** The node that leads; undefined if there is none. */
+  /** The leader's node; undefined if there is none. */
   get leader(): number | undefined {
     const { self } = this.#options;
     if (this.#leader?.node === self.node && !this.isLeader) return undefined;
@@ -59,7 +59,7 @@ export class EtcdLeadership {
     return this.#leader?.node === self.node && this.#leader.lease === lease.id && !this.#isClosed;
   }
 
-  /** Learns the record of the leader as it is in etcd; undefined if there is none. */
+  /** Processes the leader record from etcd; undefined if there is none. */
   learn(record: KeyValue | undefined, revision = record?.modRevision ?? 0n): void {
     if (revision < this.#revision) return;
     this.#revision = revision;
@@ -75,7 +75,7 @@ export class EtcdLeadership {
     this.consider();
   }
 
-  /** Takes over if the group has no leader, or if this replica is to lead and has not accepted yet. */
+  /** Takes over if the group has no leader, or if this replica was named leader and has not accepted yet. */
   consider(): void {
     const { candidates, lease, runtime, self } = this.#options;
     if (this.#isClaiming || this.#isClosed || lease.id === undefined || this.isLeader) return;
@@ -92,10 +92,10 @@ export class EtcdLeadership {
     });
   }
 
-  /** Hands leadership to `to`. Rejects if that replica does not accept it in time. */
+  /** Transfers leadership to `to`. Rejects if that replica does not accept it in time. */
   async handOver(to: ReplicaIdentity): Promise<void> {
     if (!this.isLeader)
-      throw new EtcdError("KHONSU_NOT_LEADER", "Cannot hand over: this replica does not lead");
+      throw new EtcdError("KHONSU_NOT_LEADER", "Cannot transfer leadership: this replica is not the leader");
     await this.#write(to.node);
     const { runtime } = this.#options;
     await new Promise<void>((resolve, reject) => {
@@ -110,7 +110,7 @@ export class EtcdLeadership {
       };
       const cancel = runtime.schedule(HAND_OVER_MS, () => {
         end();
-        // Nobody else may claim a group that names a replica, so this one leads again.
+        // No other replica may claim a group whose record names a replica, so this one resumes leadership.
         if (this.#leader?.lease === this.#options.lease.id)
           this.#write(this.#options.self.node).catch(() => {});
         const message = `Node ${to.node} has not taken over in time`;
@@ -132,7 +132,7 @@ export class EtcdLeadership {
     await this.#write(self.node);
   }
 
-  /** Writes who leads, unless the record has changed meanwhile. Learns the record in either case. */
+  /** Writes the leader record unless it has changed meanwhile. Refreshes the cached record in either case. */
   async #write(node: number): Promise<void> {
     const { etcd, group, keys, lease } = this.#options;
     // Without a lease the record would outlive this node.

@@ -1,7 +1,7 @@
 /**
- * An entry of a group's log in etcd: the commands of one writer, in order. An entry that is too large for a
- * request of etcd cannot be written, so a large command is cut, and its pieces lie in consecutive entries of
- * its writer. `docs/internals/spec/etcd-log.md` describes the bytes.
+ * An entry of a group's log in etcd: the commands of one writer, in order. An entry must fit into one etcd
+ * request, so a large command is split and its pieces are stored in consecutive entries of its writer.
+ * `docs/internals/spec/etcd-log.md` describes the encoding.
  */
 import {
   bool,
@@ -17,14 +17,14 @@ import {
 import { EtcdError } from "../errors.ts";
 
 export interface LogEntry {
-  /** A name that is drawn each time a replica opens. */
+  /** A random name, generated each time a replica opens. */
   readonly writer: string;
-  /** Counts the entries of the writer, from 1. */
+  /** The writer's sequence number for the entry, starting at 1. */
   readonly number: number;
   readonly commands: readonly Uint8Array[];
-  /** Whether the first of `commands` continues the last one of the writer's entry before. */
+  /** Whether the first of `commands` continues the last one of the writer's previous entry. */
   readonly isContinued: boolean;
-  /** Whether the last of `commands` goes on in the writer's next entry. */
+  /** Whether the last of `commands` continues in the writer's next entry. */
   readonly isCut: boolean;
 }
 
@@ -36,7 +36,10 @@ const codec = record<LogEntry>("log entry", {
   isCut: bool(5),
 });
 
-/** The most bytes that an entry adds to its commands, apart from `COMMAND_OVERHEAD` for each of them. */
+/**
+ * The maximum number of bytes that an entry adds to its commands, apart from `COMMAND_OVERHEAD` for each of
+ * them.
+ */
 export const ENTRY_OVERHEAD = 64;
 export const COMMAND_OVERHEAD = 8;
 

@@ -1,6 +1,7 @@
 /**
- * The replicas of a group, in a record in etcd. Every replica reads the whole log from etcd, so the record
- * decides nothing about data. It tells the directory how far a move has come, and a replica when it may go.
+ * The replicas of a group, stored in a record in etcd. Every replica reads the whole log from etcd, so the
+ * record has no effect on data. It shows the directory how far a move has progressed, and a replica when it
+ * may leave.
  */
 import type { GroupMembership, ReplicaIdentity } from "@khonsu/cluster";
 import { compareAbsent, compareModified, type Etcd, put, rangeOf, readBy, remove } from "../client/etcd.ts";
@@ -33,7 +34,7 @@ export class EtcdMembership {
   readonly #self: ReplicaIdentity;
   #members: MembersRecord;
   #revision: bigint;
-  /** Whether the record has named this replica. */
+  /** Whether the record has ever listed this replica. */
   #wasMember: boolean;
   #isPromoting = false;
 
@@ -68,7 +69,7 @@ export class EtcdMembership {
     this.#wasMember = isMember;
   }
 
-  /** As `GroupAdmin.changeMembers`. */
+  /** See `GroupAdmin.changeMembers`. */
   async change(kind: "add" | "promote" | "remove", replica: ReplicaIdentity): Promise<void> {
     if (kind === "add") {
       await this.#change((members) =>
@@ -86,7 +87,7 @@ export class EtcdMembership {
     }
   }
 
-  /** A learner becomes a voter by itself, once it has caught up. */
+  /** A learner promotes itself to voter once it has caught up. */
   promoteAfter(catchUp: () => Promise<void>): void {
     if (this.role !== "learner" || this.#isPromoting) return;
     this.#isPromoting = true;
@@ -127,9 +128,10 @@ export class EtcdMembership {
 }
 
 /**
- * Founds the log of a group, unless another founder has: the members, and entry 0, in one transaction.
+ * Bootstraps a group's log unless another node already has: writes the members and entry 0 in one
+ * transaction.
  *
- * @returns the record of the members
+ * @returns the membership record
  */
 export async function found(
   etcd: Etcd,
@@ -148,8 +150,8 @@ export async function found(
 }
 
 /**
- * ET-11: deletes the log of a group that has ended. A record without members stays. It retires the replicas
- * that are still open, and keeps a late founder from beginning an empty log.
+ * ET-11: deletes the log of a group that has ended. An empty membership record remains. It retires the
+ * replicas that are still open, and prevents a late bootstrap from creating an empty log.
  */
 export async function dissolve(etcd: Etcd, keys: Keys, group: number): Promise<void> {
   const nobody: MembersRecord = { format: FORMAT, voters: [], learners: [] };
@@ -161,7 +163,7 @@ export async function dissolve(etcd: Etcd, keys: Keys, group: number): Promise<v
 export async function findMembers(etcd: Etcd, keys: Keys, group: number): Promise<KeyValue> {
   const { kvs } = await etcd.range({ key: keys.record(group, "members") });
   if (kvs[0] !== undefined) return kvs[0];
-  const why = "it was emptied, or `endpoints` or `prefix` are wrong, or the group is not founded yet";
+  const why = "it was emptied, or `endpoints` or `prefix` are wrong, or the group is not bootstrapped yet";
   throw missing(`etcd has no log for group ${group} of this cluster: ${why}`);
 }
 

@@ -1,6 +1,7 @@
 /**
- * The lease of a node in etcd, to which the leadership of its groups is attached. If the node falls silent,
- * etcd deletes the lease, and other nodes take over. Leadership only says which replica is best asked (ET-9).
+ * The node's etcd lease, to which the leadership of its groups is attached. If the node stops responding,
+ * etcd deletes the lease and other nodes take over. Leadership is only a hint about which replica should
+ * receive requests (ET-9).
  */
 import type { Runtime } from "@khonsu/core";
 import type { Etcd } from "../client/etcd.ts";
@@ -9,17 +10,17 @@ export interface NodeLeaseOptions {
   readonly etcd: Etcd;
   readonly runtime: Runtime;
   readonly seconds: number;
-  /** Called when the node has got another lease. */
+  /** Called when the node has acquired a new lease. */
   readonly onRenewed: () => void;
 }
 
-/** How often a lease is renewed before it runs out. */
+/** How often a lease is renewed before it expires. */
 const RENEWALS = 3;
 
 export class NodeLease {
   readonly #options: NodeLeaseOptions;
   #id: bigint | undefined = undefined;
-  /** By the clock of the runtime. */
+  /** According to the runtime's clock. */
   #heldUntil = 0;
   #cancel: () => void = () => {};
   #isClosed = false;
@@ -34,7 +35,7 @@ export class NodeLease {
     return this.#options.runtime.now() < this.#heldUntil ? this.#id : undefined;
   }
 
-  /** Gives the lease back, so that other nodes can lead at once. */
+  /** Revokes the lease, so that other nodes can take over immediately. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancel();
@@ -65,7 +66,7 @@ export class NodeLease {
         if (!this.#isClosed) onRenewed();
       }
     } catch {
-      // The next renewal asks again, perhaps another member of etcd.
+      // The next renewal retries, possibly at another etcd member.
     }
     if (this.#isClosed) return;
     this.#cancel = runtime.schedule((seconds * 1000) / RENEWALS / 2, () => void this.#renew());

@@ -1,11 +1,11 @@
-/** Repeats what etcd has not answered. Only for requests that may be carried out twice. */
+/** Retries requests to which etcd has not responded. Only for idempotent requests. */
 import { pause } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { EtcdError } from "../errors.ts";
 
 const AGAIN_MS = 20;
 
-/** @param until a time by the clock of the runtime, from which on errors are thrown */
+/** @param until the deadline, by the runtime's clock, after which errors are thrown */
 export async function persistently<T>(
   runtime: Runtime,
   until: number,

@@ -1,12 +1,12 @@
 /**
- * Brings a replica up to date: with the entries that the watch and the appender report, with a read of those
- * that are missing, or with a checkpoint where they were deleted.
+ * Brings a replica up to date from the entries that the watch and the appender report, by reading missing
+ * entries, or from a checkpoint if they were deleted.
  *
  * ET-8: a barrier is a linearizable read of all entries after the last one that was applied. It begins after
- * the barrier was asked for, so nothing that was decided before is missing.
+ * the barrier was requested, so nothing that was decided before is missing.
  *
- * ET-10: the last entry that was applied is read again each time. If etcd has another one in its place, or
- * none and no newer checkpoint, the replica stops.
+ * ET-10: the last entry that was applied is reread each time. If etcd has a different entry at that position,
+ * or has neither the entry nor a newer checkpoint, the replica stops.
  */
 import type { LogApplication } from "@khonsu/cluster";
 import { EtcdError } from "../errors.ts";
@@ -31,12 +31,12 @@ export interface ReplayOptions {
   readonly checkpointing: () => Checkpointing;
 }
 
-/** How many entries a read takes at once. Its range ends there, since etcd walks beyond a `limit`. */
+/** The maximum number of entries per read. The range ends there too, because etcd scans beyond a `limit`. */
 const READ_MAX = 16;
 
 export class LogReplay {
   readonly #options: ReplayOptions;
-  /** The reading of new entries whose first request has not left yet. */
+  /** The pending read of new entries whose first request has not been sent yet. */
   #reading: Promise<void> | undefined = undefined;
   #restoring: Promise<void> | undefined = undefined;
 
@@ -51,7 +51,7 @@ export class LogReplay {
     return fence.guard(() => {
       const isWhole = entries.every((entry) => this.#learnOne(entry));
       for (let isNext = true; isNext && fence.reason === undefined; ) {
-        // Its place was taken before this replica knew the entries in front of it.
+        // This entry was stored before this replica had seen the preceding entries.
         const stored = appender().storedAt(applier.position.number + 1);
         isNext = stored !== undefined && this.#learnOne(stored);
       }
@@ -69,8 +69,8 @@ export class LogReplay {
   }
 
   /**
-   * Applies everything that was decided before the call, from a checkpoint if entries are missing. All who
-   * ask before the first read leaves share it.
+   * Applies everything that was decided before the call, from a checkpoint if entries are missing. Calls made
+   * before the first read is sent share that read.
    */
   catchUp(): Promise<void> {
     this.#reading ??= this.#readOn();
@@ -91,7 +91,7 @@ export class LogReplay {
     }
   }
 
-  /** Reads the last entry that was applied, which must still be there, and those after it. */
+  /** Reads the last entry that was applied, which must still exist, and those after it. */
   #readNext(): Promise<{ readonly position: Position; readonly read: readonly [RangeRead, RangeRead] }> {
     const { applier, group, keys, requests } = this.#options;
     return new Promise((resolve, reject) => {
@@ -115,7 +115,7 @@ export class LogReplay {
     });
   }
 
-  /** Replaces the state by the newest checkpoint, because etcd lacks the entry at `position`. */
+  /** Replaces the state with the newest checkpoint, because etcd lacks the entry at `position`. */
   async #restoreAfter(position: Position): Promise<void> {
     const { appender, applier, checkpointing, checkpoints, fence } = this.#options;
     try {
@@ -136,11 +136,11 @@ export class LogReplay {
   }
 
   /**
-   * Gives an image to the application.
+   * Passes a checkpoint to the application.
    *
    * @returns false if it was replaced meanwhile, or if the application cannot use it and the replica has
    *   stopped
-   * @throws EtcdError if the image could not be read; the state is then as it was
+   * @throws EtcdError if the checkpoint could not be read; the state is then unchanged
    */
   async #take(checkpointData: StoredCheckpoint): Promise<boolean> {
     const { application, fence } = this.#options;

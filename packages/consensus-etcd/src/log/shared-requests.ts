@@ -1,11 +1,10 @@
 /**
- * Puts the requests of all groups of a node into few transactions of etcd, since the price of one hardly
- * depends on its size. A request takes what the groups have to send at the moment when it leaves, so requests
- * grow by themselves while etcd is busy.
+ * Batches the requests of all groups on a node into few etcd transactions, since the cost of a transaction
+ * hardly depends on its size. A request takes everything that the groups have queued when it is sent, so
+ * batches grow automatically while etcd is busy.
  *
- * Appends travel as nested transactions, each with its own conditions, so that one group does not fail
- * another. Reads travel apart from them, because etcd answers a transaction that only reads without writing
- * to its log.
+ * Appends are sent as nested transactions, each with its own conditions, so that one group cannot fail
+ * another. Reads are sent separately, because etcd serves a read-only transaction without writing to its log.
  */
 import type { Etcd, Range, Txn } from "../client/etcd.ts";
 import { readBy } from "../client/etcd.ts";
@@ -13,27 +12,27 @@ import { EtcdError } from "../errors.ts";
 import type { KeyValue, TxnResponse } from "../gen/etcdserverpb/rpc_pb.ts";
 
 /**
- * The most bytes of values in a request. etcd's default limit for a request is 1.5 MiB
+ * The maximum bytes of values in a request. etcd's default limit for a request is 1.5 MiB
  * (`--max-request-bytes`), keys and framing included.
  */
 export const REQUEST_BYTES_MAX = 1024 * 1024;
 /**
- * The most parts of a request. etcd's default limit for a transaction is 128 operations (`--max-txn-ops`),
- * those of nested ones added to the outer ones.
+ * The maximum number of parts in a request. etcd's default limit for a transaction is 128 operations
+ * (`--max-txn-ops`), counting nested and outer operations together.
  */
 const PARTS_MAX = 60;
 /**
- * How many requests of each kind are in progress at a time. With one of them a command waits for half of
- * another request before its own; more of them carry fewer commands each.
+ * How many requests of each kind are in flight at a time. With one, a command waits on average for half of
+ * another request before its own; with more, each request carries fewer commands.
  */
 const IN_FLIGHT_MAX = 2;
 
-/** The answer to an append. */
+/** The response to an append. */
 export interface Appended {
   readonly succeeded: boolean;
-  /** The revision of etcd after the request. */
+  /** The etcd revision after the request. */
   readonly revision: bigint;
-  /** What the first operation has read, if it reads. */
+  /** The result of the first operation, if it is a read. */
   readonly read: readonly KeyValue[];
 }
 
@@ -42,13 +41,13 @@ export interface Part<Q, A> {
   readonly question: Q;
   /** The bytes of its values. */
   readonly bytes: number;
-  /** Called once, with the answer or with the error of the whole request. */
+  /** Called once, with the response or with the error of the whole request. */
   readonly settle: (response: A | EtcdError) => void;
 }
 
 /** A group that has something to send. */
 export interface Source<Q, A> {
-  /** The next part, of at most `bytesMax`; undefined if there is none that is so small. */
+  /** The next part, of at most `bytesMax`; undefined if no part is that small. */
   next(bytesMax: number): Part<Q, A> | undefined;
 }
 
@@ -70,13 +69,13 @@ class Gatherer<Q, A> {
     this.#send = send;
   }
 
-  /** The source is asked from the end of this turn on, until it has nothing to send. */
+  /** Polls the source from the end of this event loop turn until it has nothing to send. */
   offer(source: Source<Q, A>): void {
     this.#ready.add(source);
     this.#schedule();
   }
 
-  /** Waits for the end of the turn, so that everything that comes in it shares a request. */
+  /** Waits for the end of the event loop turn, so that everything queued during it shares a request. */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -117,7 +116,7 @@ class Gatherer<Q, A> {
       if (part !== undefined) {
         parts.push(part);
         room -= part.bytes;
-        // The others come first in the next request.
+        // The other sources go first in the next request.
         this.#ready.delete(source);
         this.#ready.add(source);
       } else if (room === REQUEST_BYTES_MAX) this.#ready.delete(source);
@@ -177,5 +176,5 @@ function appended(response: TxnResponse, revision = response.header?.revision): 
 }
 
 function unexpected(): EtcdError {
-  return new EtcdError("KHONSU_ETCD_REFUSED", "etcd answers a transaction with something else");
+  return new EtcdError("KHONSU_ETCD_REFUSED", "etcd returned an unexpected response to a transaction");
 }

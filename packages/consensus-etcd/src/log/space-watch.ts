@@ -1,4 +1,7 @@
-/** Follows the size of etcd's database, to warn before its quota is reached and to name it afterwards. */
+/**
+ * Monitors the size of etcd's database, to warn before the quota is reached and to report it as the cause
+ * afterwards.
+ */
 import type { Runtime } from "@khonsu/core";
 import type { Etcd, EtcdSpace } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";
@@ -6,12 +9,12 @@ import { EtcdError } from "../errors.ts";
 export interface SpaceWatchOptions {
   readonly etcd: Etcd;
   readonly runtime: Runtime;
-  /** Called when `failure` or `warning` begins or ends. */
+  /** Called when `failure` or `warning` is raised or cleared. */
   readonly onChange: () => void;
 }
 
 const CHECK_MS = 1000;
-/** A checkpoint needs room for a second image of its shard, so the warning comes early. */
+/** A checkpoint needs room for a second copy of its shard, so the warning comes early. */
 const WARNING_SHARE = 0.7;
 const ADVICE = "docs/consensus.md shows how to make room";
 
@@ -19,7 +22,7 @@ export class SpaceWatch {
   readonly #options: SpaceWatchOptions;
   #space: EtcdSpace | undefined = undefined;
   #isFull = false;
-  /** Whether the last check was answered. A user without the root role may not ask. */
+  /** Whether the last check succeeded. A user without the root role is not allowed to run it. */
   #isChecked = false;
   #cancel: () => void = () => {};
   #isClosed = false;
@@ -29,7 +32,7 @@ export class SpaceWatch {
     if (options.etcd.space !== undefined) void this.#check();
   }
 
-  /** `KHONSU_ETCD_NO_SPACE` while etcd refuses writes. */
+  /** `KHONSU_ETCD_NO_SPACE` while etcd rejects writes. */
   get failure(): EtcdError | undefined {
     if (!this.#isFull) return undefined;
     const quota = this.#space?.quotaBytes;
@@ -44,7 +47,10 @@ export class SpaceWatch {
     return `etcd's database has ${mebibytes(bytes)} (${mebibytes(usedBytes)} in use), and refuses all writes at its quota of ${mebibytes(quotaBytes)}; ${ADVICE}`;
   }
 
-  /** Learns from the outcome of a write. Older versions of etcd accept nested writes despite the alarm. */
+  /**
+   * Updates the state from the outcome of a write. Older versions of etcd accept nested writes despite the
+   * alarm.
+   */
   onWrite(error: EtcdError | undefined): void {
     if (error?.code === "KHONSU_ETCD_NO_SPACE") this.#set(this.#space, true);
     else if (error === undefined && !this.#isChecked) this.#set(this.#space, false);
@@ -57,7 +63,7 @@ export class SpaceWatch {
 
   async #check(): Promise<void> {
     const { etcd, runtime } = this.#options;
-    // The watch of the logs reports an etcd that does not answer.
+    // An unresponsive etcd is reported by the log watch.
     const space = await etcd.space?.().catch(() => undefined);
     if (this.#isClosed) return;
     this.#isChecked = space !== undefined;

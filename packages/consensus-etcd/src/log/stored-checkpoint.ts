@@ -1,11 +1,11 @@
-/** An image of a group in etcd, which is read a piece at a time. */
+/** A group's checkpoint in etcd, read one piece at a time. */
 import { crc32 } from "node:zlib";
 import { EtcdError } from "../errors.ts";
 import type { Position } from "./applier.ts";
 import { type CheckpointRecord, positionOf } from "./checkpoint-record.ts";
 
 export class StoredCheckpoint {
-  /** What the image includes. */
+  /** The log position that the checkpoint includes. */
   readonly position: Position;
   readonly applied: number;
   readonly size: number;
@@ -14,12 +14,12 @@ export class StoredCheckpoint {
   readonly #remainder: Uint8Array[] = [];
   /** How many bytes were read. */
   received = 0;
-  /** Whether a newer image has replaced this one while it was read. */
+  /** Whether a newer checkpoint has replaced this one while it was being read. */
   isReplaced = false;
-  /** Why the image could not be read to its end. */
+  /** Why the checkpoint could not be read completely. */
   failure: EtcdError | undefined = undefined;
 
-  /** @param read resolves with undefined if another image has replaced this one */
+  /** @param read resolves with undefined if another checkpoint has replaced this one */
   constructor(record: CheckpointRecord, read: (piece: number) => Promise<Uint8Array | undefined>) {
     this.position = positionOf(record);
     this.applied = record.applied;
@@ -28,7 +28,7 @@ export class StoredCheckpoint {
     this.#read = read;
   }
 
-  /** The pieces of the image. They end with an error if it is damaged, or was replaced. */
+  /** The pieces of the checkpoint. Iteration throws if it is corrupt or was replaced. */
   async *pieces(): AsyncGenerator<Uint8Array, void, undefined> {
     const { imageBytes, pieces } = this.#record;
     let checksum = 0;
@@ -44,7 +44,7 @@ export class StoredCheckpoint {
     if (!isWhole) this.#fail(new EtcdError("KHONSU_LOG_DIVERGED", "A checkpoint in etcd is damaged"));
   }
 
-  /** What `Applier.save` has added, once all pieces were taken. */
+  /** The bytes from `Applier.save`, available once all pieces have been read. */
   remainder(): Uint8Array {
     return Buffer.concat(this.#remainder);
   }

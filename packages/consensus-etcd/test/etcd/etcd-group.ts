@@ -1,4 +1,4 @@
-/** A group for the consensus suite: each replica is a node of its own, with its own client of one etcd. */
+/** A group for the consensus suite: each replica is a separate node with its own client for the same etcd. */
 import type { Consensus, LogApplication } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import type { ConsensusGroup } from "@khonsu/testkit/consensus-suite";

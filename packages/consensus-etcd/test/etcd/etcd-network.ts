@@ -1,12 +1,12 @@
 /**
  * The network between nodes and etcd: a TCP proxy on the loopback interface for each member. It can cut all
- * connections, and fall silent until it delivers everything late.
+ * connections, or stall and later deliver everything it held back.
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 
 export class EtcdNetwork {
-  /** The addresses that nodes use in place of the members' own. */
+  /** The addresses that nodes use instead of the members' own. */
   readonly endpoints: readonly string[];
   readonly #servers: readonly Server[];
   readonly #sockets: Set<Socket>;
@@ -22,7 +22,7 @@ export class EtcdNetwork {
       });
   }
 
-  /** @param members their addresses, as `EtcdProcesses` has them */
+  /** @param members their addresses, as provided by `EtcdProcesses` */
   static async open(members: readonly string[]): Promise<EtcdNetwork> {
     const sockets = new Set<Socket>();
     const servers = members.map((member) => {
@@ -33,12 +33,12 @@ export class EtcdNetwork {
     return new EtcdNetwork(servers, sockets);
   }
 
-  /** Ends all connections, with their calls and watches. Nodes can connect again at once. */
+  /** Closes all connections, including their calls and watches. Nodes can reconnect immediately. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Keeps what both sides send, also on new connections, until `speak` delivers it. */
+  /** Buffers the data that both sides send, also on new connections, until `speak` delivers it. */
   silence(): void {
     this.#isSilent = true;
     for (const socket of this.#sockets) socket.pause();
@@ -55,7 +55,7 @@ export class EtcdNetwork {
   }
 }
 
-/** Passes on what each of two sockets gets, and ends both when one ends. */
+/** Forwards data between two sockets, and closes both when either closes. */
 function join(near: Socket, far: Socket, sockets: Set<Socket>): void {
   for (const [socket, other] of [
     [near, far],

@@ -1,6 +1,6 @@
 /**
  * Members of a real etcd, as processes on the loopback interface with free ports and temporary folders. They
- * can be killed, paused and started again.
+ * can be killed, paused and restarted.
  */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -19,14 +19,14 @@ if (!hasEtcd) {
   );
 }
 
-/** Kills etcd once standard input ends, which it also does when the process of the tests dies. */
+/** Kills etcd when standard input closes, which also happens when the test process dies. */
 const GUARDED = 'etcd "$@" 2>/dev/null & cat >/dev/null; kill -9 $!; wait $! 2>/dev/null; exit 0';
 
-/** The flags of a member, apart from those that every member has. */
+/** A member's flags, in addition to the common ones. */
 type Flags = Readonly<Record<string, string>>;
 
 export class EtcdProcesses {
-  /** The addresses for clients, by member. */
+  /** The client addresses, by member. */
   readonly endpoints: readonly string[];
   readonly #folder: string;
   readonly #flags: readonly Flags[];
@@ -39,7 +39,7 @@ export class EtcdProcesses {
     this.#running = flags.map(() => undefined);
   }
 
-  /** Starts a new etcd, and waits until it answers. */
+  /** Starts a new etcd, and waits until it responds. */
   static async start(members = 3, further: Flags = {}): Promise<EtcdProcesses> {
     const folder = await mkdtemp(join(tmpdir(), "etcd-"));
     const ports = await freePorts(2 * members);
@@ -75,7 +75,7 @@ export class EtcdProcesses {
     });
   }
 
-  /** Kills a member with SIGKILL. Its data stays. */
+  /** Kills a member with SIGKILL. Its data is kept. */
   async kill(member: number): Promise<void> {
     const running = this.#running[member];
     this.#running[member] = undefined;
@@ -86,9 +86,9 @@ export class EtcdProcesses {
   }
 
   /**
-   * Asks the JSON interface of the first member, for what the package itself does not do.
+   * Calls the JSON API of the first member, for operations that the package does not implement.
    *
-   * @param path as in `/v3/auth/enable`
+   * @param path for example `/v3/auth/enable`
    */
   async ask(path: string, body: object): Promise<Readonly<Record<string, unknown>>> {
     const url = `http://${this.endpoints[0]}${path}`;
@@ -122,7 +122,7 @@ export class EtcdProcesses {
   }
 }
 
-/** Ports that no process listens on, all different. */
+/** Distinct ports that no process listens on. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   const ports: number[] = [];

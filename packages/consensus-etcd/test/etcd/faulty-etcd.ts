@@ -1,6 +1,6 @@
 /**
- * An etcd whose network fails as a seed says. Requests are lost, and answers too. Some requests arrive long
- * after their caller has given them up. Watches end, and leases run out early.
+ * An etcd with seeded network faults. Requests and responses are lost, some requests arrive long after the
+ * caller has given up, watches end, and leases expire early.
  */
 import type { Prng } from "@khonsu/testkit/simulator";
 import {
@@ -13,15 +13,15 @@ import {
 } from "../../src/index.ts";
 
 export interface EtcdFaults {
-  /** The share of calls that etcd never gets. */
+  /** The fraction of calls that never reach etcd. */
   readonly lostRequests: number;
-  /** The share of calls that are carried out while the caller gets an error. */
+  /** The fraction of calls that are executed although the caller gets an error. */
   readonly lostResponses: number;
-  /** The share of calls that are carried out up to 100 ms after the caller got an error. */
+  /** The fraction of calls that are executed up to 100 ms after the caller got an error. */
   readonly lateRequests: number;
-  /** The share of changes after which a watch ends. */
+  /** The fraction of changes after which a watch ends. */
   readonly cutWatches: number;
-  /** The share of renewals that find the lease gone. */
+  /** The fraction of renewals that find the lease gone. */
   readonly lostLeases: number;
 }
 
@@ -37,9 +37,9 @@ const LATE_MS = 100;
 export class FaultyEtcd implements Etcd {
   readonly #etcd: Etcd;
   readonly #random: Prng;
-  /** They can be changed while the etcd is used. */
+  /** The faults can be changed while the etcd is in use. */
   faults: EtcdFaults;
-  /** While it is set, watches tell nothing. */
+  /** While this is set, watches deliver no events. */
   holdWatches: Promise<void> | undefined = undefined;
 
   constructor(etcd: Etcd, random: Prng, faults = MANY_FAULTS) {
@@ -96,6 +96,6 @@ export class FaultyEtcd implements Etcd {
     if (chance >= lostRequests + lostResponses)
       setTimeout(() => call().catch(() => {}), this.#random.fraction() * LATE_MS);
     else if (chance >= lostRequests) await call().catch(() => {});
-    throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The network of the test has lost a request");
+    throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The test network dropped a request");
   }
 }

@@ -1,4 +1,4 @@
-/** An application that keeps the names of its commands in order. */
+/** An application that records the names of its commands in order. */
 import type { LogApplication } from "@khonsu/cluster";
 
 const encoder = new TextEncoder();
@@ -8,7 +8,7 @@ export class Recorder implements LogApplication {
   commands: string[] = [];
   restored = 0;
 
-  /** @returns the number of the command, from 1 */
+  /** @returns the number of the command, starting at 1 */
   apply(_index: number, command: Uint8Array): number {
     return this.commands.push(nameOf(command));
   }

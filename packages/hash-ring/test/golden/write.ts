@@ -1,4 +1,6 @@
-/** Writes `vectors.json` again. Use it only for a change that moves data on purpose; see `golden.test.ts`. */
+/**
+ * Regenerates `vectors.json`. Use it only for a change that deliberately moves data; see `golden.test.ts`.
+ */
 import { writeFileSync } from "node:fs";
 import { goldenVectors } from "./vectors.ts";
 
