@@ -15,7 +15,7 @@ const anyBallot: fc.Arbitrary<Ballot> = fc.record({
   replica: fc.constantFrom(replicaId(1), replicaId(1, 2), replicaId(2)),
 });
 
-test("a replica id gives back its node and its incarnation", () => {
+test("a replica id round-trips its node and incarnation", () => {
   fc.assert(
     fc.property(anyReplica, (replica) => {
       expect(Number.isSafeInteger(replica)).toBe(true);

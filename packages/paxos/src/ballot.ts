@@ -8,14 +8,14 @@
 import { formatReplica, type ReplicaId } from "./replica-id.ts";
 
 export interface Ballot {
-  /** From 1. Only `ZERO_BALLOT` has 0. */
+  /** Starts at 1. Only `ZERO_BALLOT` has 0. */
   readonly round: number;
-  /** The priority of the replica that made the ballot. Within one round the higher priority wins. */
+  /** The priority of the replica that created the ballot. Within one round the higher priority wins. */
   readonly priority: number;
   readonly replica: ReplicaId;
 }
 
-/** Below every real ballot. It stands for "nothing promised", "nothing accepted" and "no leader". */
+/** Below every real ballot. It means "nothing promised", "nothing accepted" and "no leader". */
 export const ZERO_BALLOT: Ballot = Object.freeze({ round: 0, priority: 0, replica: 0 as ReplicaId });
 
 /** Negative, zero or positive as `a` is below, equal to or above `b`. */
@@ -32,7 +32,7 @@ export function maxBallot(a: Ballot, b: Ballot): Ballot {
 }
 
 /**
- * Formats a ballot for people. `ZERO_BALLOT` gives `none`; `3.2` is round 3 of replica 2; `3.p5.2` has
+ * Formats a ballot for display. `ZERO_BALLOT` gives `none`; `3.2` is round 3 of replica 2; `3.p5.2` has
  * priority 5.
  */
 export function formatBallot(ballot: Ballot): string {

@@ -1,6 +1,6 @@
 /**
- * What all roles of one replica share: its identity, its options, the time, the outbox for effects, and the
- * log.
+ * The state shared by all roles of a replica: its identity, its options, the time, the outbox for effects,
+ * and the log.
  */
 import type { Log } from "./log/log.ts";
 import type { ResolvedOptions } from "./options.ts";
@@ -13,10 +13,10 @@ export interface Context {
   readonly outbox: Outbox;
   readonly log: Log;
   /**
-   * Ticks since the replica started, without those that its process missed. A process that stood still has
-   * not read what others sent meanwhile, so that time tells nothing about them.
+   * Ticks since the replica started, excluding those that its process missed. A paused process has not read
+   * the messages sent meanwhile, so that time says nothing about its peers.
    */
   now: number;
-  /** All ticks since the replica started. Leases (PX-18) and the time limits of clients count on these. */
+  /** All ticks since the replica started. Leases (PX-18) and client timeouts use these. */
   elapsed: number;
 }

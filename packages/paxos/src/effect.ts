@@ -1,9 +1,9 @@
 /**
- * What a replica asks its driver to do. The effects of one step are in order: at most one `persist`, then the
- * others.
+ * The actions that a replica asks its driver to perform. The effects of one step are ordered: at most one
+ * `persist`, then the others.
  *
- * Paxos needs one rule of a disk: some messages may leave only after a write is durable. The type expresses
- * it, since such messages are part of the `persist` effect (PX-3).
+ * Paxos needs one guarantee from a disk: some messages may be sent only after a write is durable. The type
+ * enforces this, since such messages are part of the `persist` effect (PX-3).
  */
 import type { Ballot } from "./ballot.ts";
 import type { Checkpoint } from "./checkpoint/checkpoint.ts";
@@ -17,16 +17,16 @@ import type { ReplicaId } from "./replica-id.ts";
 
 declare const writeIdBrand: unique symbol;
 
-/** Numbers the writes of one run of a replica, from 1. */
+/** Numbers the writes of one run of a replica, starting at 1. */
 export type WriteId = number & { readonly [writeIdBrand]: true };
 
 export interface PersistEffect {
   readonly kind: "persist";
   readonly write: WriteId;
   /**
-   * Every write up to this one was durable when this effect was made. A storage that frames its writes stores
-   * the number. A damaged frame up to this number was acknowledged. A later frame that is cut short was not
-   * (a torn tail).
+   * Every write up to this one was durable when this effect was created. A storage that frames its writes
+   * stores the number. A damaged frame up to this number was acknowledged. A later frame that is truncated
+   * was not (a torn tail).
    */
   readonly settled: WriteId;
   /**
@@ -36,8 +36,8 @@ export interface PersistEffect {
    */
   readonly records: readonly DurableRecord[];
   /**
-   * Messages that may leave only once this write and every earlier one is durable. If the write fails, they
-   * never leave.
+   * Messages that may be sent only once this write and every earlier one is durable. If the write fails, they
+   * are never sent.
    */
   readonly release: readonly Envelope[];
 }
@@ -45,28 +45,28 @@ export interface PersistEffect {
 export type Effect =
   | PersistEffect
   /**
-   * Sends a message that depends on no write. It may be lost, repeated and reordered. Pieces of images may
-   * use a stream of their own.
+   * Sends a message that depends on no write. It may be lost, duplicated and reordered. Checkpoint chunks may
+   * use a separate stream.
    */
   | { readonly kind: "send"; readonly envelope: Envelope }
   /**
    * Applies entries in order. The first is for slot `first`, which follows the slot applied last. Each slot
-   * comes once a run.
+   * is delivered once per run.
    */
   | { readonly kind: "decided"; readonly first: Slot; readonly entries: readonly DecidedEntry[] }
   /** The proposal was already decided and applied before the client proposed it here again. */
   | { readonly kind: "alreadyDecided"; readonly proposal: ProposalId; readonly slot: Slot }
-  /** The replica gives up this proposal. */
+  /** The replica abandons this proposal. */
   | { readonly kind: "proposalRefused"; readonly proposal: ProposalId; readonly refusal: Refusal }
   /**
-   * The read can be served now. All that was acknowledged before its request has been delivered by `decided`
-   * effects.
+   * The read can be served now. Everything that was acknowledged before its request has been delivered by
+   * `decided` effects.
    */
   | { readonly kind: "readReady"; readonly id: number; readonly index: Slot }
   | { readonly kind: "readRefused"; readonly id: number; readonly refusal: Refusal }
   /**
-   * The replica follows a new leader, which may be itself, or knows none (`leader` is undefined). For people
-   * and for routing.
+   * The replica follows a new leader, which may be itself, or knows none (`leader` is undefined). Used for
+   * logging and routing.
    */
   | { readonly kind: "leaderChanged"; readonly leader: ReplicaId | undefined; readonly ballot: Ballot }
   | { readonly kind: "transferRefused"; readonly to: ReplicaId; readonly refusal: Refusal }
@@ -74,14 +74,15 @@ export type Effect =
   /** A membership entry was decided at `slot`. */
   | { readonly kind: "configured"; readonly slot: Slot; readonly configuration: Configuration }
   /**
-   * Asks for an image of the state machine with every slot up to `slot` applied. The driver puts `preface`
-   * before the image, stores it and reports `checkpointTaken`. The driver may also ignore the request, for
-   * example while it makes another image. While the replica waits for a report, it asks for another image
-   * only when a limit of its options is reached. A report of an earlier image is as good.
+   * Requests a checkpoint of the state machine with every slot up to `slot` applied. The driver puts
+   * `preface` before the data, stores it and reports `checkpointTaken`. The driver may also ignore the
+   * request, for example while it writes another checkpoint. While the replica waits for a report, it
+   * requests another checkpoint only when a configured limit is reached. A report for an earlier checkpoint
+   * also ends the wait.
    */
   | { readonly kind: "takeCheckpoint"; readonly slot: Slot; readonly preface: Uint8Array }
   /**
-   * Asks for up to `length` bytes at `offset` of the image at `slot`. The driver reports them with
+   * Requests up to `length` bytes at `offset` of the checkpoint at `slot`. The driver reports them with
    * `chunkRead`.
    */
   | {
@@ -92,16 +93,16 @@ export type Effect =
       readonly length: number;
     }
   /**
-   * Replaces the state machine by the stored image of `checkpoint`, which is durable and current. The driver
-   * reports `restored`. No `decided` comes in between, and the next one begins after `checkpoint.slot`.
+   * Restores the state machine from the stored data of `checkpoint`, which is durable and current. The driver
+   * reports `restored`. No `decided` is emitted in between, and the next one begins after `checkpoint.slot`.
    */
   | { readonly kind: "restore"; readonly checkpoint: Checkpoint }
   /**
-   * A decided configuration has removed this replica for good. Its node may join again under a higher
+   * A decided configuration has removed this replica permanently. Its node may join again under a higher
    * incarnation, with an empty disk.
    */
   | { readonly kind: "retired" }
-  /** The replica has stopped for good. The driver must alert people. */
+  /** The replica has stopped permanently. The driver must alert an operator. */
   | { readonly kind: "fenced"; readonly code: PaxosErrorCode; readonly message: string };
 
 export type EffectKind = Effect["kind"];

@@ -1,6 +1,6 @@
 /**
- * Refusals and errors of a replica. A refusal is data in an effect, and the caller decides what to do next.
- * An error stops the replica for good.
+ * A replica's refusals and errors. A refusal is data in an effect, and the caller decides what to do next. An
+ * error stops the replica permanently.
  *
  * Compare `code` rather than the class, because `instanceof` fails across two copies of a package.
  * `docs/errors.md` says what to do about each code.
@@ -10,7 +10,7 @@ import type { ReplicaId } from "./replica-id.ts";
 export type RefusalCode =
   /** No leader is known, or forwarding is off; `leader` names it if it is known. Retryable. */
   | "KHONSU_NOT_LEADER"
-  /** A queue is full. Retryable, after a pause. */
+  /** A queue is full. Retryable, after a delay. */
   | "KHONSU_OVERLOADED"
   /**
    * A proposal may or may not be decided later. Retryable with the same client and sequence: it is applied
@@ -24,7 +24,7 @@ export type RefusalCode =
   | "KHONSU_SESSION_EXPIRED"
   /** The command exceeds `batchBytesMax`. Not retryable. */
   | "KHONSU_COMMAND_TOO_LARGE"
-  /** The target of a transfer is not a voter, or the leader itself. Not retryable. */
+  /** The target of a transfer is not a voter, or is the leader itself. Not retryable. */
   | "KHONSU_TRANSFER_TARGET_INVALID"
   /** The target of a transfer has not flushed the tail of the log. Retryable. */
   | "KHONSU_TRANSFER_TARGET_BEHIND"
@@ -32,7 +32,7 @@ export type RefusalCode =
    * Another membership change is in progress, or the leader's own first entry is not decided yet. Retryable.
    */
   | "KHONSU_MEMBERSHIP_BUSY"
-  /** The change makes no sense for the configuration, or some quorums would not meet. Not retryable. */
+  /** The change is invalid for the configuration, or some quorums would not intersect. Not retryable. */
   | "KHONSU_MEMBERSHIP_INVALID"
   /** The learner has not caught up. Retryable. */
   | "KHONSU_LEARNER_BEHIND"
@@ -51,20 +51,20 @@ export type PaxosErrorCode =
   /** The storage reported a failure, or a necessary read failed. */
   | "KHONSU_STORAGE_FAILED"
   /**
-   * The durable state contradicts itself, or the promise is unreadable. The node must join again under a new
+   * The durable state is inconsistent, or the promise is unreadable. The node must rejoin under a new
    * incarnation.
    */
   | "KHONSU_STORAGE_CORRUPT"
   /**
-   * The disk belongs to another replica than the options say, or it is empty although the start mode is
+   * The disk belongs to a different replica than the options name, or it is empty although the start mode is
    * `restart`.
    */
   | "KHONSU_IDENTITY_MISMATCH"
   /** Two replicas decided different histories. */
   | "KHONSU_LOG_DIVERGED"
   /**
-   * An invariant of `docs/internals/spec/paxos.md` does not hold. The cause is a fault in Khonsu or a driver
-   * that breaks its duties.
+   * An invariant of `docs/internals/spec/paxos.md` was violated. The cause is a bug in Khonsu or a driver that that breaks
+   * its contract.
    */
   | "KHONSU_INVARIANT_VIOLATED"
   /** The replica was removed from its group. Only the driver reports this code. */
@@ -97,7 +97,7 @@ export class PaxosError extends Error {
   }
 }
 
-/** Checks an invariant, also in production, because a stopped node is better than a forked log. */
+/** Checks an invariant, even in production, because a stopped node is safer than a forked log. */
 export function invariant(holds: boolean, id: string, message: string): asserts holds {
   if (!holds) throw new PaxosError("KHONSU_INVARIANT_VIOLATED", `${id}: ${message}`);
 }

@@ -7,7 +7,7 @@
  *
  * A replica plays several roles: `leader-election.ts` decides when a replica campaigns, `campaign.ts` and
  * `phase-1-proposer.ts` prepare a leadership, `phase-2-leader.ts` proposes commands, `acceptor.ts` votes, and
- * `learner.ts` delivers what is decided.
+ * `learner.ts` delivers decided entries.
  */
 
 export type { Ballot } from "./ballot.ts";

@@ -1,7 +1,7 @@
 /**
  * The events that a driver feeds to a replica. The driver passes one input at a time to `Replica.step`, and
- * carries out all effects of one input, in order, before the next. Asynchronous work, such as a write or the
- * reading of an image, reports its result as a later input.
+ * executes all effects of one input, in order, before the next. Asynchronous work, such as a write or a
+ * checkpoint read, reports its result as a later input.
  */
 
 import type { WriteId } from "./effect.ts";
@@ -15,36 +15,39 @@ export type Input =
   /**
    * Time has passed, by default one tick. The driver decides how long a tick is. A round trip to any member
    * should take fewer than `electionTimeoutTicks / 2`. After a pause the driver feeds the missed ticks in one
-   * input, before any other. `missed` tells how many of `ticks` went by while the process could not run, by
-   * default none. Elections and repeats do not count them, and leases do. `number` is that of the last
-   * tick on a clock that several replicas share; those that lead then send their heartbeats in the same tick.
+   * input, before any other. `missed` is how many of `ticks` elapsed while the process could not run, by
+   * default none. Leases count them, but elections and retries do not. `number` is the number of the last
+   * tick on a clock that several replicas share; the leaders among them then send their heartbeats in the
+   * same tick.
    */
   | { readonly kind: "tick"; readonly ticks?: number; readonly missed?: number; readonly number?: number }
-  /** A message has arrived. The network may lose, repeat, delay and reorder messages, but not forge them. */
+  /**
+   * A message has arrived. The network may lose, duplicate, delay and reorder messages, but not forge them.
+   */
   | { readonly kind: "received"; readonly from: ReplicaId; readonly to: ReplicaId; readonly message: Message }
   /**
-   * Clients propose commands. The driver should gather the proposals of one turn into one input, so that they
-   * are sent and written as one batch.
+   * Clients propose commands. The driver should combine the proposals of one turn into one input, so that
+   * they are sent and written as one batch.
    */
   | { readonly kind: "proposed"; readonly proposals: readonly Proposal[] }
-  /** Every write up to `write` is durable. Reports may skip numbers and repeat, but never go back. */
+  /** Every write up to `write` is durable. Reports may skip numbers and repeat, but never decrease. */
   | { readonly kind: "persisted"; readonly write: WriteId }
   /** A necessary write or read has failed. The replica fences itself and does nothing from then on. */
   | { readonly kind: "storageFailed"; readonly message: string }
-  /** A client requests a linearizable read. The driver chooses `id`, unique among the reads that wait. */
+  /** A client requests a linearizable read. The driver chooses `id`, unique among the pending reads. */
   | { readonly kind: "readRequested"; readonly id: number }
-  /** Hands leadership to `to`. Only the leader can do this. */
+  /** Transfers leadership to `to`. Only the leader can do this. */
   | { readonly kind: "transferRequested"; readonly to: ReplicaId }
   /**
-   * Changes the membership. Only the leader can do this. The answer is `membershipRefused`, or `configured`
+   * Changes the membership. Only the leader can do this. The response is `membershipRefused`, or `configured`
    * once the change is decided.
    */
   | { readonly kind: "membershipRequested"; readonly change: MembershipChange }
-  /** Asks for a `takeCheckpoint` now, in place of one that the driver has ignored. */
+  /** Requests a `takeCheckpoint` now, to replace one that the driver has ignored. */
   | { readonly kind: "checkpointRequested" }
   /**
-   * The image that `takeCheckpoint` requested at `slot` is durable. It has `size` bytes, preface first, and
-   * the CRC-32C `checksum`.
+   * The checkpoint that `takeCheckpoint` requested at `slot` is durable. It has `size` bytes, preface first,
+   * and the CRC-32C `checksum`.
    */
   | {
       readonly kind: "checkpointTaken";
@@ -52,7 +55,7 @@ export type Input =
       readonly size: number;
       readonly checksum: number;
     }
-  /** Answers `readChunk`. `bytes` is undefined when the storage no longer has that image. */
+  /** The response to `readChunk`. `bytes` is undefined when the storage no longer has that checkpoint. */
   | {
       readonly kind: "chunkRead";
       readonly to: ReplicaId;
@@ -61,8 +64,8 @@ export type Input =
       readonly bytes: Uint8Array | undefined;
     }
   /**
-   * Answers `restore`. The state machine is now the image at `slot`, whose first `prefaceSize` bytes are
-   * `preface`.
+   * The response to `restore`. The state machine now holds the checkpoint at `slot`, whose first
+   * `prefaceSize` bytes are `preface`.
    */
   | { readonly kind: "restored"; readonly slot: Slot; readonly preface: Uint8Array };
 

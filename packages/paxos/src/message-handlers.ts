@@ -1,6 +1,6 @@
 /**
  * The handlers of all messages between replicas. Each one calls the roles that the message concerns. Late,
- * repeated and unexpected messages are ordinary cases of their handler.
+ * duplicate and unexpected messages are ordinary cases of their handler.
  */
 
 import { compareBallots, sameBallot } from "./ballot.ts";
@@ -17,7 +17,7 @@ export function messageHandlers(roles: Roles): MessageHandlers {
   return { ...electionHandlers(roles), ...consensusHandlers(roles), ...serviceHandlers(roles) };
 }
 
-/** Heartbeats, phase 1, and transfers of leadership. */
+/** Heartbeats, phase 1, and leadership transfers. */
 function electionHandlers(
   roles: Roles,
 ): Pick<MessageHandlers, "ping" | "pong" | "prepare" | "promise" | "nack" | "takeOver" | "retired"> {

@@ -1,5 +1,5 @@
 /**
- * The messages between replicas. Every message may be lost, repeated, delayed and reordered.
+ * The messages between replicas. Every message may be lost, duplicated, delayed and reordered.
  *
  * Messages and their contents are immutable, so a driver may pass the same object to several receivers. Terms
  * follow *Paxos Made Simple* and OmniPaxos.
@@ -12,7 +12,7 @@ import type { Slot } from "./log/slot.ts";
 import type { ReplicaId } from "./replica-id.ts";
 
 /**
- * A message with its addresses. A replica ignores messages for another replica id, also if only the
+ * A message with its addresses. A replica ignores messages for another replica id, even if only the
  * incarnation differs.
  */
 export interface Envelope {
@@ -53,7 +53,7 @@ export interface AcceptedEntry {
 }
 
 export type Message =
-  // leader election: each replica asks every member once a round
+  // leader election: each replica pings every member once per round
   | { readonly kind: "ping"; readonly round: number; readonly standing: Standing }
   | { readonly kind: "pong"; readonly round: number; readonly standing: Standing }
   // phase 1
@@ -61,13 +61,13 @@ export type Message =
       readonly kind: "prepare";
       readonly ballot: Ballot;
       /**
-       * The first slot asked for. It is the sender's decided index + 1, or follows the end of a partial
-       * answer.
+       * The first slot requested. It is the sender's decided index + 1, or follows the end of a partial
+       * response.
        */
       readonly from: Slot;
       /**
-       * Whether the previous leader handed over on purpose. Then leases granted to it do not forbid a
-       * promise.
+       * Whether the previous leader deliberately transferred leadership. If so, leases granted to it do not
+       * forbid a promise.
        */
       readonly transfer: boolean;
     }
@@ -77,7 +77,7 @@ export type Message =
       /** The acceptor's decided index. The proposer must learn everything up to there before it proposes. */
       readonly decided: Slot;
       readonly from: Slot;
-      /** The last slot that this answer covers; 0 when it covers all slots from `from` on. */
+      /** The last slot that this response covers; 0 when it covers all slots starting at `from`. */
       readonly through: Slot;
       /** The entries that the acceptor accepted in the covered slots above `decided`, in slot order. */
       readonly entries: readonly AcceptedEntry[];
@@ -86,14 +86,14 @@ export type Message =
       /** No entry in a doubtful slot was accepted under a higher ballot than this. */
       readonly doubtBound: Ballot;
     }
-  /** Refuses a prepare or an accept of `ballot`. */
+  /** Rejects a prepare or an accept of `ballot`. */
   | { readonly kind: "nack"; readonly ballot: Ballot; readonly promised: Ballot }
   // phase 2
   | {
       readonly kind: "accept";
       readonly ballot: Ballot;
       readonly first: Slot;
-      /** For the slots from `first` on. Empty when the message only tells the decided index. */
+      /** For the slots starting at `first`. Empty when the message only carries the decided index. */
       readonly entries: readonly Entry[];
       /** The leader's decided index. */
       readonly decided: Slot;
@@ -126,7 +126,7 @@ export type Message =
       /** The chain checksum at the last of `entries`; 0 when the sender does not know it at the moment. */
       readonly chain: number;
     }
-  /** Answers a fetch below the trimmed index, or a request for a piece of an image that is deleted. */
+  /** The response to a fetch below the trimmed index, or to a request for a chunk of a deleted checkpoint. */
   | { readonly kind: "checkpointOffer"; readonly checkpoint: Checkpoint; readonly decided: Slot }
   | { readonly kind: "fetchChunk"; readonly slot: Slot; readonly offset: number }
   | {
@@ -140,9 +140,10 @@ export type Message =
   // proposals
   | { readonly kind: "forward"; readonly proposals: readonly Proposal[] }
   | { readonly kind: "forwardRefused"; readonly proposals: readonly ProposalId[]; readonly code: RefusalCode }
-  // leadership transfer: the receiver campaigns at once if it has durably accepted everything up to `through`
+  // leadership transfer: the receiver campaigns immediately if it has durably accepted everything up to
+  // `through`
   | { readonly kind: "takeOver"; readonly ballot: Ballot; readonly through: Slot }
-  /** Tells the receiver that a decided configuration has retired it. */
+  /** Notifies the receiver that a decided configuration has retired it. */
   | { readonly kind: "retired" };
 
 export type MessageKind = Message["kind"];

@@ -4,7 +4,7 @@ import { replicaId } from "./replica-id.ts";
 
 const base: ReplicaOptions = { self: replicaId(1), seed: 1, start: { kind: "join" } };
 
-test("defaults fill in what is not given", () => {
+test("omitted options get their defaults", () => {
   const options = resolveOptions({ ...base, batchEntriesMax: 7 });
   expect(options).toMatchObject({ ...DEFAULT_LIMITS, batchEntriesMax: 7, priority: 0 });
   expect(options.lease).toEqual({ leaseTicks: 0, clockDriftMax: 0.1 });
@@ -19,13 +19,13 @@ test.each<[string, Partial<ReplicaOptions>]>([
   ["seed", { seed: Number.NaN }],
   ["lease.leaseTicks", { lease: { leaseTicks: -1 } }],
   ["lease.clockDriftMax", { lease: { clockDriftMax: Number.NaN } }],
-])("a wrong %s is refused by name", (name, options) => {
+])("an invalid %s is rejected by name", (name, options) => {
   expect(() => resolveOptions({ ...base, ...options })).toThrow(
     expect.objectContaining({ code: "KHONSU_INVALID_OPTION", message: expect.stringContaining(name) }),
   );
 });
 
-test("a command of the largest size fits into the queue of the leader", () => {
+test("a command of the maximum size fits into the leader's queue", () => {
   const batchBytesMax = 64 * 2 ** 20;
   expect(resolveOptions({ ...base, batchBytesMax })).toMatchObject({
     inFlightBytesMax: batchBytesMax,

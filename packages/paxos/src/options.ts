@@ -1,6 +1,6 @@
 /**
  * The options of a replica, each with its unit, default and range. All replicas of a group should use the
- * same.
+ * same values.
  */
 
 import { PaxosError } from "./errors.ts";
@@ -13,12 +13,12 @@ import type { ReplicaId } from "./replica-id.ts";
  */
 export type StartMode =
   /**
-   * A founding member with an empty disk. All founding members get the same configuration, and each uses this
-   * mode once.
+   * A bootstrap member with an empty disk. All bootstrap members get the same configuration, and each uses
+   * this mode once.
    */
   | { readonly kind: "found"; readonly configuration: Configuration }
   /**
-   * A replica that joins an existing group with an empty disk. It takes no part until an `add` names it. It
+   * A replica that joins an existing group with an empty disk. It is inactive until an `add` names it. It
    * must never have voted under the id `self`.
    */
   | { readonly kind: "join" }
@@ -27,8 +27,7 @@ export type StartMode =
 
 export interface LeaseOptions {
   /**
-   * How long an acceptor that confirms a leader refuses all others, in ticks, from 1. 0 turns leases off.
-   * Default 0.
+   * How long an acceptor that confirms a leader rejects all others, in ticks. 0 turns leases off. Default 0.
    */
   readonly leaseTicks: number;
   /**
@@ -40,15 +39,15 @@ export interface LeaseOptions {
 }
 
 export interface ReplicaLimits {
-  /** Ticks without a healthy leader before a replica looks for another. From 4. Default 10. */
+  /** Ticks without a healthy leader before a replica looks for another. At least 4. Default 10. */
   readonly electionTimeoutTicks: number;
-  /** Ticks between repeats of an unanswered message. From 1. Default 3. */
+  /** Ticks between resends of an unanswered message. At least 1. Default 3. */
   readonly retryTicks: number;
   /**
-   * Ticks after which an undecided forwarded proposal is refused with `KHONSU_OUTCOME_UNKNOWN`. Default 100.
+   * Ticks after which an undecided forwarded proposal is rejected with `KHONSU_OUTCOME_UNKNOWN`. Default 100.
    */
   readonly proposalTimeoutTicks: number;
-  /** Entries in one accept message. From 1. Default 512. */
+  /** Entries in one accept message. At least 1. Default 512. */
   readonly batchEntriesMax: number;
   /** Bytes of commands in one message; also the size limit of a command. Default 1 MiB. */
   readonly batchBytesMax: number;
@@ -62,39 +61,39 @@ export interface ReplicaLimits {
   readonly queueBytesMax: number;
   /** Proposals forwarded by this replica and not decided yet. Default 4096. */
   readonly forwardedMax: number;
-  /** Whether a follower forwards proposals to the leader; otherwise it refuses them. Default true. */
+  /** Whether a follower forwards proposals to the leader; otherwise it rejects them. Default true. */
   readonly forward: boolean;
-  /** Reads that wait. Default 8192. */
+  /** The maximum number of pending reads. Default 8192. */
   readonly readsMax: number;
   /**
-   * How far the sequence of a client's newest proposal may be above its oldest unanswered one. From 1.
+   * How far the sequence of a client's newest proposal may be above its oldest unanswered one. At least 1.
    * Default 256.
    */
   readonly sessionWindow: number;
   /**
-   * Clients remembered so that their commands are applied once. The client with the oldest last command is
-   * forgotten first. Default 1024.
+   * The number of clients tracked for deduplicating commands. The client with the oldest last command is
+   * evicted first. Default 1024.
    */
   readonly sessionsMax: number;
   /**
-   * Decided entries after which the replica asks for a checkpoint. From 8192 entries on it asks earlier if
-   * the log since the last image is three times as large as that image. It asks later as long as a start
-   * reads that log in less than three times the time of the last image, or in less than that time if the log
-   * takes seconds. Default 65 536.
+   * The number of decided entries after which the replica requests a checkpoint. From 8192 entries on, it
+   * requests one earlier if the log since the last checkpoint is three times the size of that checkpoint. It
+   * postpones the request while replaying that log at startup takes less than three times as long as loading
+   * the last checkpoint, or less than that time itself if the replay takes seconds. Default 65,536.
    */
   readonly checkpointEntries: number;
   /**
-   * Bytes of decided commands after which the replica asks for a checkpoint, with the same exceptions.
+   * Bytes of decided commands after which the replica requests a checkpoint, with the same exceptions.
    * Default 64 MiB.
    */
   readonly checkpointBytes: number;
   /**
-   * Most entries kept below a checkpoint for replicas that lag a little. The last 1024 are always kept within
-   * this limit. Older ones are kept only while their bytes do not exceed those of the image, which serves
-   * replicas that lag further. Default 8192.
+   * The maximum number of entries retained below a checkpoint for slightly lagging replicas. Within this
+   * limit the last 1024 are always retained. Older ones are retained only while their bytes do not exceed the
+   * size of the checkpoint, which serves replicas that lag further. Default 8192.
    */
   readonly retainEntries: number;
-  /** Bytes of one piece of an image. From 1. Default 256 KiB. */
+  /** The size of a checkpoint chunk in bytes. At least 1. Default 256 KiB. */
   readonly chunkBytes: number;
   /** How many slots a learner may be behind the leader's decided index when it is promoted. Default 256. */
   readonly promotionLagMax: number;
@@ -105,7 +104,7 @@ export interface ReplicaOptions extends Partial<ReplicaLimits> {
   readonly start: StartMode;
   /** Seeds the random delays of elections. Any integer, different for each replica. */
   readonly seed: number;
-  /** A replica of higher priority wins an election over one of lower priority. From 0. Default 0. */
+  /** A replica of higher priority wins an election over one of lower priority. At least 0. Default 0. */
   readonly priority?: number;
   readonly lease?: Partial<LeaseOptions>;
 }
@@ -170,7 +169,7 @@ export function resolveOptions(options: ReplicaOptions): ResolvedOptions {
       `Cannot use lease.clockDriftMax ${resolved.lease.clockDriftMax}: it must be at least 0`,
     );
   }
-  // A command of the largest size has to fit into both, or its caller would retry for ever.
+  // A command of the maximum size has to fit into both, or its caller would retry forever.
   const { batchBytesMax, inFlightBytesMax, queueBytesMax } = resolved;
   return {
     ...resolved,

@@ -1,6 +1,6 @@
 /**
  * Collects the effects of one step and numbers the writes. A message about durable state is part of the write
- * that makes it true, or of a barrier after the outstanding writes (PX-3).
+ * that makes it true, or of a barrier that follows the outstanding writes (PX-3).
  */
 
 import type { Effect, WriteId } from "./effect.ts";
@@ -62,7 +62,7 @@ export class Outbox {
     return this.outstanding.length;
   }
 
-  /** The write that the disk works on; undefined if none is outstanding. */
+  /** The write that the disk is processing; undefined if none is outstanding. */
   get oldestWrite(): Outstanding | undefined {
     return this.outstanding[0];
   }
@@ -91,7 +91,9 @@ export class Outbox {
     while (this.outstanding.length > 0 && this.outstanding[0]!.write <= write) this.outstanding.shift();
   }
 
-  /** Makes this step write if the disk is idle and has no record that its last write was acknowledged. */
+  /**
+   * Forces a write in this step if the disk is idle and has no record that its last write was acknowledged.
+   */
   settle(): void {
     this.settling = this.unsettled > 0 && this.outstanding.length === 0;
   }
@@ -100,7 +102,7 @@ export class Outbox {
     return this.settling;
   }
 
-  /** Returns the effects of this step, the write first if there is one. */
+  /** Returns the effects of this step, with the write first if there is one. */
   take(now: number): readonly Effect[] {
     const { effects, release, records } = this;
     const waits = release.length > 0 && (records.length > 0 || this.durableThrough < this.issued);
@@ -137,7 +139,7 @@ export class Outbox {
   }
 }
 
-/** The bytes of commands and images in a record, which are nearly all of a large one. */
+/** The bytes of commands and checkpoint data in a record, which make up nearly all of a large record. */
 function bytesOf(record: DurableRecord): number {
   if (record.kind === "chunk") return record.bytes.length;
   if (record.kind !== "accepted" && record.kind !== "learned") return 0;

@@ -1,6 +1,6 @@
 /**
- * A small seeded random generator (mulberry32) for the delays of elections. It is part of the replica's
- * state, so equal inputs give equal outputs.
+ * A small seeded random generator (mulberry32) for election delays. It is part of the replica's state, so
+ * equal inputs give equal outputs.
  */
 export class Random {
   private state: number;

@@ -2,7 +2,7 @@
  * The identities of nodes and replicas. A node is a process with a disk. A replica is a member of one group:
  * a node, and the incarnation of its disk.
  *
- * A node that lost its disk or was removed comes back under a higher incarnation. So no other member takes it
+ * A node that lost its disk or was removed rejoins under a higher incarnation, so that no member mistakes it
  * for the earlier replica, whose votes it does not remember (PX-12). Both numbers are packed into one safe
  * integer. Identities therefore compare with `===`, and sort by node, then incarnation.
  */
@@ -13,7 +13,7 @@ declare const replicaIdBrand: unique symbol;
 /** The number of a node, from 1 to 2 097 151 (2^21 - 1). */
 export type NodeId = number & { readonly [nodeIdBrand]: true };
 
-/** A member of a group. `replicaId` makes one; `nodeOf` and `incarnationOf` return its parts. */
+/** A member of a group. `replicaId` creates one; `nodeOf` and `incarnationOf` return its parts. */
 export type ReplicaId = number & { readonly [replicaIdBrand]: true };
 
 const INCARNATIONS = 2 ** 32;
@@ -48,7 +48,7 @@ export function incarnationOf(replica: ReplicaId): number {
   return replica % INCARNATIONS;
 }
 
-/** Formats a replica for people: `2` is the first incarnation of node 2, `2#3` the third. */
+/** Formats a replica for display: `2` is the first incarnation of node 2, `2#3` the third. */
 export function formatReplica(replica: ReplicaId): string {
   const incarnation = incarnationOf(replica);
   return incarnation === 1 ? `${nodeOf(replica)}` : `${nodeOf(replica)}#${incarnation}`;

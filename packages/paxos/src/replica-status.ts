@@ -1,4 +1,4 @@
-/** Gathers the status of a replica from its roles. */
+/** Collects the status of a replica from its roles. */
 
 import { isMember, isVoter } from "./membership/membership.ts";
 import type { Roles } from "./roles.ts";

@@ -2,9 +2,9 @@
  * A replica of a Paxos group as a state machine: it takes inputs and returns effects. It uses no promise,
  * timer, clock, random source or I/O, so equal inputs give equal effects.
  *
- * The replica consists of roles, each of which owns a part of the state. In each step, the roles that the
- * input concerns handle it first. Then newly decided entries are delivered. Last, the replica proposes, sends
- * and answers what has become possible.
+ * The replica consists of roles, each of which owns a part of the state. In each step, the roles affected by
+ * the input handle it first. Then newly decided entries are delivered. Finally, the replica makes the
+ * proposals and sends the messages and responses that have become possible.
  */
 
 import type { Effect, WriteId } from "./effect.ts";
@@ -27,10 +27,13 @@ import type { BriefStatus, Status } from "./status.ts";
 
 type InputHandlers = { readonly [K in InputKind]: (input: InputOf<K>) => void };
 
-/** After so many ticks without a write, the decided index is written by itself. */
+/** After this many ticks without a write, the decided index gets a write of its own. */
 const RECORD_DECIDED_TICKS = 100;
 
-/** One run of one replica of one group. After a crash, make a new one from what the storage recovered. */
+/**
+ * One run of one replica of one group. After a crash, create a new one from the state that the storage
+ * recovered.
+ */
 export class Replica {
   private readonly roles: Roles;
   private readonly onMessage: MessageHandlers;
@@ -42,7 +45,7 @@ export class Replica {
   private fence: { readonly code: PaxosErrorCode; readonly message: string } | undefined;
 
   /**
-   * @param recovered what `AcceptorStorage.recover` returned, or `EMPTY_DISK`.
+   * @param recovered the result of `AcceptorStorage.recover`, or `EMPTY_DISK`.
    * @throws PaxosError `KHONSU_INVALID_OPTION`, `KHONSU_IDENTITY_MISMATCH` or `KHONSU_STORAGE_CORRUPT`.
    */
   constructor(options: ReplicaOptions, recovered: Recovered) {
@@ -58,7 +61,7 @@ export class Replica {
   /**
    * Starts the replica, and delivers the entries that the disk knows to be decided.
    *
-   * Call it once, before any `step`. The state machine must be the image of `recovered.checkpoint`, or empty
+   * Call it once, before any `step`. The state machine must be restored from `recovered.checkpoint`, or empty
    * if `recovered.preface` is undefined.
    */
   start(): readonly Effect[] {
@@ -69,7 +72,7 @@ export class Replica {
   }
 
   /**
-   * Handles one input and returns the effects to carry out, in order.
+   * Handles one input and returns the effects to execute, in order.
    * @throws PaxosError `KHONSU_INVARIANT_VIOLATED`. The step then has no effects, and the replica is fenced.
    */
   step(input: Input): readonly Effect[] {
@@ -99,7 +102,7 @@ export class Replica {
     outbox.emit({ kind: "fenced", code, message });
   }
 
-  /** Does the work at the end of every step, whatever the input was. */
+  /** Does the work at the end of every step, regardless of the input. */
   private finish(): void {
     const { admission, chain, checkpoints, leadership, learner, reads } = this.roles;
     leadership.giveWay();
@@ -114,8 +117,8 @@ export class Replica {
   }
 
   /**
-   * Adds the decided index to a write that happens anyway. If none comes for a while, the index gets one of
-   * its own. After a restart the replica then knows most of what is decided, also if it is alone.
+   * Adds the decided index to a write that happens anyway. If there is none for a while, the index gets its
+   * own write. After a restart the replica then knows most of the decided log, even without its peers.
    */
   private recordDecided(): void {
     const { applied, chain, decided } = this.roles.learner;
@@ -226,8 +229,8 @@ export class Replica {
   }
 
   /**
-   * After how many ticks an idle replica needs the next input `tick`, from 1: those until its election round
-   * ends. It needs each tick while it hears no healthy leader.
+   * The number of ticks, at least 1, until an idle replica needs its next `tick` input: those left in its
+   * election round. It needs every tick while it hears no healthy leader.
    */
   get restTicks(): number {
     const { context, election, leadership } = this.roles;
@@ -235,7 +238,7 @@ export class Replica {
     return isSettled ? Math.max(1, election.endOfRound - context.now) : 1;
   }
 
-  /** The part of `status()` that callers need for every request. It costs three fields. */
+  /** The part of `status()` that callers need for every request. It has only three fields. */
   brief(): BriefStatus {
     return briefStatusOf(this.roles, this.fence !== undefined);
   }

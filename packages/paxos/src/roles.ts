@@ -62,7 +62,7 @@ export function assembleRoles(parts: Parts, recovered: Recovered): Roles {
     chain: new ChainCheck(context, learner, recovered.decided, recovered.chain),
   };
   const leadership = new Leadership(following);
-  // A leader cannot keep leading while an image replaces its state.
+  // A leader cannot keep leading while a checkpoint replaces its state.
   const beforeRestore = () => {
     if (leadership.leader !== undefined) leadership.resign();
   };

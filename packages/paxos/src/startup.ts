@@ -1,6 +1,6 @@
 /**
- * Builds the parts of a replica from the state of its disk. It checks whose disk it is, finds out which
- * entries are readable, and determines from which slot to apply.
+ * Builds the parts of a replica from the state of its disk. It checks which replica owns the disk, finds out
+ * which entries are readable, and determines from which slot to apply.
  */
 
 import { sameBallot } from "./ballot.ts";
@@ -20,8 +20,8 @@ import { Acceptor } from "./replication/acceptor.ts";
 import { Learner, type LearnerEvents } from "./replication/learner.ts";
 
 /**
- * A replica without a readable image applies from slot 1 if at most this many slots are trimmed. Otherwise it
- * needs an image from a peer.
+ * A replica without a readable checkpoint applies from slot 1 if at most this many slots are trimmed.
+ * Otherwise it needs a checkpoint from a peer.
  */
 const REPLAY_SLOTS_MAX = 2 ** 20;
 
@@ -40,7 +40,7 @@ export function startUp(given: ReplicaOptions, recovered: Recovered, events: Lea
   const options = resolveOptions(given);
   const genesis = genesisOf(options, recovered);
   const { self } = options;
-  // An unreadable image is ignored: the replica applies from slot 1, or from an image of a peer.
+  // An unreadable checkpoint is ignored: the replica applies from slot 1, or from a peer's checkpoint.
   const usable = recovered.preface === undefined ? undefined : recovered.checkpoint;
   const replays = usable === undefined && recovered.trimmed <= REPLAY_SLOTS_MAX;
   const log = new Log(replays ? NO_SLOT : recovered.trimmed);
@@ -83,7 +83,7 @@ function genesisOf({ self, start }: ResolvedOptions, recovered: Recovered): Conf
       if (problem === undefined) return start.configuration;
       throw new PaxosError(
         "KHONSU_INVALID_OPTION",
-        `Cannot found a group with this configuration: ${problem}`,
+        `Cannot bootstrap a group with this configuration: ${problem}`,
       );
     }
   }

@@ -1,4 +1,4 @@
-/** The status of a replica, for people, metrics and the simulator. It is a copy, and holds only data. */
+/** The status of a replica, for operators, metrics and the simulator. It is a copy, and holds only data. */
 import type { Ballot } from "./ballot.ts";
 import type { Slot } from "./log/slot.ts";
 import type { Configuration } from "./membership/configuration.ts";
@@ -25,8 +25,8 @@ export interface Status {
   /** The ballot that this replica leads or campaigns with; `ZERO_BALLOT` otherwise. */
   readonly ballot: Ballot;
   /**
-   * Invariant: trimmed <= checkpoint <= applied <= decided (PX-9). Only while an image replaces the state,
-   * `applied` is below `checkpoint`.
+   * Invariant: trimmed <= checkpoint <= applied <= decided (PX-9). `applied` is below `checkpoint` only while
+   * a checkpoint is being restored.
    */
   readonly trimmed: Slot;
   readonly checkpoint: Slot;
@@ -40,7 +40,7 @@ export interface Status {
   readonly configuration: Configuration | undefined;
   /** Whether this replica hears a leader that reaches a quorum. */
   readonly healthy: boolean;
-  /** Whether the last election round in which this replica asked reached a quorum. */
+  /** Whether the last election round in which this replica polled reached a quorum. */
   readonly quorumConnected: boolean;
   /** Whether the oldest outstanding write is older than an election timeout. */
   readonly diskStalled: boolean;
@@ -54,7 +54,7 @@ export interface Status {
   readonly inFlight: number;
   /** For a leader: the last slot that each member has durably accepted. */
   readonly matched: readonly { readonly replica: ReplicaId; readonly through: Slot }[];
-  /** The received bytes and the size of an image that is being fetched. */
+  /** The received bytes and the size of a checkpoint that is being fetched. */
   readonly fetching: { readonly slot: Slot; readonly received: number; readonly size: number } | undefined;
   /** Ticks since this replica started. */
   readonly ticks: number;

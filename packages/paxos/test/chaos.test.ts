@@ -6,7 +6,7 @@ import { type ReplicaId, replicaId } from "../src/replica-id.ts";
 import { Cluster, propose } from "./cluster.ts";
 
 /**
- * Short random runs with lost, repeated and reordered messages, cut links, crashes, checkpoints and small
+ * Short random runs with lost, duplicated and reordered messages, cut links, crashes, checkpoints and small
  * limits. At the end all faults are healed, and the replicas must converge. The simulator of
  * `@khonsu/testkit` runs longer and with more kinds of faults.
  */

@@ -1,4 +1,6 @@
-/** Tests how a driver makes images: it captures the state at once, and takes one piece in each turn. */
+/**
+ * Tests how a driver writes checkpoints: it captures the state immediately and consumes one chunk per turn.
+ */
 import { expect, test } from "vitest";
 import { takeCheckpoint } from "../src/driver/checkpoint-data.ts";
 import {
@@ -12,7 +14,7 @@ import {
 } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing/index.ts";
 
-test("an image is taken a piece in a turn, and is what the pieces are together", async () => {
+test("a checkpoint is consumed one chunk per turn, and equals the concatenated chunks", async () => {
   const order: string[] = [];
   const stateMachine = {
     apply: () => undefined,
@@ -49,7 +51,7 @@ test("an image is taken a piece in a turn, and is what the pieces are together",
 const SELF = replicaId(1);
 const LIMITS = { checkpointEntries: 10, retainEntries: 0 };
 
-/** A driver of a group with one member, whose log is what it has applied. */
+/** A driver for a single-member group, whose log is the commands it has applied. */
 function openAlone(storage: AcceptorStorage, clock: DriverClock, machine: Partial<StateMachine> = {}) {
   const log: string[] = [];
   const configuration = { voters: [SELF], learners: [], retired: [], quorums: "majority" } as const;
@@ -70,7 +72,7 @@ function openAlone(storage: AcceptorStorage, clock: DriverClock, machine: Partia
   });
 }
 
-/** A clock whose time passes by turns of the event loop. */
+/** A clock that advances with event loop turns. */
 function clockOfTurns(): DriverClock {
   let turns = 0;
   const after = (milliseconds: number, callback: () => void): (() => void) => {
@@ -85,7 +87,7 @@ function clockOfTurns(): DriverClock {
   return { now: () => turns, after };
 }
 
-test("an image becomes the checkpoint although the log has gone on by more than the next one is due after", async () => {
+test("a checkpoint becomes current even if the next one became due while it was being written", async () => {
   const storage = new MemoryDisk().open();
   const saving: (() => void)[] = [];
   const save = storage.saveImage.bind(storage);
@@ -94,7 +96,7 @@ test("an image becomes the checkpoint although the log has gone on by more than 
     await save(slot, checkpointData);
   };
   const clock = clockOfTurns();
-  // Beside a small image, the limit of entries alone decides when the next one is due.
+  // With a small checkpoint, the entry limit alone decides when the next one is due.
   const driver = await openAlone(storage, clock, { save: () => [Buffer.from("small")] });
   const checkpoints: number[] = [];
   for (let sequence = 1; sequence <= 100; sequence++) {
@@ -109,7 +111,7 @@ test("an image becomes the checkpoint although the log has gone on by more than 
   expect(new Set(checkpoints).size).toBeGreaterThan(2);
 });
 
-test("an image as large as the log is postponed until the state shrinks, also without a new entry", async () => {
+test("a checkpoint as large as the log is postponed until the state shrinks, even without a new entry", async () => {
   const clock = clockOfTurns();
   const command = new Uint8Array(2 ** 18);
   let bytes = 0;

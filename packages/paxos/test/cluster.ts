@@ -18,7 +18,7 @@ import type { ReplicaOptions } from "../src/options.ts";
 import { Replica } from "../src/replica.ts";
 import { nodeOf, type ReplicaId } from "../src/replica-id.ts";
 
-/** The disk of one replica: durable records, pending writes and images. */
+/** The disk of one replica: durable records, pending writes and checkpoints. */
 export interface Disk {
   records: DurableRecord[];
   pending: PersistEffect[];
@@ -42,13 +42,13 @@ export interface Node {
 export class Cluster {
   readonly nodes = new Map<ReplicaId, Node>();
   network: Envelope[] = [];
-  /** Links that lose everything, as `from>to`. */
+  /** Links that drop all messages, as `from>to`. */
   readonly cut = new Set<string>();
   /** Called for each message that reaches its receiver, before the receiver handles it. */
   onDeliver: (envelope: Envelope) => void = () => {};
   /** Nodes whose writes are never flushed by `settle`. */
   readonly stalled = new Set<ReplicaId>();
-  /** Called for each effect, before it is carried out. */
+  /** Called for each effect, before it is executed. */
   onEffect: (node: Node, effect: Effect) => void = () => {};
   private readonly options: Partial<ReplicaOptions>;
 
@@ -146,7 +146,7 @@ export class Cluster {
 
   private restore(node: Node, checkpoint: Checkpoint): void {
     const checkpointData = node.disk.images.get(checkpoint.slot);
-    if (checkpointData === undefined) throw new Error(`node ${node.id} has no image at ${checkpoint.slot}`);
+    if (checkpointData === undefined) throw new Error(`node ${node.id} has no checkpoint at ${checkpoint.slot}`);
     decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
     const preface = checkpointData.slice(0, checkpoint.prefaceSize);
     this.step(node.id, { kind: "restored", slot: checkpoint.slot, preface });
@@ -186,7 +186,7 @@ export class Cluster {
     this.step(receiver.id, { kind: "received", from, to, message });
   }
 
-  /** Delivers and flushes until nothing moves. */
+  /** Delivers and flushes until the cluster is quiescent. */
   settle(limit = 100_000): void {
     for (let steps = 0; steps < limit; steps++) {
       const writer = [...this.nodes.values()].find(
@@ -196,7 +196,7 @@ export class Cluster {
       else if (this.network.length > 0) this.deliver();
       else return;
     }
-    throw new Error("the cluster does not come to rest");
+    throw new Error("the cluster does not become quiescent");
   }
 
   /** One tick for every node that is up, then everything settles. */
@@ -220,7 +220,7 @@ export class Cluster {
     return [...this.nodes.values()].filter((node) => node.up && node.replica.status().role === "leader");
   }
 
-  /** Simulates a loss of power. The first `kept` records that were not durable reach the disk anyway. */
+  /** Simulates a power failure. The first `kept` records that were not durable reach the disk anyway. */
   crash(id: ReplicaId, kept = 0): void {
     const node = this.node(id);
     node.up = false;

@@ -13,7 +13,7 @@ import {
 } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing/index.ts";
 
-/** A clock that a test moves, a network that delivers on the next turn, and counters as state machines. */
+/** A test-controlled clock, a network that delivers on the next turn, and counters as state machines. */
 class World implements DriverClock {
   private time = 0;
   private timers: { at: number; callback: () => void }[] = [];
@@ -87,7 +87,7 @@ class World implements DriverClock {
     void Promise.resolve().then(() => this.drivers.get(envelope.to)?.receive(envelope));
   }
 
-  /** Lets ticks pass one by one, with everything that follows from each. */
+  /** Advances tick by tick, processing all consequences of each. */
   async pass(ticks: number): Promise<void> {
     for (let i = 0; i < ticks; i++) {
       this.time += 50;
@@ -115,7 +115,7 @@ async function threeDrivers(options: Partial<ReplicaOptions> = {}): Promise<Worl
   return world;
 }
 
-test("three drivers decide, read and answer", async () => {
+test("three drivers decide proposals, serve reads and respond", async () => {
   const world = await threeDrivers();
   const follower = [...world.drivers.values()].find((driver) => driver !== world.leader)!;
   const outcomes = Promise.all([
@@ -139,7 +139,7 @@ test("a turn that takes longer than a tick sets no timer in the past", async () 
   expect(world.leader.status().role).toBe("leader");
 });
 
-test("proposals gather at the leader while its votes are on their way to the disk, and a tick ends that", async () => {
+test("the leader batches proposals while its accepted entries are being written, until the next tick", async () => {
   const world = await threeDrivers();
   const { leader } = world;
   let release = () => {};
@@ -170,7 +170,7 @@ test("proposals gather at the leader while its votes are on their way to the dis
   expect((await Promise.all([first, ...later, last])).map(({ result }) => result)).toEqual([1, 2, 3, 4, 5]);
 });
 
-test("hard case 19: a proposal repeated through another replica is applied once and answered with the same slot", async () => {
+test("hard case 19: a proposal retried through another replica is applied once and returns the same slot", async () => {
   const world = await threeDrivers();
   const [first, second] = [...world.drivers.values()];
   const proposal = { client: 9, sequence: 1, command: Buffer.from("once") };
@@ -183,7 +183,7 @@ test("hard case 19: a proposal repeated through another replica is applied once 
   for (const log of world.logs.values()) expect(log).toEqual(["once"]);
 });
 
-test("PX-15 a command that fell behind its client's window on its way is refused: it may never have been applied", async () => {
+test("PX-15 a command that falls behind its client's window in flight is rejected, since it may never have been applied", async () => {
   const world = await threeDrivers();
   const outcomes = Promise.allSettled([
     world.leader.propose({ client: 1, sequence: 10_000, command: Buffer.from("new") }),
@@ -196,7 +196,7 @@ test("PX-15 a command that fell behind its client's window on its way is refused
   for (const log of world.logs.values()) expect(log).toEqual(["new"]);
 });
 
-test("leadership is handed over, a member is added, promoted and catches up by an image", async () => {
+test("leadership is transferred, and a member is added, promoted and caught up from a checkpoint", async () => {
   const world = await threeDrivers({ checkpointEntries: 10, retainEntries: 0, chunkBytes: 32 });
   for (let i = 1; i <= 30; i++)
     void world.leader.propose({ client: 1, sequence: i, command: Buffer.from(`${i}`) });
@@ -215,7 +215,7 @@ test("leadership is handed over, a member is added, promoted and catches up by a
   expect(world.logs.get(newcomer)).toEqual(world.logs.get(to));
 });
 
-test("a replica closed and opened again continues from its disk", async () => {
+test("a reopened replica resumes from its disk", async () => {
   const world = await threeDrivers({ checkpointEntries: 5, retainEntries: 2 });
   for (let i = 1; i <= 12; i++)
     void world.leader.propose({ client: 1, sequence: i, command: Buffer.from(`${i}`) });
@@ -229,7 +229,7 @@ test("a replica closed and opened again continues from its disk", async () => {
   expect(before.length).toBe(12);
 });
 
-test("a disk that fails fences the replica, loudly, and the others continue", async () => {
+test("a disk failure fences the replica and is reported, and the other replicas continue", async () => {
   const world = await threeDrivers();
   const failed = world.leader;
   world.disks.get(failed.status().replica)!.failWrites(1);
@@ -248,7 +248,7 @@ test("a disk that fails fences the replica, loudly, and the others continue", as
 });
 
 test.each([1, 2, 3, 4])(
-  "a leader's heartbeats come to the beat of the clock, if it began %i ticks after it",
+  "a leader's heartbeats align with the shared clock when it started %i ticks out of phase",
   async (late) => {
     const world = new World();
     await world.pass(late);

@@ -28,7 +28,7 @@ function linksOf(size: number): [number, number][] {
   return nodes.flatMap((a) => nodes.filter((b) => b > a).map((b): [number, number] => [a, b]));
 }
 
-/** Leaves the links whose bit is set. */
+/** Keeps only the links whose bit is set. */
 function cut(cluster: Cluster, size: number, graph: number): number[] {
   const degree = new Array<number>(size + 1).fill(1);
   linksOf(size).forEach(([a, b], i) => {
@@ -43,7 +43,7 @@ function cut(cluster: Cluster, size: number, graph: number): number[] {
   return degree;
 }
 
-/** Whether the leader can decide: it has just done so. */
+/** Whether the leader can decide, shown by deciding a command now. */
 function serves(cluster: Cluster, sequence: number): boolean {
   for (const { id } of cluster.leaders) propose(cluster, id, 100 + id, sequence, `${id}/${sequence}`);
   cluster.tick(1);
@@ -70,23 +70,23 @@ function check(size: number, graph: number, first: ReplicaId): void {
   cluster.agreed();
 }
 
-test("PX-16 in every network of four in which somebody reaches a quorum, a leader serves within four election timeouts, and stays", () => {
+test("PX-16 in every four-node network where some replica reaches a quorum, a stable leader serves within four election timeouts", () => {
   for (let graph = 0; graph < 1 << linksOf(4).length; graph++) check(4, graph, replicaId(1));
 });
 
-test("PX-16 the same in networks of five, drawn at random", () => {
+test("PX-16 the same holds in random five-node networks", () => {
   const random = new Random(5);
   for (let i = 0; i < 60; i++) check(5, random.below(1 << linksOf(5).length), replicaId(1 + random.below(5)));
 });
 
-test("PX-16 where all voters are there and nobody leads, one is elected as soon as all have said so", () => {
+test("PX-16 when all voters are up and there is no leader, one is elected as soon as all have reported that", () => {
   const cluster = found(3);
-  // Half an election timeout until the first round begins, and answers that come within a tick.
+  // Half an election timeout until the first round begins, and responses that arrive within a tick.
   cluster.tick(5 + 2);
   expect(cluster.leaders).toHaveLength(1);
 });
 
-test("PX-16 the replica of the highest priority that can lead wins the first election, and the next", () => {
+test("PX-16 the replica with the highest priority that can lead wins the first election, and the next", () => {
   const cluster = new Cluster();
   const voters = idsOf(5);
   const configuration: Configuration = { voters, learners: [], retired: [], quorums: "majority" };
@@ -102,7 +102,7 @@ test("PX-16 the replica of the highest priority that can lead wins the first ele
   expect(cluster.tickUntil(leads(2), BOUND_TICKS)).toBeLessThanOrEqual(BOUND_TICKS);
 });
 
-test("PX-2 a candidate asks nobody before its ballot is durable; once it is, it never makes it again", () => {
+test("PX-2 a candidate sends no prepare before its ballot is durable, and never reuses a durable ballot", () => {
   const cluster = found(3);
   cluster.tickUntil(() => cluster.leaders.length === 1);
   const candidate = idsOf(3).find((id) => id !== cluster.leaders[0]!.id)!;
@@ -128,13 +128,13 @@ test("PX-2 a candidate asks nobody before its ballot is durable; once it is, it 
   expect(campaign().round).toBeGreaterThan(first.round);
 });
 
-test("PX-16 a voter that came back with an empty disk and knows no configuration keeps nobody from leading", () => {
+test("PX-16 a voter that returns with an empty disk and no configuration does not prevent an election", () => {
   const cluster = found(3);
   cluster.tickUntil(() => cluster.leaders.length === 1);
   const leader = cluster.leaders[0]!.id;
   const [lost] = idsOf(3).filter((id) => id !== leader);
-  // The driver breaks its duties and reuses the former identity. The replica may not vote, and finds out too
-  // late.
+  // The driver breaks its contract and reuses the former identity. The replica may not vote, and finds out
+  // too late.
   cluster.add(lost!, { kind: "join" });
   cluster.tickUntil(() => cluster.node(lost!).replica.status().leader === leader);
   cluster.crash(leader);
@@ -143,10 +143,10 @@ test("PX-16 a voter that came back with an empty disk and knows no configuration
   expect(cluster.tickUntil(() => cluster.leaders.length === 1, BOUND_TICKS)).toBeLessThanOrEqual(BOUND_TICKS);
 });
 
-test("PX-16 while the leader is heard only it asks: a ping and a pong a follower and round", () => {
+test("PX-16 while the leader is heard, only it polls: one ping and one pong per follower and round", () => {
   const cluster = found(3);
   cluster.tickUntil(() => cluster.leaders.length === 1);
-  // Two rounds, after which the voters that asked before only listen.
+  // Two rounds, after which the voters that polled before only listen.
   cluster.tick(10);
   const asked = new Map<ReplicaId, number>();
   const step = cluster.step.bind(cluster);
@@ -159,7 +159,7 @@ test("PX-16 while the leader is heard only it asks: a ping and a pong a follower
   expect([...asked]).toEqual([[cluster.leaders[0]!.id, 2 * 10]]);
 });
 
-test("PX-16 after a crash of the leader another leads within little more than an election timeout", () => {
+test("PX-16 after the leader crashes, a new one is elected in little more than an election timeout", () => {
   for (let seed = 0; seed < 100; seed++) {
     const cluster = new Cluster();
     const voters = idsOf(3);
@@ -175,7 +175,7 @@ test("PX-16 after a crash of the leader another leads within little more than an
   }
 });
 
-test("PX-16 a leader that is cut off after one very late answer resigns nearly as soon as any other", () => {
+test("PX-16 a leader that is partitioned after one very late response resigns nearly as soon as any other", () => {
   const roundTicks = 5;
   const roundsUntilResigned = (roundsLate: number): number => {
     const cluster = found(3);
@@ -197,7 +197,7 @@ test("PX-16 a leader that is cut off after one very late answer resigns nearly a
 });
 
 test.each([3, 4, 5, 6])(
-  "PX-16 members that answer %i ticks late each way elect a leader, and keep it",
+  "PX-16 members with %i ticks of delay in each direction elect a leader and keep it",
   (delay) => {
     const cluster = found(5);
     const waiting: Envelope[][] = Array.from({ length: delay }, () => []);
@@ -221,7 +221,7 @@ test.each([3, 4, 5, 6])(
   },
 );
 
-test("PX-16 a leader stays where all processes are busy for longer than an election timeout between messages", () => {
+test("PX-16 the leader is stable when all processes are busy for longer than an election timeout between messages", () => {
   const cluster = found(3);
   cluster.tickUntil(() => cluster.leaders.length === 1);
   cluster.tick(BOUND_TICKS);

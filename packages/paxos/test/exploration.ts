@@ -1,17 +1,18 @@
 /**
- * Explores every state that acceptors and proposers can reach within given bounds, with the product's own
+ * Explores every state that acceptors and proposers can reach within given bounds, with the production
  * `Acceptor`, `Proposer` and `recover`.
  *
  * Messages are never removed from the network. Any message may be delivered at any time, several times or
- * never, which covers loss, repetition, delay and reordering. An acceptor has pending writes. Flushing the
- * oldest releases its answers, and a crash loses all of them.
+ * never, which covers loss, duplication, delay and reordering. An acceptor has pending writes. Flushing the
+ * oldest releases its responses, and a crash loses all of them.
  *
  * A state consists of the durable records and the pending writes of each acceptor, in canonical form, and of
  * the messages that can still have an effect. Votes that became durable are kept in it as well, for the
  * check. The behaviour of an acceptor depends only on its state and the message, so results are cached by
- * both. Acceptors are interchangeable, so of states that differ only in their names one is explored.
+ * both. Acceptors are interchangeable, so only one of the states that differ merely in their names is
+ * explored.
  *
- * With `writes: "at-once"` a write is durable immediately. Answers leave only after their write, so this
+ * With `writes: "at-once"` a write is durable immediately. Responses are sent only after their write, so this
  * looks the same as a crash that lost unflushed writes, and allows larger bounds. `separate` shows that this
  * holds for small ones.
  */
@@ -40,7 +41,7 @@ export interface Bounds {
   readonly slots: number;
   readonly quorums: Configuration["quorums"];
   readonly writes: "at-once" | "separate";
-  /** A fault made on purpose, to check that the exploration finds it. */
+  /** A deliberately injected fault, to check that the exploration detects it. */
   readonly fault?: "forget-promise" | "answer-before-durable" | "ignore-reports";
 }
 
@@ -84,7 +85,8 @@ const ITEMS_MAX = WORDS * 32;
 const NO_ITEMS: Items = new Array<number>(WORDS).fill(0);
 
 /**
- * The result of delivering a message: the acceptor's next state, and the answers that it may send at once.
+ * The result of delivering a message: the acceptor's next state, and the responses that it may send
+ * immediately.
  */
 interface Delivered {
   readonly acceptor: number;
@@ -172,7 +174,7 @@ export class Exploration {
     return { acceptors: state.acceptors.with(index, acceptor), network: this.joined(state.network, items) };
   }
 
-  /** Adds items. Leaves out promises of ballots that are already in phase 2, since they have no effect. */
+  /** Adds items. Omits promises of ballots that are already in phase 2, since they have no effect. */
   private joined(network: Items, items: readonly number[]): Items {
     const result = withItems(network, items);
     if (result === network) return network;
@@ -221,8 +223,8 @@ export class Exploration {
   }
 
   /**
-   * Decides what an answer waits for: its own write, otherwise the last pending write. Without pending writes
-   * it leaves at once.
+   * Determines the write that a response waits for: its own, otherwise the last pending one. Without pending
+   * writes it is sent immediately.
    */
   private answered(
     id: number,
@@ -256,7 +258,7 @@ export class Exploration {
     };
   }
 
-  /** The product's acceptor in the state of its records. */
+  /** The production acceptor, restored from its records. */
   private restore(
     index: number,
     state: AcceptorState,
@@ -269,7 +271,7 @@ export class Exploration {
     for (const { ballot, entry, slot } of entries) {
       if (entry !== undefined) log.set(slot, sameBallot(ballot, promised) ? promised : ballot, entry);
     }
-    // In this model every answer waits for a write, as it does behind pending writes.
+    // In this model every response waits for a write, as it does behind pending writes.
     const outbox = new Outbox(self);
     const context: Context = { self, options, outbox, log, now: 0, elapsed: 0 };
     return { acceptor: new Acceptor(context, promised, []), outbox };
@@ -322,7 +324,7 @@ export class Exploration {
   }
 
   /**
-   * The accepts that the product's proposer derives from the promises. There is one for each slot, so that
+   * The accepts that the production proposer derives from the promises. There is one for each slot, so that
    * slots can overtake each other.
    */
   private accepts(
@@ -452,7 +454,7 @@ function canonical(records: readonly DurableRecord[]): DurableRecord[] {
   const accepted = entries.flatMap(({ ballot, entry, slot }): DurableRecord[] =>
     entry === undefined ? [] : [{ kind: "accepted", ballot, first: slot, entries: [entry] }],
   );
-  // Entries in the order of their ballots, as the stream requires (PX-4), with the promise last.
+  // Entries ordered by ballot, as the stream requires (PX-4), with the promise last.
   accepted.sort((a, b) =>
     a.kind === "accepted" && b.kind === "accepted" ? a.ballot.round - b.ballot.round : 0,
   );

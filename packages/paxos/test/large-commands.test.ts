@@ -1,6 +1,6 @@
 /**
  * Tests that replicas elect a leader and continue while large commands take longer than an election timeout
- * to reach them. Each link carries a limited number of bytes a tick. Small messages do not wait for large
+ * to reach them. Each link carries a limited number of bytes per tick. Small messages do not wait for large
  * ones.
  */
 import { expect, test } from "vitest";
@@ -11,7 +11,7 @@ import { Cluster } from "./cluster.ts";
 const MIB = 2 ** 20;
 const IDS = [1, 2, 3].map((node) => replicaId(node));
 
-/** A network in which a message needs time for its size. */
+/** A network in which a message's latency depends on its size. */
 class SlowLinks {
   readonly #cluster: Cluster;
   readonly #bytesPerTick: number;
@@ -66,7 +66,7 @@ function sizeOf(message: Message): number {
   return entries.reduce((sum, entry) => sum + (entry.kind === "command" ? entry.command.length : 0), 0);
 }
 
-test("large commands that a lost leader leaves behind keep nobody from leading, and are proposed once", () => {
+test("large commands left by a failed leader do not prevent an election, and are proposed once", () => {
   const cluster = new Cluster({ batchBytesMax: 8 * MIB });
   cluster.found({ voters: IDS, learners: [], retired: [], quorums: "majority" });
   cluster.tickUntil(() => cluster.leaders.length === 1);

@@ -30,7 +30,7 @@ const proposals = (count: number, from = 1) =>
     command: Buffer.from(`c${from + i}`),
   }));
 
-test("PX-20 the leader takes what fits in flight and in its queue, and refuses the rest with a retryable error", () => {
+test("PX-20 the leader accepts proposals up to its in-flight and queue limits, and rejects the rest with a retryable error", () => {
   const { cluster, leader } = withLeader({ inFlightEntriesMax: 4, queueEntriesMax: 3, batchEntriesMax: 2 });
   cluster.cut.add(`${leader}`);
   // The queue is filled before the step proposes from it.
@@ -76,7 +76,7 @@ test("PX-20 batches are bounded in entries and in bytes", () => {
   });
 });
 
-test("PX-20 a follower bounds what it forwards and the reads that wait; without forwarding it names the leader", () => {
+test("PX-20 a follower bounds forwarded proposals and pending reads, and names the leader if forwarding is off", () => {
   const { cluster, follower } = withLeader({ forwardedMax: 2, readsMax: 2 });
   const effects = cluster.step(follower, { kind: "proposed", proposals: proposals(3) });
   expect(
@@ -100,7 +100,7 @@ test("PX-20 a follower bounds what it forwards and the reads that wait; without 
   });
 });
 
-test("PX-20 a forwarded proposal that is not decided in time is given up as unknown, and may be tried again", () => {
+test("PX-20 a forwarded proposal that times out has an unknown outcome and can be retried", () => {
   const { cluster, follower, leader, other } = withLeader({ proposalTimeoutTicks: 20 });
   cluster.crash(leader);
   cluster.crash(other);
@@ -116,7 +116,7 @@ test("PX-20 a forwarded proposal that is not decided in time is given up as unkn
   expect(cluster.agreed().length).toBe(1);
 });
 
-test("PX-20 trimming waits for nobody, and what a dead member costs is bounded", () => {
+test("PX-20 trimming waits for no member, so the cost of a dead member is bounded", () => {
   const { cluster, follower, leader } = withLeader({
     checkpointEntries: 8,
     retainEntries: 4,
@@ -129,14 +129,14 @@ test("PX-20 trimming waits for nobody, and what a dead member costs is bounded",
   }
   const { decided, last, trimmed } = cluster.node(leader).replica.status();
   expect(decided).toBeGreaterThan(200);
-  // The state in this test consists of all commands. So its images grow, and are made more and more rarely.
+  // The state in this test consists of all commands, so its checkpoints grow and become less frequent.
   expect(last - trimmed).toBeLessThanOrEqual(decided / 2);
   cluster.restart(follower);
   cluster.tickUntil(() => cluster.node(follower).appliedThrough >= decided);
   expect(cluster.node(follower).applied).toEqual(cluster.node(leader).applied);
 });
 
-test("an image is made before the limits are reached, once a start would read many entries", () => {
+test("a checkpoint is written before the limits are reached if startup would read many entries", () => {
   const { cluster, leader } = withLeader({});
   for (let i = 1; i <= 8192 + 128; i += 256) {
     cluster.step(leader, { kind: "proposed", proposals: proposals(256, i) });
@@ -149,7 +149,7 @@ test("an image is made before the limits are reached, once a start would read ma
   expect(replica.status().checkpoint).toBe(slots[0]);
 });
 
-test("a client's sequence that is older than its window is refused for good", () => {
+test("a sequence older than the client's window is rejected permanently", () => {
   const { cluster, leader } = withLeader({ sessionWindow: 4 });
   for (let i = 1; i <= 10; i++) propose(cluster, leader, 1, i, `c${i}`);
   cluster.settle();
@@ -164,7 +164,7 @@ test("a client's sequence that is older than its window is refused for good", ()
   expect(of("alreadyDecided", effects)[0]?.proposal.sequence).toBe(9);
 });
 
-test("a leader keeps its place while its disk writes a large command, and loses it over a small one", () => {
+test("a leader keeps leadership during a slow write of a large command, but loses it for a small one", () => {
   const hasLeaderAfter = (bytes: number): boolean => {
     const { cluster, leader } = withLeader({ batchBytesMax: 2 ** 23, electionTimeoutTicks: 10 });
     cluster.stalled.add(leader);
@@ -181,7 +181,7 @@ test.each([
   ["forward", 1],
   ["accept", 2],
   ["learn", 2],
-] as const)("a large command is not sent again while it may be on its way: %s", (kind, copies) => {
+] as const)("a large command is not resent while it may be in flight: %s", (kind, copies) => {
   const { cluster, follower, leader } = withLeader({ batchBytesMax: 2 ** 23 });
   const command = new Uint8Array(2 ** 22);
   const large = { kind: "proposed", proposals: [{ client: 1, sequence: 1, command }] } as const;
@@ -208,7 +208,7 @@ test.each([
   expect(sent).toBe(copies);
 });
 
-test("PX-20 only as much as one message holds is forwarded at a time, and the rest once that is decided", () => {
+test("PX-20 one message's worth of proposals is forwarded at a time, and the rest after those are decided", () => {
   const { cluster, follower } = withLeader({ batchBytesMax: 2 ** 10 });
   const large = proposals(5).map((proposal) => ({ ...proposal, command: new Uint8Array(500) }));
   cluster.step(follower, { kind: "proposed", proposals: large });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { expect, test, vi } from "vitest";
 
-test("the example of the README runs as it stands: three replicas decide and read", async () => {
+test("the README example runs unchanged: three replicas decide and read", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const source = (name: string) => new URL(`../src/${name}`, import.meta.url).href;
   const example = stripTypeScriptTypes(/```ts\n(.*?)```/s.exec(readme)![1]!)

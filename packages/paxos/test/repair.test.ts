@@ -38,7 +38,7 @@ const caughtUp = (cluster: Cluster, id: ReplicaId) => () =>
   cluster.node(id).applied.length ===
   Math.max(...[...cluster.nodes.values()].map(({ applied }) => applied.length));
 
-test("PX-13 PX-14 entries that rot on different replicas are repaired from the others, also with no proposal", () => {
+test("PX-13 PX-14 entries corrupted on different replicas are repaired from the others, even without proposals", () => {
   const cluster = running(9);
   const before = cluster.agreed();
   for (const id of IDS) restartDamaged(cluster, id, (at) => at % 3 === id % 3);
@@ -49,7 +49,7 @@ test("PX-13 PX-14 entries that rot on different replicas are repaired from the o
   for (const { replica } of cluster.nodes.values()) expect(replica.status().doubtful).toEqual([]);
 });
 
-test("PX-13 an entry read from the wrong place is found", () => {
+test("PX-13 an entry read from the wrong position is detected", () => {
   const cluster = running(6);
   const before = cluster.agreed();
   cluster.crash(TWO);
@@ -64,7 +64,7 @@ test("PX-13 an entry read from the wrong place is found", () => {
   expect(cluster.agreed()).toEqual(before);
 });
 
-test("an image that cannot be read is fetched from a peer, and the replica goes on voting meanwhile", () => {
+test("an unreadable checkpoint is fetched from a peer while the replica keeps voting", () => {
   const cluster = running(12, { checkpointEntries: 5, retainEntries: 0 });
   const before = cluster.agreed();
   cluster.crash(TWO);
@@ -75,7 +75,7 @@ test("an image that cannot be read is fetched from a peer, and the replica goes 
   expect(cluster.node(TWO).replica.status().checkpoint).toBeGreaterThan(0);
 });
 
-test("PX-13 a replica whose history differs stops instead of going on", () => {
+test("PX-13 a replica with a diverging history stops", () => {
   const cluster = running(3);
   const status = cluster.node(ONE).replica.status();
   const standing = {
@@ -92,14 +92,14 @@ test("PX-13 a replica whose history differs stops instead of going on", () => {
   expect(cluster.step(ONE, { kind: "tick" })).toEqual([]);
 });
 
-test("PX-13 a disk that gives back another history than was decided is refused", () => {
+test("PX-13 a disk that returns a history other than the decided one is rejected", () => {
   const cluster = running(3);
   cluster.crash(TWO);
   cluster.restart(TWO, {}, (recovered) => ({ ...recovered, chain: recovered.chain + 1 }));
   expect(cluster.node(TWO).effects.at(-1)).toMatchObject({ kind: "fenced", code: "KHONSU_STORAGE_CORRUPT" });
 });
 
-test("PX-10 an image is fetched in pieces, and after a crash from where it broke off", () => {
+test("PX-10 a checkpoint is fetched in chunks, and the transfer resumes after a crash", () => {
   const cluster = running(0, { checkpointEntries: 5, retainEntries: 0, chunkBytes: 50 });
   const leader = cluster.leaders[0]!.id;
   const laggard = IDS.find((id) => id !== leader)!;
@@ -129,12 +129,12 @@ test("PX-10 an image is fetched in pieces, and after a crash from where it broke
   expect(cluster.node(laggard).applied.length).toBe(30);
 });
 
-test("a promise longer than a message comes in parts, and nothing of it is lost", () => {
+test("a promise larger than a message arrives in parts without loss", () => {
   const cluster = running(0, { batchEntriesMax: 2, inFlightEntriesMax: 64 });
   const leader = cluster.leaders[0]!.id;
   const [second, third] = IDS.filter((id) => id !== leader) as [ReplicaId, ReplicaId];
   for (let i = 1; i <= 15; i++) propose(cluster, leader, 1, i, `c${i}`);
-  // Only replica `second` gets the entries, and no other replica hears of that.
+  // Only replica `second` gets the entries, and no other replica learns of that.
   while (cluster.network.some(({ message, to }) => message.kind === "accept" && to === second)) {
     cluster.deliver(
       cluster.network.findIndex(({ message, to }) => message.kind === "accept" && to === second),
@@ -151,7 +151,7 @@ test("a promise longer than a message comes in parts, and nothing of it is lost"
   );
 });
 
-test("a storage failure fences the replica, and says so once", () => {
+test("a storage failure fences the replica and is reported once", () => {
   const cluster = running(1);
   const effects = cluster.step(TWO, { kind: "storageFailed", message: "the disk is gone" });
   expect(effects).toEqual([{ kind: "fenced", code: "KHONSU_STORAGE_FAILED", message: "the disk is gone" }]);
@@ -162,7 +162,7 @@ test("a storage failure fences the replica, and says so once", () => {
   });
 });
 
-test("PX-10 an image that is not on disk yet is offered to nobody, and nobody asks for it without end", () => {
+test("PX-10 a checkpoint that is not durable yet is not offered, and is not requested endlessly", () => {
   const five = [1, 2, 3, 4, 5].map((node) => replicaId(node));
   const cluster = new Cluster({ checkpointEntries: 5, retainEntries: 0 });
   cluster.found({ ...GROUP, voters: five });
@@ -182,8 +182,8 @@ test("PX-10 an image that is not on disk yet is offered to nobody, and nobody as
   cluster.tick(5);
   cluster.cut.clear();
   isolate(behind, [leader, ...others]);
-  // The replica receives the image from the others and cannot write it. The replica that lags can reach only
-  // this one.
+  // The replica receives the checkpoint from the others and cannot write it. The lagging replica can reach
+  // only this one.
   cluster.stalled.add(installing);
   const offers: number[] = [];
   cluster.onDeliver = ({ from, message }) => {

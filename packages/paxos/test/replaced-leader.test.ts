@@ -1,7 +1,7 @@
 /**
- * A replaced leader that does not know it sends an accept to a replica that has learned the decided entry
- * since, and has promised no higher ballot. The accept does not show two histories. The replica continues,
- * and keeps the decided entry (PX-1).
+ * A deposed leader that is unaware of it sends an accept to a replica that has since learned the decided
+ * entry and has promised no higher ballot. The accept does not indicate diverging histories. The replica
+ * continues and keeps the decided entry (PX-1).
  */
 import { expect, test } from "vitest";
 import type { Configuration } from "../src/membership/configuration.ts";
@@ -20,7 +20,7 @@ function setLinks(cluster: Cluster, of: ReplicaId, up: boolean): void {
   }
 }
 
-/** Lets ticks pass for the given replicas only, until a condition holds. */
+/** Advances ticks for the given replicas only, until a condition holds. */
 function tick(cluster: Cluster, ids: readonly ReplicaId[], until: () => boolean): void {
   for (let ticks = 0; !until(); ticks++) {
     expect(ticks).toBeLessThan(500);
@@ -29,7 +29,7 @@ function tick(cluster: Cluster, ids: readonly ReplicaId[], until: () => boolean)
   }
 }
 
-test("PX-1 a late accept of a replaced leader, at a replica that has learned the slot from a peer, is no contradiction", () => {
+test("PX-1 a deposed leader's late accept is not a contradiction at a replica that learned the slot from a peer", () => {
   const cluster = new Cluster();
   cluster.found(GROUP);
   cluster.tickUntil(() => cluster.leaders.length === 1);
@@ -45,8 +45,8 @@ test("PX-1 a late accept of a replaced leader, at a replica that has learned the
   setLinks(cluster, learner, false);
   cluster.settle();
 
-  // Three other replicas decide "new" in that slot. The replica that was away fetches it, while every message
-  // that would raise its promise is lost.
+  // Three other replicas decide "new" in that slot. The replica that was disconnected fetches it, while every
+  // message that would raise its promise is lost.
   const next = () => cluster.leaders.find(({ id }) => voters.includes(id));
   tick(cluster, voters, () => next() !== undefined);
   propose(cluster, next()!.id, 2, 1, "new");

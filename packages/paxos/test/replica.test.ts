@@ -11,7 +11,7 @@ const group = (...nodes: number[]): Configuration => ({
   quorums: "majority",
 });
 
-test("three replicas elect one leader and decide what is proposed anywhere", () => {
+test("three replicas elect one leader and decide commands proposed at any of them", () => {
   const cluster = new Cluster();
   cluster.found(group(1, 2, 3));
   const ticks = cluster.tickUntil(() => cluster.leaders.length === 1);
@@ -22,7 +22,7 @@ test("three replicas elect one leader and decide what is proposed anywhere", () 
   for (const node of cluster.nodes.values()) expect(node.applied.length).toBe(3);
 });
 
-test("all crash and come back with what was decided", () => {
+test("all replicas crash and recover the decided log", () => {
   const cluster = new Cluster();
   cluster.found(group(1, 2, 3));
   cluster.tickUntil(() => cluster.leaders.length === 1);
@@ -39,7 +39,7 @@ test("all crash and come back with what was decided", () => {
   expect(cluster.agreed().length).toBe(21);
 });
 
-test("PX-5 an answer to an accept of an earlier ballot, however late, is no vote for the present one", () => {
+test("PX-5 a late response to an accept of an earlier ballot is not a vote for the current one", () => {
   const cluster = new Cluster();
   cluster.found(group(1, 2, 3));
   cluster.tickUntil(() => cluster.leaders.length === 1);

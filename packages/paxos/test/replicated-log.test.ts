@@ -67,7 +67,7 @@ class World {
     }
   }
 
-  /** Lets time go by until `promise` settles; fails after `ticksMax`. */
+  /** Advances time until `promise` settles; fails after `ticksMax`. */
   async settle<T>(promise: Promise<T>, ticksMax = 2000): Promise<T> {
     let isSettled = false;
     const mark = () => {
@@ -95,7 +95,7 @@ async function threeLogs(given = {}): Promise<World> {
   return world;
 }
 
-test("many commands at once, more than the session window, are applied once each", async () => {
+test("more concurrent commands than the session window holds are each applied once", async () => {
   const world = await threeLogs();
   const follower = [...world.logs.values()].find((log) => log !== world.leader)!;
   for (const log of [world.leader, follower]) {
@@ -110,7 +110,7 @@ test("many commands at once, more than the session window, are applied once each
   for (const list of others) expect(list).toEqual(first);
 });
 
-test("a command outlives a change of leader, and is applied once", async () => {
+test("a command survives a leader change and is applied once", async () => {
   const world = await threeLogs();
   const old = world.leader.describe().replica;
   world.cut.add(old);
@@ -126,7 +126,7 @@ test("a command outlives a change of leader, and is applied once", async () => {
   }
 });
 
-test("without a quorum a command is given up after `proposeMs`, and said to be unknown; a read is refused", async () => {
+test("without a quorum, a command times out after `proposeMs` with an unknown outcome, and a read is rejected", async () => {
   const world = await threeLogs({ proposeMs: 3000 });
   const log = world.logs.get(IDS[0]!)!;
   world.cut.add(IDS[1]!).add(IDS[2]!);
@@ -138,11 +138,11 @@ test("without a quorum a command is given up after `proposeMs`, and said to be u
   await expect(world.settle(log.readBarrier(), 200)).rejects.toMatchObject({ code: "KHONSU_NOT_LEADER" });
 });
 
-test("what may wait is bounded, and closing refuses whoever waits", async () => {
+test("the number of waiting commands is bounded, and closing rejects them", async () => {
   const world = await threeLogs({ waitingMax: 3 });
   const log = world.logs.get(IDS[0]!)!;
   world.cut.add(IDS[1]!).add(IDS[2]!);
-  // The window lets 4 commands go, 3 wait, and 1 is refused.
+  // The window admits 4 commands; 3 wait and 1 is rejected.
   const proposed = Array.from({ length: 8 }, (_, i) => log.propose(bytes(`${i}`)));
   await expect(proposed[7]).rejects.toMatchObject({ code: "KHONSU_OVERLOADED", retryable: true });
   await world.pass(30);
@@ -154,7 +154,7 @@ test("what may wait is bounded, and closing refuses whoever waits", async () => 
   await expect(log.readBarrier()).rejects.toMatchObject({ code: "KHONSU_REPLICA_STOPPED" });
 });
 
-test("a command that is too large is refused for good, and gives its place back", async () => {
+test("a command that is too large is rejected permanently and frees its place in the window", async () => {
   const world = await threeLogs();
   const large = new Uint8Array(2 ** 20 + 1);
   for (let i = 0; i < 10; i++) {
@@ -165,7 +165,7 @@ test("a command that is too large is refused for good, and gives its place back"
   expect(await world.settle(world.leader.propose(bytes("small")))).toBe(1);
 });
 
-test("leadership is handed over, and its status says so", async () => {
+test("leadership is transferred, and the status reflects it", async () => {
   const world = await threeLogs();
   const to = IDS.find((id) => id !== world.leader.describe().replica)!;
   await world.settle(world.leader.transferLeadership(to));
@@ -177,7 +177,7 @@ test("leadership is handed over, and its status says so", async () => {
   }
 });
 
-test("a change of members is answered when leadership is lost, though nobody leads afterwards", async () => {
+test("a membership change gets a response when leadership is lost, even if no new leader is elected", async () => {
   const world = await threeLogs();
   const { leader } = world;
   const { replica } = leader.describe();

@@ -2,7 +2,7 @@
  * Runs a scenario, which is a text of blocks: a directive, `----`, and the full trace of what followed.
  *
  * Each directive acts on a cluster in one thread. Messages and writes wait until a directive releases them,
- * so every step shows in the trace. Directives that cover many steps (`elect`, `run`) show the effects on
+ * so every step appears in the trace. Directives that cover many steps (`elect`, `run`) show the effects on
  * state machines and clients, not the messages.
  */
 
@@ -76,7 +76,7 @@ export class Scenario {
   private quiet = false;
   private readonly hidden = new Set<MessageKind>(["ping", "pong"]);
 
-  /** Carries out one directive and returns the trace of what followed. */
+  /** Executes one directive and returns the resulting trace. */
   run(directive: string): string[] {
     this.trace = [];
     const { named, positional } = parseWords(directive);
@@ -193,7 +193,7 @@ export class Scenario {
     for (const line of formatEffect(effect)) this.trace.push(`${formatReplica(node.id)} ${line}`);
   }
 
-  /** Makes a replica campaign at once, as if its leader had handed over. */
+  /** Makes a replica campaign immediately, as if its leader had transferred leadership. */
   private campaign(id: ReplicaId): void {
     const { configuration, promised } = this.cluster.node(id).replica.status();
     const from = configuration?.voters.find((voter) => voter !== id) ?? id;

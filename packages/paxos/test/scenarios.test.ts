@@ -1,6 +1,6 @@
 /**
- * Runs the files under `scenarios/`. Each is a story with its full trace. `KHONSU_REWRITE=1` writes the
- * traces again, and the diff is reviewed like code.
+ * Runs the files under `scenarios/`. Each is a story with its full trace. `KHONSU_REWRITE=1` regenerates the
+ * traces, and the diff is reviewed like code.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";

@@ -23,7 +23,7 @@ const rows = new Map(
     .map(([, id = "", code = "", outside = ""]) => [id, { code, outside }]),
 );
 
-test("every invariant has a row that says what enforces it, and every row an invariant", () => {
+test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = new Set(invariants.match(/^\| (PX-\d+)/gm)?.map((line) => line.slice(2)));
   expect(numbered.size).toBe(22);
   expect(new Set(rows.keys())).toEqual(numbered);
@@ -31,7 +31,7 @@ test("every invariant has a row that says what enforces it, and every row an inv
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
 });
 
-test("every invariant named in code, tests and scenarios is one of the list, and each is named outside the list", () => {
+test("every invariant cited in code, tests and scenarios is in the list, and each listed one is cited", () => {
   const named = new Set<string>();
   for (const directory of ["src", "test", "scenarios"]) {
     for (const file of filesUnder(PACKAGE + directory)) {
@@ -42,7 +42,7 @@ test("every invariant named in code, tests and scenarios is one of the list, and
   expect([...named].sort()).toEqual([...rows.keys()].sort());
 });
 
-test("the tests that the table names are there and name the invariant; scenarios likewise", () => {
+test("the tests and scenarios in the table exist and cite the invariant", () => {
   const scenarios = readdirSync(`${PACKAGE}scenarios`);
   for (const [id, { outside }] of rows) {
     for (const [file] of outside.matchAll(/[\w/-]+\.test\.ts/g)) {

@@ -12,7 +12,7 @@ import { CheckpointPace, trimmedBelow } from "./checkpoint-pace.ts";
 const options = (limits: Partial<typeof DEFAULT_LIMITS> = {}) =>
   resolveOptions({ ...limits, self: replicaId(1), start: { kind: "restart" }, seed: 1 });
 
-/** Applies entries of `bytes` each until an image is due, and says how many. */
+/** Applies entries of `bytes` each until a checkpoint is due, and returns their number. */
 function untilDue(pace: CheckpointPace, bytes: number): number {
   for (let applied = 1; ; applied++) {
     pace.onApplied(bytes);
@@ -22,7 +22,7 @@ function untilDue(pace: CheckpointPace, bytes: number): number {
   }
 }
 
-test("the first image is due after 8,192 entries, the next once the log since is three times as large as that one", () => {
+test("the first checkpoint is due after 8,192 entries, the next once the log has grown to three times its size", () => {
   const pace = new CheckpointPace(options());
   expect(untilDue(pace, 100)).toBe(8192);
   pace.onImage(600_000);
@@ -31,7 +31,7 @@ test("the first image is due after 8,192 entries, the next once the log since is
   expect(untilDue(pace, 100)).toBe(8192);
 });
 
-test("of a state that grows with all that is written, images have four thirds of the bytes of the log at most", () => {
+test("for a state that grows with every write, checkpoints total at most four thirds of the log's bytes", () => {
   const pace = new CheckpointPace(options({ checkpointEntries: 1e9, checkpointBytes: 1e12 }));
   let [entries, checkpointData] = [untilDue(pace, 100), 0];
   while (entries < 500_000) {
@@ -42,7 +42,7 @@ test("of a state that grows with all that is written, images have four thirds of
   expect(checkpointData).toBeLessThanOrEqual((4 / 3) * 100 * entries);
 });
 
-test("the limits ask for an image once the log costs a start three times as much as the last one, and a long log as much", () => {
+test("the limits request a checkpoint once replaying the log costs three times the last one, or as much for a long log", () => {
   const pace = new CheckpointPace(options({ checkpointEntries: 600 }));
   pace.onImage(600 * 1128);
   expect(untilDue(pace, 1000)).toBe(1800);
@@ -52,13 +52,13 @@ test("the limits ask for an image once the log costs a start three times as much
   expect(untilDue(pace, 1000)).toBe(Math.ceil(1e9 / 1128));
 });
 
-test("while an image is made, only the limits ask for another", () => {
+test("while a checkpoint is being written, only the limits request another", () => {
   const busy = new CheckpointPace(options());
   for (let i = 0; i < 8192; i++) busy.onApplied(1);
   expect([busy.isDue(true), busy.isDue(false)]).toEqual([false, true]);
 });
 
-test("below an image is kept what has no more bytes than it, at least 1,024 entries, at most as many as the option says", () => {
+test("the log retained below a checkpoint is bounded by its size and by the option, but has at least 1,024 entries", () => {
   const size = fc.nat(3000);
   fc.assert(
     fc.property(size, fc.nat(3000), fc.nat(200), fc.nat(1500), (last, retainEntries, bytes, trimmed) => {

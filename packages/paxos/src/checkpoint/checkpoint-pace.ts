@@ -1,14 +1,14 @@
 /**
- * Decides when the state machine makes an image, and how much of the log below the image is kept.
+ * Decides when the state machine writes a checkpoint, and how much of the log below it is retained.
  *
- * A byte of an image costs about as much as a byte of the log, whether it is made, written, read or sent. So
- * an image is due only if it is small compared with the log since the last one. Images then add a third to
- * the bytes written, and a start reads at most about four times the state. Of a large log a start would read
- * for too long. There an image is due once that log costs a start as much as the last image, so that images
- * take at most about half of the work, however large the state is.
+ * A checkpoint byte costs about as much as a log byte to produce, write, read or send. A checkpoint is
+ * therefore due only when it is small compared with the log since the previous one. Checkpoints then add a
+ * third to the bytes written, and startup reads at most about four times the size of the state. For a large
+ * log that would take too long, so there a checkpoint is due once replaying the log costs as much as loading
+ * the previous checkpoint. Checkpoints then take at most about half of the work, however large the state is.
  *
- * A replica that lags by more log than the image has bytes is better served by the image. So the log is kept
- * up to that size.
+ * A replica that lags by more log bytes than the checkpoint has is better served by the checkpoint, so the
+ * log is retained only up to that size.
  */
 import { sizeOf } from "../log/entry.ts";
 import type { Log } from "../log/log.ts";
@@ -16,22 +16,22 @@ import { type Slot, slotAfter } from "../log/slot.ts";
 import type { ResolvedOptions } from "../options.ts";
 
 /**
- * A start reads this many entries without noticeable delay, in about a tenth of a second. For fewer entries
- * no image is made, however small it would be.
+ * Startup reads this many entries without noticeable delay, in about a tenth of a second. No checkpoint is
+ * written for fewer entries, however small it would be.
  */
 const CHEAP_ENTRIES = 8192;
-/** At a start an entry takes as long as this many bytes of an image, besides its own. */
+/** The fixed startup cost of an entry, expressed in checkpoint bytes, in addition to its own bytes. */
 export const ENTRY_BYTES = 128;
-/** An image is due once the log since the last one is this many times as large as that image. */
+/** A checkpoint is due once the log since the previous one is this many times the size of that checkpoint. */
 export const LOG_TO_CHECKPOINT_RATIO = 3;
 /**
- * A start takes some five seconds for this much log. If the log has more, an image is due once it costs a
- * start as much as the last one.
+ * Replaying this much log at startup takes about five seconds. For a longer log, a checkpoint is due once the
+ * replay costs as much as loading the previous checkpoint.
  */
 export const LONG_LOG_BYTES = 2 ** 28;
 /**
- * At least this many entries are kept for replicas that lag only a little. An image would replace their whole
- * state.
+ * At least this many entries are retained for slightly lagging replicas, since a checkpoint would replace
+ * their whole state.
  */
 const MOMENT_ENTRIES = 1024;
 
@@ -39,7 +39,7 @@ export class CheckpointPace {
   private readonly options: ResolvedOptions;
   private entriesSince = 0;
   private bytesSince = 0;
-  /** The size of the last image; 0 before the first. */
+  /** The size of the last checkpoint; 0 before the first. */
   private imageBytes = 0;
 
   constructor(options: ResolvedOptions) {
@@ -52,7 +52,9 @@ export class CheckpointPace {
     this.bytesSince += bytes;
   }
 
-  /** @param inProgress whether an image is being made. Then only the configured limits ask for another. */
+  /**
+   * @param inProgress whether a checkpoint is being written. If so, only the configured limits request another.
+   */
   isDue(inProgress: boolean): boolean {
     const { checkpointBytes, checkpointEntries } = this.options;
     const isAtLimit = this.entriesSince >= checkpointEntries || this.bytesSince >= checkpointBytes;
@@ -66,20 +68,21 @@ export class CheckpointPace {
     );
   }
 
-  /** Starts counting again, because the state machine makes an image or was replaced by one. */
+  /** Resets the counters, because the state machine is writing a checkpoint or was restored from one. */
   restart(): void {
     this.entriesSince = 0;
     this.bytesSince = 0;
   }
 
-  /** Notes the size of an image that was made or received. */
+  /** Records the size of a checkpoint that was written or received. */
   onImage(bytes: number): void {
     this.imageBytes = bytes;
   }
 }
 
 /**
- * The last slot to trim when an image of `imageBytes` at `slot` becomes current; 0 if the whole log stays.
+ * The last slot to trim when a checkpoint of `imageBytes` at `slot` becomes current; 0 if the whole log is
+ * retained.
  */
 export function trimmedBelow(
   log: Log,

@@ -24,7 +24,7 @@ function piece(offset: number, length = 40, of: Checkpoint = checkpoint): Messag
   return { kind: "chunk", checkpoint: of, offset, bytes, checksum: crc32c(bytes) };
 }
 
-test("PX-10 an image is complete once every piece has come in turn and the whole has its checksum", () => {
+test("PX-10 a checkpoint is complete once all chunks have arrived in order and the overall checksum matches", () => {
   const transfer = new CheckpointTransfer(contextOf(), undefined);
   expect(transfer.onOffer(SOURCE, checkpoint)).toBeUndefined();
   expect(transfer.onChunk(SOURCE, piece(0))).toBeUndefined();
@@ -36,7 +36,7 @@ test("PX-10 an image is complete once every piece has come in turn and the whole
   expect(transfer.onChunk(SOURCE, piece(80))).toBe(checkpoint);
 });
 
-test("an image whose pieces are right and whose whole is not gives way to another, and is begun again if there is none", () => {
+test("a checkpoint with valid chunks but a wrong overall checksum yields to another source, or is fetched again if there is none", () => {
   const wrong = { ...checkpoint, slot: slot(31), checksum: checkpoint.checksum + 1 };
   const context = contextOf();
   const transfer = new CheckpointTransfer(context, undefined);
@@ -45,8 +45,8 @@ test("an image whose pieces are right and whose whole is not gives way to anothe
   expect(transfer.active).toBe(false);
   transfer.onOffer(SOURCE, wrong);
   expect(transfer.active).toBe(false);
-  // The older image of another source is received to its end, although the damaged newer one is offered again
-  // meanwhile.
+  // The older checkpoint from another source is received completely, although the corrupt newer one is
+  // offered again meanwhile.
   transfer.onOffer(OTHER, checkpoint);
   context.now += 1000;
   transfer.onOffer(SOURCE, wrong);
@@ -56,7 +56,7 @@ test("an image whose pieces are right and whose whole is not gives way to anothe
   expect(transfer.progress?.received).toBe(0);
 });
 
-test("PX-10 what was received before a restart counts, all of it too; of another image nothing does", () => {
+test("PX-10 chunks received before a restart are reused, even all of them, but not those of another checkpoint", () => {
   const half = { checkpoint, received: 40, running: crc32c(image.subarray(0, 40)) };
   const transfer = new CheckpointTransfer(contextOf(), half);
   transfer.onOffer(SOURCE, checkpoint);
@@ -68,7 +68,7 @@ test("PX-10 what was received before a restart counts, all of it too; of another
   expect(newer.progress?.received).toBe(0);
 });
 
-test("PX-10 an own checkpoint of the same slot ends the transfer, since its pieces may be gone", () => {
+test("PX-10 a local checkpoint at the same slot ends the transfer, since the received chunks may be deleted", () => {
   const transfer = new CheckpointTransfer(contextOf(), undefined);
   transfer.onOffer(SOURCE, checkpoint);
   transfer.onChunk(SOURCE, piece(0));
@@ -79,7 +79,7 @@ test("PX-10 an own checkpoint of the same slot ends the transfer, since its piec
   expect(transfer.onChunk(SOURCE, piece(40))).toBeUndefined();
 });
 
-test("a source that does not answer is asked again, and left after an election timeout", () => {
+test("an unresponsive source is retried, and abandoned after an election timeout", () => {
   const context = contextOf();
   const transfer = new CheckpointTransfer(context, undefined);
   transfer.onOffer(SOURCE, checkpoint);
@@ -94,7 +94,7 @@ test("a source that does not answer is asked again, and left after an election t
   expect(transfer.active).toBe(true);
 });
 
-test("a source that offers its image again and again without a piece of it is left all the same", () => {
+test("a source that keeps offering its checkpoint without sending a chunk is still abandoned", () => {
   const context = contextOf();
   const transfer = new CheckpointTransfer(context, undefined);
   for (let tick = 0; tick < 30; tick++) {

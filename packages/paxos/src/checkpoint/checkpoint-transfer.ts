@@ -1,10 +1,10 @@
 /**
- * Receives the image of a checkpoint piece by piece from another member. A replica needs it when the log
- * entries that it lacks are already trimmed.
+ * Receives checkpoint data from another member, chunk by chunk. A replica needs it when the log entries that
+ * it lacks have already been trimmed.
  *
- * The receiver asks for one piece at a time, and continues after a crash where its disk says. Each piece has
- * a checksum, and so has the whole image. One record makes the image current after all its pieces are written
- * (PX-10).
+ * The receiver requests one chunk at a time, and after a crash resumes at the position recorded on its disk.
+ * Each chunk has a checksum, as does the data as a whole. A single record makes the checkpoint current after
+ * all its chunks are written (PX-10).
  */
 
 import type { Context } from "../context.ts";
@@ -18,11 +18,13 @@ import type { Checkpoint } from "./checkpoint.ts";
 export class CheckpointTransfer {
   private readonly context: Context;
   private staged: StagedCheckpoint | undefined;
-  /** The member that is asked for pieces; undefined while no transfer is in progress. */
+  /** The member from which chunks are requested; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
   private askedAt = 0;
   private askedTimes = 0;
-  /** For each source whose pieces did not add up to the offered image: that image, and when it failed. */
+  /**
+   * For each source whose chunks did not match the offered checkpoint: that checkpoint, and when it failed.
+   */
   private readonly refused = new Map<ReplicaId, { readonly checkpoint: Checkpoint; readonly at: number }>();
 
   constructor(context: Context, staged: StagedCheckpoint | undefined) {
@@ -30,7 +32,7 @@ export class CheckpointTransfer {
     this.staged = staged;
   }
 
-  /** The received part of the image that is being fetched. */
+  /** The received part of the checkpoint that is being fetched. */
   get progress(): StagedCheckpoint | undefined {
     return this.source === undefined ? undefined : this.staged;
   }
@@ -40,8 +42,8 @@ export class CheckpointTransfer {
   }
 
   /**
-   * Handles a member's offer of its checkpoint. Fetches the image, or continues if part of it is here.
-   * Returns the checkpoint if the whole image was received before a restart.
+   * Handles a member's offer of its checkpoint. Starts fetching the data, or resumes if part of it is already
+   * here. Returns the checkpoint if all of it was received before a restart.
    */
   onOffer(from: ReplicaId, checkpoint: Checkpoint): Checkpoint | undefined {
     if (this.active && this.source !== from && this.staged!.checkpoint.slot >= checkpoint.slot)
@@ -50,8 +52,8 @@ export class CheckpointTransfer {
     if (this.staged === undefined || !sameCheckpointData(this.staged.checkpoint, checkpoint)) {
       this.staged = { checkpoint, received: 0, running: 0 };
     } else if (this.source === from) {
-      // This source is being asked already. Only pieces count as progress, so that a source without any is
-      // given up.
+      // This source is already in use. Only chunks count as progress, so a source that sends none is
+      // abandoned.
       return undefined;
     }
     this.source = from;
@@ -62,8 +64,8 @@ export class CheckpointTransfer {
   }
 
   /**
-   * Whether to refuse an image that `from` has already sent with errors. It must not replace an image that
-   * comes from another source. Without another source it is tried again after a while.
+   * Whether to reject a checkpoint that `from` has already sent corrupted. It must not replace a transfer
+   * from another source. If there is no other source, it is retried after a delay.
    */
   private isRefused(from: ReplicaId, checkpoint: Checkpoint): boolean {
     const refused = this.refused.get(from);
@@ -80,9 +82,7 @@ export class CheckpointTransfer {
     this.context.outbox.send(source, { kind: "fetchChunk", slot, offset: staged.received });
   }
 
-  /**
-   * Repeats a request that was not answered. Gives up the source after an election timeout without an answer.
-   */
+  /** Resends an unanswered request. Abandons the source after an election timeout without a response. */
   onTick(): void {
     const { electionTimeoutTicks, retryTicks } = this.context.options;
     if (!this.active || this.context.now - this.askedAt < retryTicks) return;
@@ -91,20 +91,22 @@ export class CheckpointTransfer {
   }
 
   /**
-   * A checkpoint at `slot` is current. An image up to there is useless, and the storage may have deleted its
-   * pieces.
+   * A checkpoint at `slot` is current. A transfer up to that slot is useless, and the storage may have
+   * deleted its chunks.
    */
   supersede(slot: Slot): void {
     if (this.staged !== undefined && this.staged.checkpoint.slot <= slot) this.stop();
   }
 
-  /** Stops the transfer, because the log has caught up without the image or the image is installed. */
+  /**
+   * Stops the transfer, because the log has caught up without the checkpoint or the checkpoint is installed.
+   */
   stop(): void {
     this.source = undefined;
     this.staged = undefined;
   }
 
-  /** Handles a piece. Returns the checkpoint once the whole image is here and its checksum holds. */
+  /** Handles a chunk. Returns the checkpoint once all its data has arrived and the checksum matches. */
   onChunk(from: ReplicaId, message: MessageOf<"chunk">): Checkpoint | undefined {
     const { staged } = this;
     if (staged === undefined || from !== this.source) return undefined;
@@ -125,7 +127,7 @@ export class CheckpointTransfer {
 
   private complete({ checkpoint, running }: StagedCheckpoint): Checkpoint | undefined {
     if (running === checkpoint.checksum) return checkpoint;
-    // Every piece was right, but the whole image is not. So it is damaged at the sender. Start again, from
+    // Every chunk was valid but the overall checksum is wrong, so the sender's copy is corrupt. Restart, from
     // another source if there is one.
     if (this.source !== undefined) this.refused.set(this.source, { checkpoint, at: this.context.now });
     this.staged = { checkpoint, received: 0, running: 0 };

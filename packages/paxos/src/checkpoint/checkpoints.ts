@@ -1,9 +1,9 @@
 /**
- * Manages the current checkpoint of a replica. The state machine makes its image, or a peer sends it. The
- * replica offers the image to peers that need log entries which are already trimmed.
+ * Manages the current checkpoint of a replica. The state machine produces its data, or a peer sends it. The
+ * replica offers the checkpoint to peers that need log entries which have already been trimmed.
  *
- * One record makes a new image current and trims the log below it. So after a crash the disk has either the
- * old state or the new one (PX-9, PX-10).
+ * A single record makes a new checkpoint current and trims the log below it, so after a crash the disk has
+ * either the old state or the new one (PX-9, PX-10).
  */
 
 import type { Context } from "../context.ts";
@@ -38,7 +38,7 @@ export class Checkpoints {
   /** Once this write is durable, `current` replaces the state machine. */
   private restoreAfter: WriteId | undefined;
 
-  /** @param beforeRestore called before a received image replaces the state. */
+  /** @param beforeRestore called before a received checkpoint replaces the state. */
   constructor(roles: CheckpointRoles, recovered: Checkpoint | undefined, beforeRestore: () => void) {
     this.roles = roles;
     this.context = roles.context;
@@ -52,8 +52,8 @@ export class Checkpoints {
   }
 
   /**
-   * Offers the current image to a peer, if its record is durable. Before that the image cannot be read, and a
-   * crash could undo it.
+   * Offers the current checkpoint to a peer once its record is durable. Until then its data cannot be read,
+   * and a crash could undo it.
    */
   offer(to: ReplicaId): void {
     const { current: checkpoint } = this;
@@ -62,7 +62,7 @@ export class Checkpoints {
       this.context.outbox.send(to, { kind: "checkpointOffer", checkpoint, decided });
   }
 
-  /** A peer requests a piece of the image at `slot`. */
+  /** A peer requests a chunk of the checkpoint at `slot`. */
   onFetchChunk(from: ReplicaId, slot: Slot, offset: number): void {
     if (this.current?.slot !== slot) {
       this.offer(from);
@@ -77,11 +77,11 @@ export class Checkpoints {
     if (checkpoint?.slot !== slot) this.offer(to);
     else if (bytes !== undefined)
       this.context.outbox.send(to, { kind: "chunk", checkpoint, offset, bytes, checksum: crc32c(bytes) });
-    // Without bytes there is no answer, and the peer asks another member. A new offer would only bring the
-    // same request again.
+    // Without bytes no response is sent, and the peer tries another member. A new offer would only trigger
+    // the same request again.
   }
 
-  /** The state machine has stored an image at `slot`. */
+  /** The state machine has stored checkpoint data at `slot`. */
   onTaken(slot: Slot, size: number, checksum: number): void {
     const checkpoint = this.learner.checkpointOf(slot, size, checksum);
     if (checkpoint === undefined || slot <= this.slot) return;
@@ -89,7 +89,7 @@ export class Checkpoints {
     this.adopt(checkpoint, trimmedBelow(log, slot, size, options));
   }
 
-  /** Makes a completely received image current. Afterwards the image replaces the state machine. */
+  /** Makes a fully received checkpoint current. It then replaces the state of the state machine. */
   install(checkpoint: Checkpoint | undefined): void {
     if (checkpoint === undefined) return;
     this.roles.images.stop();

@@ -1,6 +1,6 @@
 /**
- * The driver's work with images of the state machine: making and storing them, reading pieces, and restoring.
- * A large image takes many turns of the event loop, so that other work continues meanwhile.
+ * The driver's handling of checkpoint data: producing and storing it, reading chunks, and restoring. A large
+ * checkpoint is spread over many event loop turns, so that other work can continue.
  */
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
@@ -12,8 +12,8 @@ import { crc32c } from "../log/checksum.ts";
 import type { DriverClock, StateMachine } from "./interfaces.ts";
 
 /**
- * An image is read from the disk in pieces of this size, and handed on in smaller ones. Each of them takes
- * some milliseconds, so that the pauses between them, of a millisecond or more, do not hold up a start.
+ * Checkpoint data is read from disk in chunks of this size and passed on in smaller ones. Each of those takes
+ * several milliseconds, so that the pauses of a millisecond or more between them do not slow down startup.
  */
 const READ_BYTES = 2 ** 20;
 const TURN_BYTES = 2 ** 19;
@@ -25,8 +25,8 @@ export interface CheckpointSource {
 }
 
 /**
- * Stores an image of the current state. The state is captured before the first wait, and then one piece is
- * taken in each turn of the event loop.
+ * Stores a checkpoint of the current state. The state is captured before the first `await`, and one chunk is
+ * then consumed per event loop turn.
  */
 export async function takeCheckpoint(
   { clock, stateMachine, storage }: CheckpointSource,
@@ -63,7 +63,7 @@ export async function readChunk(
   return { kind: "chunkRead", to, slot, offset, bytes };
 }
 
-/** @throws PaxosError `KHONSU_STORAGE_CORRUPT` if the checksum of the image does not hold */
+/** @throws PaxosError `KHONSU_STORAGE_CORRUPT` if the checksum of the checkpoint does not match */
 export async function restore(
   source: CheckpointSource,
   checkpoint: Checkpoint,
@@ -77,8 +77,8 @@ export async function restore(
 }
 
 /**
- * Fills `preface` from the beginning of the image, and yields what follows. Throws at the end if the checksum
- * of the whole image does not hold.
+ * Fills `preface` from the start of the checkpoint data and yields the rest. Throws at the end if the overall
+ * checksum does not match.
  */
 async function* readState(
   storage: AcceptorStorage,
@@ -98,7 +98,7 @@ async function* readState(
   if (running !== checksum) throw damaged(slot);
 }
 
-/** Hands on a small part of the pieces in each turn of the event loop. */
+/** Yields a small part of the data in each event loop turn. */
 async function* inTurns(
   clock: DriverClock,
   pieces: AsyncIterable<Uint8Array>,
@@ -112,7 +112,7 @@ async function* inTurns(
 }
 
 function damaged(slot: number): PaxosError {
-  const message = `Cannot read the image at slot ${slot}: its checksum does not hold`;
+  const message = `Cannot read the checkpoint at slot ${slot}: its checksum does not match`;
   return new PaxosError("KHONSU_STORAGE_CORRUPT", message);
 }
 

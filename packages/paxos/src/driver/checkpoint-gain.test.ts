@@ -9,7 +9,7 @@ test.each([
   [90, 30, true],
   [300, 201, false],
   [300, 200, true],
-])("after %i MiB of log, an image of %i MiB is made: %s", (log, checkpointData, isMade) => {
+])("after %i MiB of log, a checkpoint of %i MiB is written: %s", (log, checkpointData, isMade) => {
   const gain = new CheckpointGain({ savedBytes: () => checkpointData * MIB });
   gain.onApplied(log * MIB);
   expect(gain.admit()).toBe(isMade);

@@ -1,20 +1,21 @@
 /**
- * Tells whether an image would shorten a start. The replica asks for images by the size of the last one
- * (`checkpoint-pace.ts`). While the state grows with the log, as during an import, the next one would be as large
- * as all that it replaces. Only the application knows that, so the driver postpones such an image.
+ * Decides whether a checkpoint would shorten startup. The replica requests checkpoints based on the size of
+ * the previous one (`checkpoint-pace.ts`). While the state grows with the log, as during an import, the next
+ * checkpoint would be as large as everything it replaces. Only the application knows that, so the driver
+ * postpones such a checkpoint.
  */
 
 import { ENTRY_BYTES, LOG_TO_CHECKPOINT_RATIO, LONG_LOG_BYTES } from "../checkpoint/checkpoint-pace.ts";
 import type { StateMachine } from "./interfaces.ts";
 
-/** An image up to this size costs so little that it is always made. */
+/** A checkpoint up to this size is so cheap that it is always written. */
 const SMALL_BYTES = 2 ** 20;
-/** Once a start takes seconds, an image needs to replace only this many times its own size. */
+/** Once startup takes seconds, a checkpoint only needs to replace this many times its own size. */
 const GAIN_MIN = 1.5;
 
 export class CheckpointGain {
   private readonly application: Pick<StateMachine, "savedBytes">;
-  /** What a start would read: the last image, and the log since. */
+  /** The bytes that startup would read: the last checkpoint and the log since. */
   private startBytes = 0;
   private isPostponed = false;
 
@@ -26,13 +27,13 @@ export class CheckpointGain {
     this.startBytes += commandBytes + ENTRY_BYTES;
   }
 
-  /** Notes an image of the present state. */
+  /** Records a checkpoint of the current state. */
   onImage(bytes: number): void {
     this.startBytes = bytes;
     this.isPostponed = false;
   }
 
-  /** Whether the driver makes the image that the replica asks for. Otherwise the image is postponed. */
+  /** Whether the driver writes the checkpoint that the replica requests. Otherwise it is postponed. */
   admit(): boolean {
     const bytes = this.imageBytes;
     if (this.pays(bytes)) this.onImage(bytes);
@@ -40,7 +41,10 @@ export class CheckpointGain {
     return !this.isPostponed;
   }
 
-  /** Whether a postponed image pays by now. Until it is made, the log keeps deleted data in memory. */
+  /**
+   * Whether a postponed checkpoint is now worthwhile. Until it is written, the log keeps deleted data in
+   * memory.
+   */
   get isDue(): boolean {
     return this.isPostponed && this.pays(this.imageBytes);
   }

@@ -19,7 +19,7 @@ const groupOf = (...nodes: number[]): Configuration => ({
   quorums: "majority",
 });
 
-/** Node 1 as a leader, with a clock that the test moves. */
+/** Node 1 as a leader, with a clock that the test controls. */
 class Leader {
   time = 0;
   configuration = groupOf(1, 2, 3);
@@ -65,7 +65,7 @@ class Leader {
     this.hear(node, { kind: "accepted", ballot: ballotOf(round), through: slot(through), decided: slot(0) });
   }
 
-  /** The slots of each accept that `node` got. */
+  /** The slots of each accept that `node` received. */
   got(node: number) {
     return this.sent.flatMap(({ to, message }) =>
       nodeOf(to) === node && message.kind === "accept"
@@ -75,7 +75,7 @@ class Leader {
   }
 }
 
-test("a leader with little to do holds nothing", () => {
+test("a lightly loaded leader defers nothing", () => {
   const leader = new Leader();
   leader.propose(1);
   leader.pass(DELAY_MS);
@@ -86,7 +86,7 @@ test("a leader with little to do holds nothing", () => {
   ]);
 });
 
-test("a reserve gets the accepts of some milliseconds as one, with the newest decided index", () => {
+test("a deferred follower receives several milliseconds of accepts as one message, with the newest decided index", () => {
   const leader = new Leader();
   for (const at of [1, 2, 3, 4]) {
     leader.propose(at);
@@ -99,7 +99,7 @@ test("a reserve gets the accepts of some milliseconds as one, with the newest de
   expect(leader.timers.size).toBe(0);
 });
 
-test("a reserve takes the place of a follower that does not answer", () => {
+test("a deferred follower replaces a follower that does not respond", () => {
   const leader = new Leader();
   leader.propose(1);
   leader.hearAccepted(2, 1);
@@ -114,7 +114,7 @@ test("a reserve takes the place of a follower that does not answer", () => {
   expect([leader.got(2).at(-1), leader.got(3).at(-1)]).toEqual([[3], [4]]);
 });
 
-test("an answer of an earlier ballot does not keep a dead follower first", () => {
+test("a response from an earlier ballot does not keep a dead follower ranked first", () => {
   const leader = new Leader();
   leader.hearAccepted(2, 100);
   leader.propose(1, 2);
@@ -129,7 +129,7 @@ test.each([
   [groupOf(1, 2, 3, 4, 5), 2],
   [{ ...groupOf(1, 2, 3), quorums: { prepare: 1, accept: 3 } }, 2],
 ])(
-  "PX-22 an accept quorum gets each accept at once, also after a change of members (%#)",
+  "PX-22 an accept quorum receives each accept immediately, also after a membership change (%#)",
   (group, needed) => {
     const leader = new Leader();
     leader.propose(1);
@@ -146,7 +146,7 @@ test.each([
 test.each<Message>([
   { kind: "forward", proposals: [] },
   { kind: "readRequest", sequence: 1 },
-])("a follower whose clients wait is no reserve for a while ($kind)", (message) => {
+])("a follower with waiting clients is not deferred for a while ($kind)", (message) => {
   const leader = new Leader();
   leader.hear(3, message);
   leader.propose(1);
@@ -164,7 +164,7 @@ const anyStep = fc.record({
   event: fc.nat(19),
 });
 
-test("PX-22 each follower gets all that was sent, in order, in time and within the limits", () => {
+test("PX-22 each follower receives every message in order, on time and within the limits", () => {
   fc.assert(
     fc.property(fc.array(anyStep, { minLength: 30, maxLength: 60 }), (steps) => {
       const leader = new Leader();

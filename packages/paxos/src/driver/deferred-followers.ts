@@ -1,11 +1,11 @@
 /**
- * Spares a busy leader and its followers the messages that decide nothing.
+ * Saves a busy leader and its followers the messages that are not needed for a decision.
  *
- * The leader needs the answers of an accept quorum only. The followers that answer first get each accept at
- * once. The others are reserves: they get the accepts of some milliseconds as one, and write them with one
- * sync. A reserve that answers before one of the first takes its place.
+ * The leader needs responses from an accept quorum only. The followers that respond first receive each accept
+ * immediately. The others are deferred: they receive several milliseconds of accepts as one message and write
+ * them with one sync. A deferred follower that responds sooner than one of the first takes its place.
  *
- * To the replicas this is a network that delays messages, so safety does not depend on it (PX-22).
+ * To the replicas this looks like a network that delays messages, so safety does not depend on it (PX-22).
  */
 import { type Ballot, sameBallot } from "../ballot.ts";
 import { type Entry, sizeOf } from "../log/entry.ts";
@@ -16,14 +16,17 @@ import type { ReplicaId } from "../replica-id.ts";
 import type { DriverClock, DriverTransport } from "./interfaces.ts";
 import type { BatchLimits } from "./proposal-batcher.ts";
 
-/** Larger messages save no more, and a transport may let others overtake them. */
+/** Larger messages save nothing further, and a transport may let other messages overtake them. */
 const JOINED_BYTES_MAX = 96 * 1024;
 /**
- * After this share of the delay, the held accepts leave with the next one. All followers then get the same
- * entries at the same time, which shows who is fastest.
+ * After this fraction of the delay, the held accepts are sent with the next one. All followers then receive
+ * the same entries at the same time, which shows which is fastest.
  */
 const RACE_AT = 0.75;
-/** For so many delays after it has asked for its own clients, a follower gets each accept at once. */
+/**
+ * After a follower sends a request on behalf of its own clients, it receives each accept immediately for this
+ * many delay periods.
+ */
 const SERVING_DELAYS = 100;
 
 export interface ReservesOptions {
@@ -38,7 +41,7 @@ export interface ReservesOptions {
 
 interface Follower {
   readonly replica: ReplicaId;
-  /** The slot in its last answer. */
+  /** The slot in its last response. */
   through: number;
   sentAt: number;
   servesUntil: number;
@@ -57,11 +60,11 @@ interface Held {
 export class DeferredFollowers {
   private readonly options: ReservesOptions;
   private configuration: Configuration | undefined;
-  /** The other voters, from the one that has answered for the highest slot first. */
+  /** The other voters, in descending order of the highest slot that each has acknowledged. */
   private followers: Follower[] = [];
   /** How many of them a quorum needs. */
   private needed = 0;
-  /** That of the last answer. */
+  /** The ballot of the last response. */
   private ballot: Ballot | undefined;
 
   constructor(options: ReservesOptions) {
@@ -99,12 +102,12 @@ export class DeferredFollowers {
     }
   }
 
-  /** Sends all that is held. No timer is left afterwards. */
+  /** Sends all held accepts. No timer remains afterwards. */
   releaseAll(): void {
     for (const follower of this.followers) this.release(follower);
   }
 
-  /** @returns false if the caller has to send `accept` by itself */
+  /** @returns false if the caller has to send `accept` itself */
   private take(follower: Follower, accept: MessageOf<"accept">, isReserve: boolean): boolean {
     const { clock, delayMs } = this.options;
     const now = clock.now();
@@ -155,7 +158,9 @@ export class DeferredFollowers {
     return this.followers.findIndex((follower) => follower.replica === replica);
   }
 
-  /** The leader ranks its followers again under each ballot, because a fast one may have died since. */
+  /**
+   * The leader re-ranks its followers under each ballot, because a fast one may have failed in the meantime.
+   */
   private followBallot(ballot: Ballot): void {
     if (this.ballot !== undefined && sameBallot(this.ballot, ballot)) return;
     this.ballot = ballot;

@@ -1,10 +1,10 @@
 /**
- * A small driver for applications that do not write their own. It feeds inputs to a replica and carries out
- * its effects in order. It also gathers the writes and the proposals of a turn of the event loop, and keeps
- * time. Clock, network, disk and application are interfaces (`interfaces.ts`).
+ * A small driver for applications that do not write their own. It feeds inputs to a replica and executes its
+ * effects in order. It also batches the writes and proposals of each event loop turn, and keeps time. Clock,
+ * network, disk and application are interfaces (`interfaces.ts`).
  *
- * Inputs wait in a queue. The driver takes one at a time, and carries out or starts all its effects before
- * the next.
+ * Inputs wait in a queue. The driver takes one at a time, and executes or starts all its effects before the
+ * next.
  */
 
 import type { Effect, EffectOf, PersistEffect } from "../effect.ts";
@@ -39,23 +39,24 @@ export interface DriverOptions {
   /** The length of a tick in milliseconds. Default 50. */
   readonly tickMilliseconds?: number;
   /**
-   * How long a busy leader may hold accepts for followers that its quorum does not need, to send them as one.
-   * A command waits that much longer when a needed follower pauses. Keep it below a tick. Default 0: never.
+   * How long a busy leader may hold accepts for followers that its quorum does not need, so that it can send
+   * them as one message. A command waits that much longer when a needed follower pauses. Keep it below a
+   * tick. Default 0 (disabled).
    */
   readonly reserveDelayMilliseconds?: number;
   /**
-   * Called once when the replica has stopped for good, also when it was removed. The application must alert
-   * people.
+   * Called once when the replica has stopped permanently, including when it was removed. The application must
+   * alert an operator.
    */
   readonly onFenced: (error: PaxosError) => void;
-  /** Called for every effect before it is carried out. For metrics. */
+  /** Called for every effect before it is executed. For metrics. */
   readonly onEffect?: (effect: Effect) => void;
 }
 
 const CLOSED = "the driver is closed";
 /**
- * After so many ticks in which only heartbeats came, the replica is idle. Whatever it had to repeat is then
- * repeated, and what still waits for a time limit may wait for the end of an election round.
+ * The replica is idle after this many ticks with only heartbeats. By then all retries have been sent, and any
+ * remaining timeout can wait until the end of an election round.
  */
 const IDLE_TICKS = 20;
 
@@ -119,7 +120,7 @@ export class Driver {
     this.ticks.start();
   }
 
-  /** Handles a message for this replica. The caller passes on every message that arrives. */
+  /** Handles a message for this replica. The caller passes in every incoming message. */
   receive(envelope: Envelope): void {
     const { from, to, message } = envelope;
     this.reserves.onReceived(envelope);
@@ -130,7 +131,7 @@ export class Driver {
     return this.replica.status();
   }
 
-  /** The part of `status` that costs next to nothing. */
+  /** The part of `status` that is nearly free to compute. */
   brief(): BriefStatus {
     return this.replica.brief();
   }
@@ -142,7 +143,7 @@ export class Driver {
 
   /**
    * Resolves once the command is decided and applied. Proposing it again with the same client and sequence is
-   * safe, also at another replica.
+   * safe, even at another replica.
    * @throws RefusedError `KHONSU_OVERLOADED`, `KHONSU_NOT_LEADER`, `KHONSU_OUTCOME_UNKNOWN`,
    * `KHONSU_SESSION_EXPIRED`, `KHONSU_COMMAND_TOO_LARGE` or `KHONSU_REPLICA_STOPPED`.
    */
@@ -151,8 +152,8 @@ export class Driver {
   }
 
   /**
-   * As `propose`, but answers `waiter` instead of a promise, for callers with many proposals. The answer may
-   * come before the call returns.
+   * Like `propose`, but notifies `waiter` instead of returning a promise, for callers with many proposals. It
+   * may be notified before the call returns.
    */
   submit(proposal: Proposal, waiter: Waiter<Outcome>): void {
     if (this.closed) {
@@ -164,8 +165,7 @@ export class Driver {
   }
 
   /**
-   * Feeds the gathered proposals to the replica, unless they should wait for more (see
-   * `proposal-batcher.ts`).
+   * Feeds the batched proposals to the replica, unless they should wait for more (see `proposal-batcher.ts`).
    */
   private feedProposals(): void {
     const { gathering } = this;
@@ -174,7 +174,7 @@ export class Driver {
   }
 
   /**
-   * Resolves when the application may be read. It then shows everything that was acknowledged before the
+   * Resolves when the application may be read. It then reflects everything that was acknowledged before the
    * call.
    * @throws RefusedError `KHONSU_OVERLOADED`, `KHONSU_NOT_LEADER` or `KHONSU_REPLICA_STOPPED`.
    */
@@ -186,7 +186,7 @@ export class Driver {
   }
 
   /**
-   * Resolves once `to` leads.
+   * Resolves once `to` is the leader.
    * @throws RefusedError `KHONSU_NOT_LEADER`, `KHONSU_TRANSFER_TARGET_INVALID`,
    * `KHONSU_TRANSFER_TARGET_BEHIND` or `KHONSU_MEMBERSHIP_BUSY`.
    */
@@ -221,7 +221,7 @@ export class Driver {
   }
 
   /**
-   * Feeds an input after the ticks that have passed. A lease may have run out while the process was paused
+   * Feeds an input after the ticks that have elapsed. A lease may have expired while the process was paused
    * (PX-18).
    */
   private feed(input?: Input): void {
@@ -261,7 +261,7 @@ export class Driver {
 
   /**
    * Stops the driver, because the replica or the application threw an error. No effect of that step is
-   * carried out.
+   * executed.
    */
   private fail(error: unknown): void {
     const known = error instanceof PaxosError;
@@ -325,8 +325,8 @@ export class Driver {
   }
 
   /**
-   * Answers the callers that wait for leadership. While no leader is known, they wait for one election
-   * timeout, because the target of their transfer may be about to lead.
+   * Responds to the callers that wait for a leadership transfer. While no leader is known, they wait for one
+   * election timeout, because their target may be about to become leader.
    */
   private onLeaderChanged(leader: ReplicaId | undefined): void {
     this.cancelHope();
@@ -361,7 +361,10 @@ export class Driver {
     this.feedProposals();
   }
 
-  /** Makes one image at a time, if it pays. The replica asks again later for one that is left out. */
+  /**
+   * Writes one checkpoint at a time, and only if it is worthwhile. The replica requests a skipped one again
+   * later.
+   */
   private takeCheckpoint(effect: EffectOf<"takeCheckpoint">): void {
     if (this.isTakingCheckpoint || !this.imageGain.admit()) return;
     this.isTakingCheckpoint = true;
@@ -371,7 +374,7 @@ export class Driver {
     this.background(taken);
   }
 
-  /** Runs work on images in the background. If it fails, the disk has failed. */
+  /** Runs checkpoint work in the background. A failure counts as a disk failure. */
   private background(work: Promise<Input>): void {
     work
       .then((input) => this.feed(input))

@@ -1,5 +1,5 @@
 /**
- * The interfaces that the small driver needs: clock, network and application. All outside effects go through
+ * The interfaces that the small driver needs: clock, network and application. All side effects go through
  * them, so a test can control them.
  */
 
@@ -7,7 +7,10 @@ import type { Slot } from "../log/slot.ts";
 import type { Envelope } from "../message.ts";
 
 export interface DriverClock {
-  /** Milliseconds since any fixed time. It never goes back, and continues while the process is paused. */
+  /**
+   * Milliseconds since an arbitrary fixed point. It is monotonic and keeps running while the process is
+   * paused.
+   */
   now(): number;
   /** Calls `callback` once after about `milliseconds`. Returns a function that cancels the call. */
   after(milliseconds: number, callback: () => void): () => void;
@@ -21,28 +24,29 @@ export interface DriverTransport {
 /** The application. Its methods are deterministic, and synchronous except for `restoreFrom`. */
 export interface StateMachine {
   /**
-   * Applies a command and returns the answer for the client that proposed it. Called once per slot and run,
+   * Applies a command and returns the result for the client that proposed it. Called once per slot and run,
    * in slot order.
    */
   apply(slot: Slot, command: Uint8Array): unknown;
   /**
-   * Returns an image of the current state in pieces. The driver takes one piece in each turn of the event
-   * loop, so that a large image does not block other work. Commands applied in the meantime must not show in
-   * the image. The driver takes all pieces or closes the iteration.
+   * Returns a checkpoint of the current state in chunks. The driver consumes one chunk per event loop turn,
+   * so that a large checkpoint does not block other work. Commands applied in the meantime must not appear in
+   * it. The driver consumes all chunks or closes the iterator.
    */
   save(): Iterable<Uint8Array>;
   /**
-   * About how many bytes `save` would give now, rather too few than too many. An image above 1 MiB is then
-   * postponed until it saves a good part of what a start reads. Default: none is postponed.
+   * An estimate of how many bytes `save` would return now, preferably on the low side. With it, a checkpoint
+   * above 1 MiB is postponed until it substantially reduces what startup reads. Default: no checkpoint is
+   * postponed.
    */
   savedBytes?(): number;
-  /** Replaces the state by an image, whose pieces are joined. */
+  /** Replaces the state with checkpoint data whose chunks have been concatenated. */
   restore(checkpointData: Uint8Array): void;
   /**
-   * As `restore`, from pieces that come over time, so that a large image neither blocks other work nor has to
-   * be in memory as a whole. They are cut anywhere, and do not change afterwards. The state must change only
-   * after the last piece: if the image is damaged, `pieces` throws at its end. No command is applied before
-   * the promise resolves.
+   * Like `restore`, but from a stream of chunks, so that a large checkpoint neither blocks other work nor has
+   * to fit in memory at once. Chunk boundaries are arbitrary, and chunks are not modified afterwards. The
+   * state must change only after the last chunk: if the data is corrupt, `pieces` throws at its end. No
+   * command is applied before the promise resolves.
    */
   restoreFrom?(pieces: AsyncIterable<Uint8Array>): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /**
  * Administers the members of a log, for an application that moves its replicas between nodes. It offers the
- * driver's membership changes and transfers of leadership, with replicas named by node and incarnation.
+ * driver's membership changes and leadership transfers, with replicas identified by node and incarnation.
  */
 import type { Configuration } from "../membership/configuration.ts";
 import { incarnationOf, nodeOf, type ReplicaId, replicaId } from "../replica-id.ts";
@@ -32,7 +32,7 @@ export class LogAdmin {
     return { voters: configuration.voters.map(named), learners };
   }
 
-  /** As `Driver.changeMembership`. An added learner is not promoted automatically. */
+  /** Like `Driver.changeMembership`. An added learner is not promoted automatically. */
   async changeMembers(kind: "add" | "promote" | "remove", { node, incarnation }: LogReplica): Promise<void> {
     const replica = replicaId(node, incarnation);
     await this.#driver.changeMembership(
@@ -40,7 +40,7 @@ export class LogAdmin {
     );
   }
 
-  /** As `Driver.transferLeadership`. */
+  /** Like `Driver.transferLeadership`. */
   handOver({ node, incarnation }: LogReplica): Promise<void> {
     return this.#driver.transferLeadership(replicaId(node, incarnation));
   }
@@ -50,7 +50,7 @@ function named(replica: ReplicaId): LogReplica {
   return { node: nodeOf(replica), incarnation: incarnationOf(replica) };
 }
 
-/** The first configuration of a log with these voters. */
+/** The initial configuration of a log with these voters. */
 export function bootstrapConfiguration(voters: readonly LogReplica[]): Configuration {
   const replicas = voters.map(({ node, incarnation }) => replicaId(node, incarnation));
   return { voters: replicas.sort((a, b) => a - b), learners: [], retired: [], quorums: "majority" };

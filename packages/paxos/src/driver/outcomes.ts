@@ -1,6 +1,6 @@
 /**
- * The callers that wait for the outcome of a proposal, by client and sequence. The structure is fast for the
- * usual case: few clients, and one caller for each proposal.
+ * The callers that wait for the outcome of a proposal, by client and sequence. The structure is optimized for
+ * the usual case: few clients, and one caller for each proposal.
  */
 import type { ProposalId } from "../log/entry.ts";
 import type { Outcome, Waiter } from "./waiting.ts";

@@ -1,6 +1,6 @@
 /**
- * Proposes one command of a `ReplicatedLog` until it is applied, refused for good, or out of time. The driver
- * answers this object directly, so a command costs only one promise.
+ * Proposes one command of a `ReplicatedLog` until it is applied, rejected permanently, or timed out. The
+ * driver notifies this object directly, so a command costs only one promise.
  */
 import type { Proposal } from "../log/entry.ts";
 import type { Driver } from "./driver.ts";
@@ -8,7 +8,7 @@ import type { DriverClock } from "./interfaces.ts";
 import { type Outcome, RefusedError, type Waiter } from "./waiting.ts";
 
 /**
- * The first and the longest pause before a command is proposed again, in milliseconds. The pause doubles each
+ * The initial and maximum delay before a command is proposed again, in milliseconds. The delay doubles each
  * time.
  */
 const PAUSE_MS = { first: 5, longest: 200 };
@@ -19,9 +19,9 @@ export interface PursuitContext {
   readonly random: () => number;
   readonly proposeMs: number;
   readonly isClosed: boolean;
-  /** Functions that end the current pauses, for a log that closes. */
+  /** Functions that cut the current delays short when the log closes. */
   readonly pauses: Set<() => void>;
-  /** Called when the command has ended in any way, before its promise settles. */
+  /** Called when the command has finished for any reason, before its promise settles. */
   ended(sequence: number): void;
 }
 
@@ -59,7 +59,7 @@ export class PendingProposal implements Waiter<Outcome> {
     this.done.reject(error);
   }
 
-  /** Proposes the command again after a random time, or when the log closes. */
+  /** Proposes the command again after a random delay, or when the log closes. */
   private pause(): void {
     const { clock, pauses, random } = this.context;
     const end = () => {

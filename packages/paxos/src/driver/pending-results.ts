@@ -1,8 +1,8 @@
 /**
- * Answers the callers that wait for the driver: for proposals, reads, transfers of leadership and membership
+ * Responds to the callers that wait on the driver for proposals, reads, leadership transfers and membership
  * changes.
  *
- * Each caller gets one answer. It comes from an effect of the replica, from an applied entry, or from the
+ * Each caller gets one response. It comes from an effect of the replica, from an applied entry, or from the
  * loss of leadership.
  */
 
@@ -21,7 +21,7 @@ export class PendingResults {
   readonly transfers = new Waiting<ReplicaId, void>();
   readonly changes = new Waiting<string, Configuration>();
 
-  /** Answers the callers that wait for `effect`, if there are any. */
+  /** Responds to the callers that wait for `effect`, if there are any. */
   onEffect(effect: Effect): void {
     switch (effect.kind) {
       case "alreadyDecided":
@@ -50,8 +50,8 @@ export class PendingResults {
   }
 
   /**
-   * Answers a command that was decided again. If it is older than the client's window, the replica cannot
-   * tell whether it was applied.
+   * Responds to a command that was decided a second time. If it is older than the client's window, the
+   * replica cannot tell whether it was applied.
    */
   onDuplicate(entry: DuplicateEntry): void {
     const { appliedAt, client, sequence } = entry;
@@ -61,12 +61,16 @@ export class PendingResults {
   }
 
   /**
-   * Answers the callers whose request only the previous leader could finish. `leader` may be this replica
+   * Rejects the callers whose request only the previous leader could finish. `leader` may be this replica
    * under another ballot.
    */
   onLeadershipLost(leader: ReplicaId | undefined): void {
     if (leader !== undefined) this.transfers.resolve(leader, undefined);
-    const taken = refusal("KHONSU_NOT_LEADER", "Cannot hand over: leadership was lost meanwhile", leader);
+    const taken = refusal(
+      "KHONSU_NOT_LEADER",
+      "Cannot transfer leadership: leadership was lost meanwhile",
+      leader,
+    );
     this.transfers.rejectAll(new RefusedError(taken));
     const lost = refusal(
       "KHONSU_OUTCOME_UNKNOWN",
@@ -76,7 +80,7 @@ export class PendingResults {
     this.changes.rejectAll(new RefusedError(lost));
   }
 
-  /** Refuses all callers, because the replica has stopped. */
+  /** Rejects all callers, because the replica has stopped. */
   rejectAll(reason: string): void {
     const error = stopped(reason);
     for (const waiting of [this.outcomes, this.reads, this.transfers, this.changes]) waiting.rejectAll(error);

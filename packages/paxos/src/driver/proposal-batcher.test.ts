@@ -4,7 +4,7 @@ import { ProposalBatcher } from "./proposal-batcher.ts";
 
 const proposal = (sequence: number, bytes = 1) => ({ client: 1, sequence, command: new Uint8Array(bytes) });
 
-test("somebody has to see to the first proposal, and to one that makes a full message", () => {
+test("push requests a flush for the first proposal and for one that fills a message", () => {
   const gathering = new ProposalBatcher({ batchEntriesMax: 3, batchBytesMax: 100 });
   expect([1, 2, 3].map((sequence) => gathering.push(proposal(sequence)))).toEqual([true, false, true]);
   expect(gathering.isFull).toBe(true);
@@ -14,7 +14,7 @@ test("somebody has to see to the first proposal, and to one that makes a full me
   expect(gathering.isFull).toBe(true);
 });
 
-test("each who waits for a proposal is told once, also if several wait for the same", () => {
+test("each waiter is notified once, even if several wait for the same proposal", () => {
   const outcomes = new Outcomes();
   const told: string[] = [];
   const waiter = (name: string) => ({

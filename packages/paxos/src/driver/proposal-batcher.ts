@@ -1,13 +1,12 @@
 /**
- * Gathers proposals before they enter the replica. The proposals of one turn of the event loop enter
- * together, as one batch.
+ * Batches proposals before they enter the replica. The proposals of one event loop turn enter as one batch.
  *
- * On the leader they gather for longer, while its own accepted entries are being written. The next entries
- * must wait for that write anyway, and usually for the equally fast disks of the followers. So one round of
- * replication carries all proposals that arrived during the previous one, instead of a message and a record
- * for each.
+ * On the leader, batching continues while its own accepted entries are being written. The next entries must
+ * wait for that write anyway, and usually for the equally fast disks of the followers. One round of
+ * replication thus carries all proposals that arrived during the previous one, instead of a message and a
+ * record for each.
  *
- * Proposals that fill a message do not wait. A tick ends every wait, so a stalled disk does not keep
+ * Proposals that fill a message do not wait. A tick ends every wait, so a stalled disk does not withhold
  * proposals from the next leader.
  */
 import type { Proposal } from "../log/entry.ts";
@@ -27,8 +26,8 @@ export class ProposalBatcher {
   }
 
   /**
-   * @returns whether the caller must arrange in this turn that the proposals are fed: this one is the first,
-   * or it fills a message
+   * @returns whether the caller must schedule a flush in this turn: this one is the first, or it fills a
+   * message
    */
   push(proposal: Proposal): boolean {
     this.proposals.push(proposal);

@@ -1,13 +1,13 @@
 /**
- * A replicated log for an application. It proposes each command until it is decided, also if the leader
+ * A replicated log for an application. It proposes each command until it is decided, even if the leader
  * changes.
  *
- * The log is a client of its Paxos group. It draws a client id, numbers its commands and keeps within the
- * session window (duty 9 of the README). So a command that is proposed again after a refusal is applied once
- * (PX-15).
+ * The log is a client of its Paxos group. It generates a client id, numbers its commands and stays within the
+ * session window (duty 9 of the README), so a command that is proposed again after a rejection is applied
+ * once (PX-15).
  *
- * Every command ends: it is applied, refused for good, or given up after `proposeMs`. A command that was
- * given up may still be applied later, once.
+ * Every command terminates: it is applied, rejected permanently, or times out after `proposeMs`. A command
+ * that timed out may still be applied later, once.
  */
 
 import { refusal } from "../errors.ts";
@@ -23,14 +23,11 @@ import { RefusedError } from "./waiting.ts";
 
 export interface ReplicatedLogOptions extends DriverOptions {
   /**
-   * Returns a random number from 0 (included) to 1 (excluded). It draws the client id, which must differ from
-   * run to run, and the random part of pauses.
+   * Returns a random number in [0, 1). It is used for the client id, which must differ from run to run, and
+   * for the jitter of retry delays.
    */
   readonly random: () => number;
-  /**
-   * How long a command is proposed again after refusals that a retry can solve, in milliseconds. Default
-   * 5,000.
-   */
+  /** How long a command is retried after retryable rejections, in milliseconds. Default 5,000. */
   readonly proposeMs?: number;
   /** How many commands may wait while the session window is full. Default 8192. */
   readonly waitingMax?: number;
@@ -56,7 +53,7 @@ export class ReplicatedLog {
   readonly #window: number;
   readonly #client: number;
   #sequence = 0;
-  /** 1 for each sequence without an answer yet, modulo the window. `#oldest` is not above any of them. */
+  /** 1 for each sequence that is still unanswered, modulo the window. `#oldest` is not above any of them. */
   readonly #unanswered: Uint8Array;
   #oldest = 1;
   /**
@@ -101,14 +98,14 @@ export class ReplicatedLog {
     return new ReplicatedLog(await Driver.open(options), options);
   }
 
-  /** Handles a message for this replica. The caller passes on every message that arrives. */
+  /** Handles a message for this replica. The caller passes in every incoming message. */
   receive(envelope: Envelope): void {
     this.#driver.receive(envelope);
   }
 
   /**
-   * Resolves once the command is decided and applied, with the answer of the application. The answer is
-   * undefined if this replica did not apply the command itself, for example because an image contained it.
+   * Resolves once the command is decided and applied, with the application's result. The result is undefined
+   * if this replica did not apply the command itself, for example because a checkpoint contained it.
    * @throws RefusedError With `KHONSU_COMMAND_TOO_LARGE` the command is not applied. Nor is it with
    * `KHONSU_OVERLOADED` or `KHONSU_REPLICA_STOPPED` if it was not proposed yet. After any other error it may
    * be applied later, once.
@@ -151,8 +148,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * Gives waiting commands their sequence, in order, as far as there is room. Once the log is closed all of
-   * them get one, so that they are refused.
+   * Assigns sequences to waiting commands in order, while there is room. Once the log is closed all of them
+   * get one, so that they are rejected.
    */
   #admit(): void {
     while (this.#waiting.length > 0 && (this.#hasRoom || this.#isClosed))
@@ -161,7 +158,7 @@ export class ReplicatedLog {
 
   /**
    * Resolves once everything that was decided before the call is applied here. It does not retry, because
-   * another replica may answer sooner.
+   * another replica may respond sooner.
    * @throws RefusedError `KHONSU_OVERLOADED`, `KHONSU_NOT_LEADER` or `KHONSU_REPLICA_STOPPED`.
    */
   async readBarrier(): Promise<void> {
@@ -173,23 +170,23 @@ export class ReplicatedLog {
     return { isLeader: leading, leader: leader === undefined ? undefined : nodeOf(leader), applied };
   }
 
-  /** The complete status, for people and metrics. */
+  /** The complete status, for operators and metrics. */
   describe(): Status {
     return this.#driver.status();
   }
 
-  /** As `Driver.transferLeadership`. */
+  /** Like `Driver.transferLeadership`. */
   transferLeadership(to: ReplicaId): Promise<void> {
     return this.#driver.transferLeadership(to);
   }
 
-  /** As `Driver.changeMembership`. */
+  /** Like `Driver.changeMembership`. */
   changeMembership(change: MembershipChange): Promise<Configuration> {
     return this.#driver.changeMembership(change);
   }
 
   /**
-   * Stops the replica, as a crash would, after the write in progress. Waiting commands are refused. The
+   * Stops the replica, as a crash would, after the write in progress. Waiting commands are rejected. The
    * storage stays open.
    */
   async close(): Promise<void> {

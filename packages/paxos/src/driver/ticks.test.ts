@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Ticks } from "./ticks.ts";
 
-/** A clock that is moved by hand, with one timer. */
+/** A manually advanced clock with one timer. */
 class ManualClock {
   at: number;
   timer: { readonly at: number; readonly callback: () => void } | undefined;
@@ -41,11 +41,11 @@ function ticking(from: number) {
   return { clock, taken, ticks };
 }
 
-test("ticks lie on whole multiples of their length, and the first is no shorter than the others", () => {
+test("ticks fall on multiples of their length, and the first is no shorter than the others", () => {
   const { clock, taken } = ticking(112.5);
   for (let at = 113; at <= 320; at += 0.5) clock.moveTo(at);
-  // Ticks count from 150, the next multiple, so the first one takes 87.5 ms. Timers take whole milliseconds,
-  // here half of one more.
+  // Ticks count from 150, the next multiple, so the first one takes 87.5 ms. Timers round up to whole
+  // milliseconds, which adds 0.5 ms here.
   expect(taken).toEqual([
     [200.5, 1],
     [250.5, 1],
@@ -53,7 +53,7 @@ test("ticks lie on whole multiples of their length, and the first is no shorter 
   ]);
 });
 
-test("those that went by while the process was paused are taken at once", () => {
+test("ticks that elapsed while the process was paused are delivered together", () => {
   const { clock, taken, ticks } = ticking(100);
   clock.moveTo(385);
   expect(taken).toEqual([[385, 5]]);
@@ -67,7 +67,7 @@ test("those that went by while the process was paused are taken at once", () => 
   expect([ticks.take(), ticks.missed]).toEqual([1, 0]);
 });
 
-test("none come after the end, also where it comes with a tick", () => {
+test("no tick is delivered after stop, even if stop is called during a tick", () => {
   const { clock, taken, ticks } = ticking(100);
   clock.moveTo(150);
   ticks.stop();
@@ -78,7 +78,7 @@ test("none come after the end, also where it comes with a tick", () => {
   expect(clock.timer).toBeUndefined();
 });
 
-test("a replica at rest sleeps for several ticks, and wakes at the next one when it has something to do", () => {
+test("an idle replica sleeps for several ticks, and wakes at the next tick when it has work", () => {
   const clock = new ManualClock(100);
   const taken: [at: number, ticks: number][] = [];
   let pace = 5;

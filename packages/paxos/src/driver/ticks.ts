@@ -1,12 +1,12 @@
 /**
  * Measures time for a driver, in ticks.
  *
- * Ticks come at whole multiples of their length on the clock. So all replicas of a node get theirs in the
- * same turn of the event loop, and their messages travel together. The first tick is never shorter than the
- * others, because a replica may wait for a lease to end by counting ticks (PX-18).
+ * Ticks fall on multiples of their length on the clock, so all replicas of a node tick in the same event loop
+ * turn and their messages are sent together. The first tick is never shorter than the others, because a
+ * replica may wait for a lease to expire by counting ticks (PX-18).
  *
- * A replica with nothing to do needs no tick for a while, and its process then sleeps. The ticks of that time
- * count like those of a pause: the driver takes them before any other input.
+ * An idle replica needs no tick for a while, so its process can sleep. The ticks that elapse meanwhile are
+ * treated like those of a pause: the driver feeds them before any other input.
  */
 import type { DriverClock } from "./interfaces.ts";
 
@@ -25,9 +25,8 @@ export class Ticks {
   private stopped = false;
 
   /**
-   * @param onTick called when a tick has come, and must call `take`. Not called before `start` or after
-   * `stop`.
-   * @param pace returns after how many ticks the next call is needed, from 1. Default: 1.
+   * @param onTick called when a tick is due, and must call `take`. Not called before `start` or after `stop`.
+   * @param pace returns the number of ticks, at least 1, until the next call is needed. Default: 1.
    */
   constructor(clock: DriverClock, milliseconds: number, onTick: () => void, pace = () => 1) {
     this.clock = clock;
@@ -53,7 +52,9 @@ export class Ticks {
     });
   }
 
-  /** Asks again how long a rest may last, because an input came. Costs nothing without a rest. */
+  /**
+   * Re-evaluates how long to sleep, because an input arrived. Costs nothing if the replica is not sleeping.
+   */
   adjust(): void {
     if (!this.isResting || this.stopped) return;
     this.cancel();
@@ -65,9 +66,7 @@ export class Ticks {
     this.cancel();
   }
 
-  /**
-   * How many ticks have come since the last call. More than one after a rest, and if the process was busy.
-   */
+  /** The number of ticks since the last call. More than one after sleeping, or if the process was busy. */
   take(): number {
     const now = this.clock.now();
     const ticks = Math.floor((now - this.takenAt) / this.milliseconds);
@@ -83,7 +82,7 @@ export class Ticks {
     return Math.round(this.takenAt / this.milliseconds);
   }
 
-  /** How many of the ticks that were taken last went by because the process was paused or busy. */
+  /** How many of the most recently taken ticks elapsed because the process was paused or busy. */
   get missed(): number {
     return this.missedTicks;
   }

@@ -1,14 +1,14 @@
 /**
- * The callers that wait for an answer of the driver to a read, a transfer or a membership change.
- * `outcomes.ts` has those of proposals.
+ * The callers that wait for the driver's response to a read, a transfer or a membership change. `outcomes.ts`
+ * tracks those that wait for proposals.
  */
 import type { Refusal, RefusalCode } from "../errors.ts";
 import type { Slot } from "../log/slot.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
 /**
- * A request was refused. `code` says why, `retryable` whether a retry can help, and `leader` which replica to
- * ask.
+ * A request was rejected. `code` says why, `retryable` whether a retry can help, and `leader` which replica
+ * to try.
  */
 export class RefusedError extends Error {
   override readonly name: string = "RefusedError";
@@ -27,7 +27,7 @@ export class RefusedError extends Error {
 /** The outcome of a proposal that was applied. */
 export interface Outcome {
   readonly slot: Slot;
-  /** What the state machine returned; undefined when the proposal had already been applied before. */
+  /** The state machine's result; undefined if the proposal had already been applied. */
   readonly result: unknown;
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Writes } from "./writes.ts";
 
-test("few entries wait for the end of the turn, and many are hurried with those before them", async () => {
+test("a few entries wait for the end of the turn, and many are flushed immediately together with earlier ones", async () => {
   const calls: string[] = [];
   const storage = {
     write: async ({ records }: { records: unknown[] }) => void calls.push(`write ${records.length}`),

@@ -1,6 +1,6 @@
 /**
- * Hands the writes of one replica to its storage. Small writes of one turn of the event loop go as one.
- * Several may be in progress, and the storage completes them in order. Messages leave once the write that
+ * Passes the writes of one replica to its storage. Small writes from one event loop turn are combined.
+ * Several may be in progress, and the storage completes them in order. Messages are sent once the write that
  * they depend on is durable (PX-3).
  */
 
@@ -8,8 +8,8 @@ import type { PersistEffect } from "../effect.ts";
 import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 
 /**
- * A write with so many accepted entries begins at once. The disk then works while the leader sends the
- * entries, or while a follower applies those before them.
+ * A write with this many accepted entries starts immediately. The disk then works while the leader sends the
+ * entries, or while a follower applies earlier ones.
  */
 const HURRIED_ENTRIES = 8;
 
@@ -27,7 +27,7 @@ export class Writes {
   private gathered: PersistEffect[] = [];
   /** The number of accepted entries that are not durable yet. */
   private votes = 0;
-  /** Settles with the last write handed over, and so after all of them. */
+  /** Settles with the last write submitted, and so after all of them. */
   private last: Promise<void> = Promise.resolve();
   private stopped = false;
 
@@ -51,7 +51,7 @@ export class Writes {
     } else if (this.gathered.length === 1) void Promise.resolve().then(() => this.handOver());
   }
 
-  /** Hands over no more writes. Resolves once the current ones are durable or have failed. */
+  /** Stops submitting writes. Resolves once the current ones are durable or have failed. */
   async stop(): Promise<void> {
     this.stopped = true;
     await this.last;

@@ -1,10 +1,9 @@
 /**
- * Carries out phase 1 of Paxos for one ballot. The candidate promises the ballot itself, then asks every
- * voter for a promise, and repeats the question until enough have answered. The promises are counted in
- * `phase-1-proposer.ts`.
+ * Runs phase 1 of Paxos for one ballot. The candidate promises the ballot itself, then asks every voter for a
+ * promise, and retries until enough have responded. The promises are counted in `phase-1-proposer.ts`.
  *
- * A prepare leaves only once the candidate's own promise is durable. So a crash never lets the same ballot be
- * used for a second leadership (PX-2).
+ * A prepare is sent only once the candidate's own promise is durable, so a crash can never cause the same
+ * ballot to be used for a second leadership (PX-2).
  */
 
 import { type Ballot, sameBallot } from "../ballot.ts";
@@ -18,7 +17,10 @@ import type { Acceptor } from "../replication/acceptor.ts";
 import type { Learner } from "../replication/learner.ts";
 import { Proposer } from "./phase-1-proposer.ts";
 
-/** A candidate waits so many times longer for a promise that was given. The message may be lost. */
+/**
+ * A candidate waits at most this many times longer for a promise that is known to have been given, since the
+ * message may be lost.
+ */
 const AWAITED_MAX = 32;
 
 export class Campaign {
@@ -30,10 +32,10 @@ export class Campaign {
   private readonly promisedBy: WriteId;
   private askedAt: number;
   private progressAt: number;
-  /** When a voter last said that it has promised the ballot, while its promise had not arrived. */
+  /** When a voter last reported that it had promised the ballot while its promise had not arrived. */
   private promisedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param transfer whether the previous leader handed leadership over on purpose. */
+  /** @param transfer whether the previous leader deliberately transferred leadership. */
   constructor(context: Context, acceptor: Acceptor, learner: Learner, ballot: Ballot, transfer: boolean) {
     this.context = context;
     this.acceptor = acceptor;
@@ -52,8 +54,8 @@ export class Campaign {
   }
 
   /**
-   * Whether nothing has come for `timeout` ticks. A promise with large commands takes longer than a
-   * heartbeat. While a heartbeat tells that a voter has promised, the candidate waits for that promise.
+   * Whether nothing has arrived for `timeout` ticks. A promise with large commands takes longer than a
+   * heartbeat. While heartbeats report that a voter has promised, the candidate waits for that promise.
    */
   isIdle(timeout: number): boolean {
     const { now } = this.context;
@@ -61,7 +63,7 @@ export class Campaign {
     return !awaited && now - this.progressAt >= timeout;
   }
 
-  /** Notes the highest ballot that a voter has promised. */
+  /** Records the highest ballot that a voter has promised. */
   onStanding(from: ReplicaId, promised: Ballot): void {
     const isAwaited = sameBallot(promised, this.ballot) && this.proposer.nextFor(from) !== undefined;
     if (isAwaited) this.promisedAt = this.context.now;
@@ -71,7 +73,7 @@ export class Campaign {
     this.progressAt = this.context.now;
   }
 
-  /** Sends a prepare to every voter that has not answered for all slots. */
+  /** Sends a prepare to every voter that has not responded for all slots. */
   ask(): void {
     this.askedAt = this.context.now;
     for (const voter of this.learner.configuration?.voters ?? []) this.askOne(voter);
@@ -104,8 +106,8 @@ export class Campaign {
   }
 
   /**
-   * Whether phase 1 is complete for every undecided slot, and this replica has applied all that the promises
-   * report as decided.
+   * Whether phase 1 is complete for every undecided slot, and this replica has applied everything that the
+   * promises report as decided.
    */
   isComplete(configuration: Configuration): boolean {
     const { decided, applied, restoring } = this.learner;

@@ -21,7 +21,7 @@ export interface EligibilityRoles {
   readonly lease: Lease;
 }
 
-/** A disk that writes less than this in an election timeout does not keep up. */
+/** A disk that writes less than this per election timeout is considered stalled. */
 const STEADY_BYTES = 2 ** 20;
 
 export class Eligibility {
@@ -32,8 +32,8 @@ export class Eligibility {
   }
 
   /**
-   * Whether the oldest outstanding write has taken longer than an election timeout, and one more for each
-   * `STEADY_BYTES`. Without that addition, a large command would end each leadership in turn.
+   * Whether the oldest outstanding write has taken longer than an election timeout, plus one for each
+   * `STEADY_BYTES`. Without that allowance, a large command would depose every leader in turn.
    */
   get stalled(): boolean {
     const { context } = this.roles;
@@ -49,7 +49,9 @@ export class Eligibility {
     return this.mayVote && !admission.retired && !lease.forbids(this.nextBallot);
   }
 
-  /** Whether this replica is an admitted voter, its disk keeps up, and no image is replacing its state. */
+  /**
+   * Whether this replica is an admitted voter, its disk keeps up, and no checkpoint is replacing its state.
+   */
   get mayVote(): boolean {
     const { admission, context, learner } = this.roles;
     const votes = isVoter(learner.configuration, context.self);

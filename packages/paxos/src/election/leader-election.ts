@@ -1,15 +1,15 @@
 /**
  * Decides when this replica campaigns for leadership and when it resigns (PX-16). It follows the ballot
- * leader election of OmniPaxos (Ng, Haridi & Carbone, EuroSys 2023, §5.2), which elects by connection to a
- * quorum.
+ * leader election of OmniPaxos (Ng, Haridi & Carbone, EuroSys 2023, §5.2), which elects by quorum
+ * connectivity.
  *
- * The election runs in rounds of half an election timeout. In each round a voter asks all members for their
+ * The election runs in rounds of half an election timeout. In each round a voter polls all members for their
  * state. It campaigns only if it reached a quorum, hears no healthy leader, and no voter that it reached
- * hears one. So a node with a failed link neither keeps leadership nor disturbs a leader that others can use.
- * If only one node reaches a quorum, that node becomes leader.
+ * hears one. A node with a failed link therefore neither keeps leadership nor disturbs a leader that others
+ * can use. If only one node reaches a quorum, that node becomes leader.
  *
- * While the leader asks, and reports that it reaches a quorum, the other voters only listen, since their own
- * questions would bring the same answer. A voter that has not heard the leader for a round and a tick asks
+ * While the leader polls and reports that it reaches a quorum, the other voters only listen, since their own
+ * polls would return the same result. A voter that has not heard from the leader for a round and a tick polls
  * all members itself.
  */
 import { type Ballot, compareBallots, maxBallot, sameBallot, ZERO_BALLOT } from "../ballot.ts";
@@ -20,14 +20,14 @@ import type { Standing } from "../message.ts";
 import { Random } from "../random.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
-/** A leader resigns after this many unhealthy rounds in a row, which are one election timeout. */
+/** A leader resigns after this many consecutive unhealthy rounds, which equal one election timeout. */
 const RESIGN_AFTER_ROUNDS = 2;
 /** A voter waits this many rounds for a voter of higher priority before it campaigns itself. */
 const YIELD_ROUNDS = 2;
 
 /**
- * Answers to a question that is this many rounds old still count. A busy member answers late, and can be
- * reached all the same.
+ * Responses to a ping that is this many rounds old still count. A busy member responds late but is still
+ * reachable.
  */
 const LATE_ROUNDS = 8;
 
@@ -38,13 +38,15 @@ const LATE_ROUNDS = 8;
 const BACKOFF_ROUNDS = 3;
 const LOST_CAMPAIGNS_MAX = 3;
 
-/** How many ticks later than a round the leader's next heartbeat may come before a listening voter asks. */
+/**
+ * How many ticks later than a round the leader's next heartbeat may arrive before a listening voter polls.
+ */
 const LATE_TICKS = 1;
 
-/** A shorter round cannot spare a tick. */
+/** A shorter round cannot be shortened by a tick. */
 const BEAT_ROUND_TICKS_MIN = 4;
 
-/** What the replica must do at the end of a round. */
+/** The action that the replica must take at the end of a round. */
 export type ElectionVerdict = "none" | "campaign" | "resign";
 
 /** The state of the replica at the end of a round. */
@@ -59,7 +61,7 @@ export interface ElectionView {
   readonly stalled: boolean;
 }
 
-/** The last answer of a member, and the round in which it was asked. */
+/** A member's last response, and the round of its request. */
 interface HeartbeatReply {
   readonly round: number;
   readonly standing: Standing;
@@ -71,26 +73,28 @@ export class LeaderElection {
   private readonly roundTicks: number;
   private roundEndsAt: number;
   private roundNumber = 0;
-  /** The answers that arrived during this round. */
+  /** The responses that arrived during this round. */
   private readonly replies = new Map<ReplicaId, HeartbeatReply>();
-  /** Answers to earlier rounds may be older than the leader that this replica knows. */
+  /** Responses to earlier rounds may predate the leader that this replica knows. */
   private lateFrom = 0;
-  /** How many rounds after its question the last answer came. It halves in each round without any answer. */
+  /**
+   * How many rounds after its request the last response arrived. It halves in each round without a response.
+   */
   private lag = 0;
-  /** Whether any answer has arrived in this round. */
+  /** Whether any response has arrived in this round. */
   private isAnswered = false;
   private unhealthyRounds = 0;
   private yielded = 0;
   private backoffRounds = 0;
-  /** Campaigns in a row that another candidate has ended. */
+  /** The number of consecutive campaigns lost to another candidate. */
   private lostCampaigns = 0;
   private followed: Ballot = ZERO_BALLOT;
   private highestBallot: Ballot = ZERO_BALLOT;
   private isHealthy = false;
-  /** Whether a new ballot has appeared in this round. Answers from before it may be out of date. */
+  /** Whether a new ballot has appeared in this round. Earlier responses may be out of date. */
   private expecting = false;
   private reachesQuorum = false;
-  /** Whether this replica asked nobody in this round, because it heard the leader. */
+  /** Whether this replica skipped polling in this round because it heard from the leader. */
   private isListening = false;
 
   constructor(context: Context) {
@@ -122,14 +126,17 @@ export class LeaderElection {
     return this.reachesQuorum;
   }
 
-  /** As `quorumConnected`, but also true while this replica only listens or the first answers are not in. */
+  /**
+   * Like `quorumConnected`, but also true while this replica only listens or the first responses have not
+   * arrived.
+   */
   get mayReachQuorum(): boolean {
     return this.reachesQuorum || this.isListening || this.roundNumber <= 1;
   }
 
   /**
-   * How much longer than a round the members take to answer, in ticks. A campaign needs this time in addition
-   * to its own.
+   * How much longer than a round the members take to respond, in ticks. A campaign needs this time in
+   * addition to its own.
    */
   get lateTicks(): number {
     return this.lag * this.roundTicks;
@@ -140,7 +147,7 @@ export class LeaderElection {
     return this.highestBallot.round + 1;
   }
 
-  /** Notes a ballot that another replica uses, so that this replica's next one is above it. */
+  /** Records a ballot that another replica uses, so that this replica's next one is above it. */
   noteBallot(ballot: Ballot): void {
     this.highestBallot = maxBallot(this.highestBallot, ballot);
   }
@@ -151,14 +158,14 @@ export class LeaderElection {
     this.followed = ballot;
     this.lostCampaigns = 0;
     this.expect();
-    // The new leader has just reached a quorum, so this replica reports itself as healthy at once. Otherwise
-    // a voter that cannot reach the leader finds nobody healthy, and takes over in turn.
+    // The new leader has just reached a quorum, so this replica reports itself as healthy immediately.
+    // Otherwise a voter that cannot reach the leader would find no healthy member and take over in turn.
     this.begin();
   }
 
   /**
-   * Another replica campaigns, and has reached a quorum. This replica does not campaign in this round, since
-   * the answers of the round may be older.
+   * Another replica is campaigning and has reached a quorum. This replica does not campaign in this round,
+   * since the round's responses may predate that.
    */
   expectLeader(): void {
     this.expect();
@@ -184,7 +191,7 @@ export class LeaderElection {
   }
 
   /**
-   * Handles a question of another member. If that member is a healthy leader, this replica need not ask in
+   * Handles a ping from another member. If that member is a healthy leader, this replica need not poll in
    * this round.
    */
   onPing(
@@ -223,9 +230,9 @@ export class LeaderElection {
   }
 
   /**
-   * Whether the round is over. The caller then calls `endRound` and sends the questions of the next round.
+   * Whether the round is over. The caller then calls `endRound` and sends the pings of the next round.
    *
-   * A round ends early if every voter has answered that it hears no leader, for example after all of them
+   * A round ends early if every voter has reported that it hears no leader, for example after all of them
    * were restarted.
    */
   isRoundOver(view: ElectionView): boolean {
@@ -245,7 +252,7 @@ export class LeaderElection {
 
   /**
    * Shortens a healthy leader's new round by a tick, unless it has begun at a multiple of its length. After a
-   * few rounds, the heartbeats of all groups that a process leads travel together.
+   * few rounds, the heartbeats of all groups that a process leads are sent together.
    */
   approachBeat(tickNumber: number): void {
     const hasTime = this.isHealthy && this.lag === 0 && this.roundTicks >= BEAT_ROUND_TICKS_MIN;
@@ -255,25 +262,25 @@ export class LeaderElection {
   private judge(view: ElectionView): ElectionVerdict {
     const { configuration } = view;
     if (configuration === undefined) {
-      // A replica without a configuration asks nobody, so it cannot know that the leader is healthy.
+      // A replica without a configuration polls no members, so it cannot know that the leader is healthy.
       // Reporting so would keep other voters from taking over.
       this.isHealthy = false;
       return "none";
     }
-    // No questions are sent in the first round.
+    // No pings are sent in the first round.
     if (this.roundNumber === 0) return "none";
     const engaged = view.ballot.round > 0;
     if (this.isListening) {
-      // The leader has fallen silent. This replica stops reporting a healthy leader, because others would
-      // wait for it.
+      // The leader has stopped responding. This replica stops reporting a healthy leader, because others
+      // would wait for it.
       if (!engaged && !this.expecting) this.isHealthy = false;
       return "none";
     }
     this.reachesQuorum = this.reaches(configuration);
-    // Silence is no sign of a busy member. A leader that was cut off must not wait for as long as one late
-    // answer took.
+    // A lack of responses does not indicate a busy member. A partitioned leader must not keep waiting as long
+    // as one late response once took.
     if (!this.isAnswered) this.lag >>= 1;
-    // The answers of this round may be older than the ballot that appeared in it, so the next round decides.
+    // The responses of this round may predate the ballot that appeared in it, so the next round decides.
     if (!this.expecting) {
       this.isHealthy = engaged ? this.hasSupport(view, configuration) : this.hearsHealthyLeader(view);
     }
@@ -311,7 +318,7 @@ export class LeaderElection {
     return isAcceptQuorum(configuration, supporters);
   }
 
-  /** Whether an answer that arrived in this round came from a leader that reaches a quorum. */
+  /** Whether a response that arrived in this round came from a leader that reaches a quorum. */
   private hearsHealthyLeader({ promised }: ElectionView): boolean {
     for (const { standing } of this.replies.values()) if (isHealthyLeader(standing, promised)) return true;
     return false;

@@ -92,7 +92,7 @@ export class Leadership {
     return this.eligibility.standing(this.ownLeader?.ballot ?? ZERO_BALLOT);
   }
 
-  /** Ends the election round if it is over, acts on the result, and asks all members for the next round. */
+  /** Ends the election round if it is over, acts on the result, and polls all members for the next round. */
   endRound(tickNumber?: number): void {
     const { acceptor, election, learner } = this.roles;
     const { ballot, ownLeader } = this;
@@ -116,7 +116,7 @@ export class Leadership {
 
   /**
    * Begins a campaign.
-   * @param transfer whether the current leader hands over on purpose
+   * @param transfer whether the current leader is deliberately transferring leadership
    */
   private begin(transfer: boolean): void {
     const { acceptor, election, learner } = this.roles;
@@ -127,8 +127,8 @@ export class Leadership {
   }
 
   /**
-   * The leader hands over to this replica. It campaigns at once if it has flushed all entries of the leader
-   * (PX-19).
+   * The leader transfers leadership to this replica, which campaigns immediately if it has flushed all of the
+   * leader's entries (PX-19).
    */
   onTakeOver({ ballot, through }: MessageOf<"takeOver">): void {
     const { acceptor, learner } = this.roles;
@@ -212,7 +212,7 @@ export class Leadership {
     proposals.onLeading(this.ownLeader);
   }
 
-  /** Gives up a leadership or a campaign. Proposals that are not decided go to the next leader (PX-15). */
+  /** Gives up a leadership or a campaign. Undecided proposals go to the next leader (PX-15). */
   resign(): void {
     const { election, lease, proposals, reads, transfer } = this.roles;
     const { ownLeader: leader } = this;
@@ -237,8 +237,8 @@ export class Leadership {
   }
 
   /**
-   * Ends this replica's own campaign or leadership if it has promised a higher ballot (PX-4). The replica
-   * that made that ballot gets the time of a round.
+   * Ends this replica's own campaign or leadership if it has promised a higher ballot (PX-4). The owner of
+   * that ballot gets one round to take over.
    */
   giveWay(): void {
     const { ballot } = this;

@@ -18,7 +18,7 @@ const group = (size: number): Configuration => ({
 const ballot = (round: number): Ballot => ({ round, priority: 0, replica: replicaId(1) });
 const OWN = ballot(9);
 
-/** The entry proposed in a slot under a ballot depends only on both (PX-6). */
+/** The entry proposed in a slot depends only on the slot and the ballot (PX-6). */
 const accepted = (at: number, round: number): AcceptedEntry => ({
   slot: slot(at),
   ballot: ballot(round),
@@ -39,7 +39,7 @@ function promise(fields: Partial<MessageOf<"promise">> = {}): MessageOf<"promise
   };
 }
 
-test("PX-6 the entry of the highest ballot reported is proposed, whatever the order of the answers", () => {
+test("PX-6 the reported entry with the highest ballot is proposed, regardless of response order", () => {
   const reports = fc.array(
     fc.record({ at: fc.integer({ min: 1, max: 6 }), round: fc.integer({ min: 1, max: 8 }) }),
   );
@@ -63,7 +63,7 @@ test("PX-6 the entry of the highest ballot reported is proposed, whatever the or
   );
 });
 
-test("PX-6 two entries under one ballot in one slot are a broken invariant", () => {
+test("PX-6 two entries under one ballot in one slot violate an invariant", () => {
   const proposer = new Proposer(OWN, slot(1));
   proposer.onPromise(IDS[0]!, promise({ entries: [accepted(1, 3)] }));
   const other = {
@@ -73,7 +73,7 @@ test("PX-6 two entries under one ballot in one slot are a broken invariant", () 
   expect(() => proposer.onPromise(IDS[1]!, promise({ entries: [other] }))).toThrow(/PX-6/);
 });
 
-test("PX-5 repeated answers, answers to another ballot and answers of strangers make no quorum", () => {
+test("PX-5 duplicate responses, responses to another ballot and responses from non-members do not form a quorum", () => {
   const proposer = new Proposer(OWN, slot(1));
   expect(proposer.onPromise(IDS[0]!, promise())).toBe(true);
   expect(proposer.onPromise(IDS[0]!, promise())).toBe(false);
@@ -84,7 +84,7 @@ test("PX-5 repeated answers, answers to another ballot and answers of strangers 
   expect(proposer.isPreparedFrom(slot(1), group(3))).toBe(true);
 });
 
-test("a long answer comes in parts, in order, and counts for the slots that it has covered", () => {
+test("a long response arrives in ordered parts, and counts for the slots that it has covered", () => {
   const proposer = new Proposer(OWN, slot(1));
   proposer.onPromise(IDS[0]!, promise());
   expect(
@@ -99,7 +99,7 @@ test("a long answer comes in parts, in order, and counts for the slots that it h
   expect(proposer.valueAt(slot(3))).toBeUndefined();
 });
 
-test("what an acceptor knows to be decided must be learned before anything is prepared there", () => {
+test("slots that an acceptor knows to be decided must be learned before they are prepared", () => {
   const proposer = new Proposer(OWN, slot(1));
   proposer.onPromise(IDS[0]!, promise());
   proposer.onPromise(IDS[1]!, promise({ decided: slot(3) }));
@@ -109,7 +109,8 @@ test("what an acceptor knows to be decided must be learned before anything is pr
 });
 
 /**
- * The rule in its simplest form: the definite answers form a quorum, or the unreadable entries cannot matter.
+ * The rule in its simplest form: the definite responses form a quorum, or the unreadable entries cannot
+ * matter.
  */
 function preparedManually(
   doubtful: readonly boolean[],
@@ -122,7 +123,7 @@ function preparedManually(
   return definite > size / 2;
 }
 
-test("PX-14 an acceptor in doubt counts only if a report is as high as anything it can have accepted", () => {
+test("PX-14 an acceptor in doubt counts only if a reported ballot is as high as any it can have accepted", () => {
   const responses = fc.array(fc.record({ doubt: fc.boolean(), round: fc.integer({ min: 0, max: 4 }) }), {
     maxLength: 5,
   });

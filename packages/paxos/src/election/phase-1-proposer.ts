@@ -2,7 +2,7 @@
  * Phase 1 of Paxos for one ballot: counts the promises, and determines which values the new leader must
  * propose (*Paxos Made Simple* §2.2, P2c). One phase 1 covers all slots (*Paxos Made Moderately Complex*).
  *
- * Phase 1 is complete for a slot once the acceptors that answered for it form a prepare quorum of the
+ * Phase 1 is complete for a slot once the acceptors that responded for it form a prepare quorum of the
  * configuration that governs the slot. The leader must then propose the reported entry with the highest
  * ballot. If no entry is reported, it is free to propose any value.
  */
@@ -15,11 +15,11 @@ import { isPrepareQuorum } from "../membership/quorum.ts";
 import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
-/** What one acceptor has answered so far. */
+/** One acceptor's responses so far. */
 interface ReceivedPromise {
   /** The highest decided index that the acceptor reported. */
   decided: Slot;
-  /** The first slot for which the acceptor has not answered; 0 once it has answered for all. */
+  /** The first slot for which the acceptor has not responded; 0 once it has responded for all. */
   next: Slot;
   readonly doubtful: Set<Slot>;
   readonly doubtBound: Ballot;
@@ -43,14 +43,14 @@ export class Proposer {
     this.from = from;
   }
 
-  /** The next slot to ask `acceptor` about; undefined once it has answered for all slots. */
+  /** The next slot to request from `acceptor`; undefined once it has responded for all slots. */
   nextFor(acceptor: ReplicaId): Slot | undefined {
     const response = this.answers.get(acceptor);
     if (response === undefined) return this.from;
     return response.next === NO_SLOT ? undefined : response.next;
   }
 
-  /** Handles a promise. Returns false for a promise that is repeated, outdated or out of order (PX-5). */
+  /** Handles a promise. Returns false for a promise that is duplicated, outdated or out of order (PX-5). */
   onPromise(from: ReplicaId, message: MessageOf<"promise">): boolean {
     if (!sameBallot(message.ballot, this.ballot)) return false;
     const { decided, doubtBound } = message;
@@ -105,7 +105,7 @@ export class Proposer {
   /**
    * Whether phase 1 is complete for slot `at`, which `configuration` governs.
    *
-   * A prepare quorum must have answered for the slot. An acceptor that cannot read its own entry there
+   * A prepare quorum must have responded for the slot. An acceptor that cannot read its own entry there
    * normally does not count (PX-14). It does count if another acceptor reports an entry with a ballot at
    * least as high as any that the unreadable entry can have. The unreadable entry is then the same one or an
    * older one.

@@ -1,4 +1,4 @@
-/** Tests how long a leader waits before it repeats commands. */
+/** Tests how long a leader waits before it resends commands. */
 import { expect, test } from "vitest";
 import type { Slot } from "../log/slot.ts";
 import { replicaId } from "../replica-id.ts";
@@ -11,7 +11,7 @@ const MIB = 2 ** 20;
 test.each([
   ["a small command", 100, 3],
   ["one of 4 MiB", 4 * MIB, 3 * 17],
-])("%s is repeated when it can have been answered", (_, bytes, ticks) => {
+])("%s is resent only after a response could have arrived", (_, bytes, ticks) => {
   const peer = new FollowerProgress(replicaId(2), slot(1), 0, 1000);
   peer.sent(slot(2), slot(0), 0);
   const retryAt = (now: number) => peer.retry(now, 3, slot(1), slot(0), () => bytes);
@@ -21,7 +21,7 @@ test.each([
   expect(peer.next).toBe(1);
 });
 
-test("patience grows with the size, up to a limit", () => {
+test("the timeout grows with the size, up to a limit", () => {
   expect([0, MIB / 4 - 1, MIB / 4, MIB, 99 * MIB].map((bytes) => timeoutFor(bytes, 3))).toEqual([
     3, 3, 6, 15, 96,
   ]);

@@ -1,9 +1,9 @@
 /**
- * Hands leadership over to another voter (PX-19; Ongaro 2014, §3.10).
+ * Transfers leadership to another voter (PX-19; Ongaro 2014, §3.10).
  *
  * The leader stops taking proposals from its queue, and waits until the target has durably accepted all
- * entries in flight. Then it tells the target to campaign at once. A target that lags is refused immediately.
- * If the target does not take over within half an election timeout, the leader refuses the transfer and
+ * entries in flight. Then it tells the target to campaign immediately. A lagging target is rejected right
+ * away. If the target does not take over within half an election timeout, the leader aborts the transfer and
  * continues to lead.
  */
 
@@ -33,8 +33,8 @@ export class Transfer {
   }
 
   /**
-   * Begins to hand over to `to`, or refuses. `leader` is undefined if this replica does not lead; `known` is
-   * the leader then.
+   * Starts a transfer to `to`, or rejects it. `leader` is undefined if this replica is not the leader;
+   * `known` then names the leader.
    */
   request(
     to: ReplicaId,
@@ -43,7 +43,7 @@ export class Transfer {
     known: ReplicaId | undefined,
   ): void {
     if (leader === undefined) {
-      const refusal = cannotServe("KHONSU_NOT_LEADER", "only the leader can hand over", known);
+      const refusal = cannotServe("KHONSU_NOT_LEADER", "only the leader can transfer leadership", known);
       this.context.outbox.emit({ kind: "transferRefused", to, refusal });
       return;
     }

@@ -1,10 +1,9 @@
 /**
  * The interface to the disk of one replica, for implementers of a storage.
  *
- * A storage holds one ordered stream of records (`durable-record.ts`) and the images of checkpoints. One
- * instance belongs to one replica at a time. An implementation that serves many groups of a node can gather
- * their writes into one synced batch. `@khonsu/paxos/testing` has a compliance suite and an in-memory
- * reference.
+ * A storage holds one ordered stream of records (`durable-record.ts`) and checkpoint data. One instance
+ * belongs to one replica at a time. An implementation that serves many groups of a node can combine their
+ * writes into one synced batch. `@khonsu/paxos/testing` has a compliance suite and an in-memory reference.
  */
 import type { Ballot } from "../ballot.ts";
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
@@ -15,7 +14,7 @@ import type { DurableRecord } from "./durable-record.ts";
 import type { Entry } from "./entry.ts";
 import type { Slot } from "./slot.ts";
 
-/** What the acceptor accepted in one slot, as read back from the disk. */
+/** The entry that the acceptor accepted in one slot, as read back from the disk. */
 export interface RecoveredEntry {
   readonly slot: Slot;
   /**
@@ -30,10 +29,10 @@ export interface RecoveredEntry {
   readonly entry: Entry | undefined;
 }
 
-/** An image of which only a part has been received so far. */
+/** A checkpoint that has only been partly received. */
 export interface StagedCheckpoint {
   readonly checkpoint: Checkpoint;
-  /** How many bytes from the start of the image are durable. */
+  /** How many bytes from the start of the checkpoint data are durable. */
   readonly received: number;
   /** CRC-32C of those bytes. */
   readonly running: number;
@@ -44,10 +43,10 @@ export interface Recovered {
   /** Undefined on an empty disk. */
   readonly replica: ReplicaId | undefined;
   readonly genesis: Configuration | undefined;
-  /** How often the replica has been started on this disk. */
+  /** How many times the replica has been started on this disk. */
   readonly run: number;
   /**
-   * Whether the replica may vote: it is a founding member, or the group has admitted it since its disk was
+   * Whether the replica may vote: it is a bootstrap member, or the group has admitted it since its disk was
    * empty.
    */
   readonly admitted: boolean;
@@ -59,8 +58,8 @@ export interface Recovered {
   readonly trimmed: Slot;
   readonly checkpoint: Checkpoint | undefined;
   /**
-   * The first `prefaceSize` bytes of the current image. Undefined without an image, or if its checksum does
-   * not hold.
+   * The first `prefaceSize` bytes of the current checkpoint. Undefined if there is none or its checksum does
+   * not match.
    */
   readonly preface: Uint8Array | undefined;
   /**
@@ -74,8 +73,8 @@ export interface Recovered {
 /**
  * One write as it reaches the disk: the effect `persist` without its messages.
  *
- * The numbers of writes begin again in each run of a replica, so numbers of different runs cannot be
- * compared. A write that `recover` cut from the end of one run must not count as settled in the next.
+ * Write numbers restart in each run of a replica, so numbers of different runs cannot be compared. A write
+ * that `recover` truncated from the end of one run must not count as settled in the next.
  */
 export interface WriteBatch {
   readonly write: WriteId;
@@ -87,10 +86,10 @@ export interface AcceptorStorage {
   /**
    * Reads the durable state. The driver calls it once, before anything else.
    *
-   * A torn tail is a write that was never acknowledged and reached the disk only in part. The storage cuts
-   * it. It may keep whole records of that write as long as what it keeps is a prefix. A damaged record whose
-   * write was acknowledged, or may have been, is reported: an entry as `entry: undefined`, an image as
-   * `preface: undefined`.
+   * A torn tail is a write that was never acknowledged and reached the disk only in part. The storage
+   * truncates it. It may keep whole records of that write as long as what it keeps is a prefix. A damaged
+   * record whose write was acknowledged, or may have been, is reported: an entry as `entry: undefined`, a
+   * checkpoint as `preface: undefined`.
    * @throws an error with code `KHONSU_STORAGE_CORRUPT` when the promise, the identity or the ballot of an
    * entry is unreadable.
    */
@@ -98,34 +97,34 @@ export interface AcceptorStorage {
 
   /**
    * Appends the records of `batch` after those of every earlier call. Resolves once these records and all
-   * earlier ones survive a loss of power. Several calls may be in progress; they resolve in order.
+   * earlier ones survive a power failure. Several calls may be in progress; they resolve in order.
    *
    * Rejects when the storage cannot tell whether the records are durable. Every later call then rejects too.
    */
   write(batch: WriteBatch): Promise<void>;
 
   /**
-   * For a storage that gathers the writes of a turn of the event loop: begins them now, if the disk is free.
-   * The driver calls it before long work, which the disk then need not wait for.
+   * For a storage that batches the writes of an event loop turn: starts them now if the disk is free. The
+   * driver calls it before long-running work, so that the disk does not have to wait for that work.
    */
   hurry?(): void;
 
   /**
-   * Stores an image that this replica made, and resolves once the image is durable. The image becomes the
-   * current one with the `checkpoint` record of its slot.
+   * Stores checkpoint data that this replica produced, and resolves once it is durable. It becomes current
+   * with the `checkpoint` record of its slot.
    */
   saveImage(slot: Slot, checkpointData: Uint8Array): Promise<void>;
 
   /**
-   * As `saveImage`, from pieces that come over time. The pieces do not change afterwards. If `pieces` fails,
-   * the call rejects, and what is stored of the image is never read. Without this method the driver joins the
-   * pieces, which takes as much memory as the image.
+   * Like `saveImage`, but from a stream of chunks, which are not modified afterwards. If `pieces` fails, the
+   * call rejects and the partial data is never read. Without this method the driver concatenates the chunks,
+   * which takes as much memory as the checkpoint.
    */
   saveImageFrom?(slot: Slot, pieces: AsyncIterable<Uint8Array>): Promise<void>;
 
   /**
-   * Returns up to `length` bytes at `offset` of the image at `slot`, or undefined if that is not the current
-   * image. Rejects when the bytes cannot be read.
+   * Returns up to `length` bytes at `offset` of the checkpoint at `slot`, or undefined if that is not the
+   * current checkpoint. Rejects when the bytes cannot be read.
    */
   readImage(slot: Slot, offset: number, length: number): Promise<Uint8Array | undefined>;
 

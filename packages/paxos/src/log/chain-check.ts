@@ -1,5 +1,5 @@
 /**
- * Compares chain checksums, to detect histories that differ (PX-13). The chain checksum covers all decided
+ * Compares chain checksums, to detect diverging histories (PX-13). The chain checksum covers all decided
  * entries up to a slot. This replica compares its own with that of each peer, and after a restart with the
  * one that its disk recorded.
  */
@@ -48,7 +48,7 @@ export class ChainCheck {
     if (here === undefined || here === expected.chain) return;
     throw new PaxosError(
       "KHONSU_STORAGE_CORRUPT",
-      `PX-13: the log up to slot ${expected.slot} is not what was decided`,
+      `PX-13: the log up to slot ${expected.slot} differs from what was decided`,
     );
   }
 }

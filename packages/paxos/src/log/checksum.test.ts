@@ -12,7 +12,7 @@ test("CRC-32C matches the published vectors (RFC 3720, B.4)", () => {
   expect(crc32c(Buffer.from("123456789"))).toBe(0xe3069283);
 });
 
-test("CRC-32C of a whole is CRC-32C of its parts, one after the other", () => {
+test("CRC-32C computed incrementally over parts equals CRC-32C of the whole", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.uint8Array({ maxLength: 64 }), (a, b) => {
       expect(crc32c(b, crc32c(a))).toBe(crc32c(Uint8Array.from([...a, ...b])));
@@ -20,7 +20,7 @@ test("CRC-32C of a whole is CRC-32C of its parts, one after the other", () => {
   );
 });
 
-test("CRC-32C of long input at any offset is that of its bytes one by one", () => {
+test("CRC-32C of a long input at any offset equals the byte-by-byte result", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 90, maxLength: 300 }), fc.nat(17), (buffer, offset) => {
       const bytes = buffer.subarray(offset);
@@ -29,7 +29,7 @@ test("CRC-32C of long input at any offset is that of its bytes one by one", () =
   );
 });
 
-test("PX-13 a flipped bit, another slot or another proposer changes the checksum of an entry", () => {
+test("PX-13 a flipped bit, a different slot or a different proposer changes the checksum of an entry", () => {
   const command = {
     kind: "command",
     client: 2 ** 50 + 1,
@@ -44,7 +44,7 @@ test("PX-13 a flipped bit, another slot or another proposer changes the checksum
   expect(entryChecksum({ kind: "noop" }, slot(5))).not.toBe(sum);
 });
 
-test("PX-13 the chain depends on every entry before, and on their order", () => {
+test("PX-13 the chain depends on all earlier entries and on their order", () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(fc.nat(0xffffffff), { minLength: 2, maxLength: 20 }),

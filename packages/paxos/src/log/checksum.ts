@@ -9,7 +9,7 @@ import type { Entry } from "./entry.ts";
 import type { Slot } from "./slot.ts";
 
 const POLYNOMIAL = 0x82f63b78;
-/** V8 keeps so many bytes without an `ArrayBuffer`. A view would make it allocate one. */
+/** V8 stores up to this many bytes without an `ArrayBuffer`. A view would make it allocate one. */
 const UNBUFFERED_BYTES_MAX = 64;
 const TABLES = makeTables();
 
@@ -115,8 +115,8 @@ export function isIntact(entry: Entry, at: Slot): boolean {
 }
 
 /**
- * A configuration as a list of numbers. Each inner list follows its length, so different configurations give
- * different lists.
+ * A configuration as a list of numbers. Each inner list is prefixed with its length, so different
+ * configurations give different lists.
  */
 function configurationNumbers(
   configuration: Extract<Entry, { kind: "membership" }>["configuration"],
@@ -134,8 +134,8 @@ function configurationNumbers(
 }
 
 /**
- * The chain checksum at slot `at`, computed from the one at the slot before. It has 53 bits, made in two
- * halves. It is never 0, because 0 stands for "not known".
+ * The chain checksum at slot `at`, computed from the one at the previous slot. It has 53 bits, computed in
+ * two halves. It is never 0, because 0 means "not known".
  */
 export function chainAfter(previous: number, at: Slot, checksum: number): number {
   const low = Math.imul((previous | 0) ^ checksum, 0x9e3779b1) ^ at;

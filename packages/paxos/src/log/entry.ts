@@ -17,7 +17,7 @@ import type { Slot } from "./slot.ts";
 export interface ProposalId {
   /** A safe integer that the caller chooses, different for each client. 53 random bits are enough. */
   readonly client: number;
-  /** From 1, and one more for each new command of this client. */
+  /** Starts at 1 and increases by one for each new command of this client. */
   readonly sequence: number;
 }
 
@@ -53,10 +53,10 @@ export interface DuplicateEntry extends ProposalId {
   readonly appliedAt: Slot;
 }
 
-/** What the state machine receives. It applies only entries of kind `command`. */
+/** An entry as delivered to the state machine. It applies only entries of kind `command`. */
 export type DecidedEntry = Entry | DuplicateEntry;
 
-/** The bytes of an entry that count for limits, which are those of its command. */
+/** The size of an entry for the purpose of limits, which is the size of its command. */
 export function sizeOf(entry: Entry | undefined): number {
   return entry?.kind === "command" ? entry.command.length : 0;
 }

@@ -23,7 +23,7 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant("trim" as const), through: fc.integer({ min: 0, max: 45 }) }),
 );
 
-test("PX-9 the log holds what a plain map would, above the trimmed index", () => {
+test("PX-9 above the trimmed index, the log behaves like a plain map", () => {
   fc.assert(
     fc.property(fc.array(anyCommand, { maxLength: 60 }), (commands) => {
       const log = new Log(NO_SLOT);
@@ -56,7 +56,7 @@ test("PX-9 the log holds what a plain map would, above the trimmed index", () =>
   );
 });
 
-test("the chain checksum at the trimmed index stays known, and those below go", () => {
+test("the chain checksum at the trimmed index is kept, and earlier ones are discarded", () => {
   const log = new Log(NO_SLOT);
   for (let at = slot(1); at <= 6; at = slot(at + 1)) {
     log.set(at, ballot(1), noOp(at));
@@ -67,7 +67,7 @@ test("the chain checksum at the trimmed index stays known, and those below go", 
   expect(log.chainAt(NO_SLOT)).toBe(0);
 });
 
-test("PX-7 a slice with a gap is not handed out", () => {
+test("PX-7 a slice with a gap is not returned", () => {
   const log = new Log(NO_SLOT);
   log.set(slot(1), ballot(1), noOp(slot(1)));
   log.set(slot(3), ballot(1), noOp(slot(3)));
@@ -76,7 +76,7 @@ test("PX-7 a slice with a gap is not handed out", () => {
   expect(log.slice(slot(3), slot(3))).toEqual([noOp(slot(3))]);
 });
 
-test("entries that were applied long ago come back as they were, also after trimming", () => {
+test("entries applied long ago are read back unchanged, also after trimming", () => {
   const log = new Log(NO_SLOT);
   const entries = Array.from({ length: 3000 }, (_, i) => {
     const whole = new Uint8Array(50 + (i % 40)).fill(i);

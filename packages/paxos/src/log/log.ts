@@ -14,9 +14,9 @@ import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
 
 /** How many entries are dropped from the front before the arrays are compacted. */
 const COMPACT_AT = 4096;
-/** An entry is packed once so many later ones are applied. Until then the leader may still read it. */
+/** An entry is packed once this many later ones are applied. Until then the leader may still read it. */
 const PACK_AFTER = 512;
-/** V8 keeps a smaller command without a buffer, and would have to make one. */
+/** V8 stores a smaller command without a buffer and would have to allocate one. */
 const PACKED_BYTES_MIN = 65;
 
 export class Log {
@@ -90,7 +90,7 @@ export class Log {
     this.chains[index] = chain;
   }
 
-  /** Notes that slot `at` is applied. */
+  /** Records that slot `at` is applied. */
   onApplied(at: Slot): void {
     const old = (at - PACK_AFTER) as Slot;
     const entry = this.entryAt(old);

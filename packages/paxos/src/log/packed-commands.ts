@@ -1,6 +1,6 @@
 /**
- * Holds old command entries without their objects. A log keeps hundreds of thousands of them for replicas
- * that lag, and seldom reads one. The garbage collector would copy and visit five objects for each.
+ * Holds old command entries without their objects. A log keeps hundreds of thousands of them for lagging
+ * replicas and seldom reads one. The garbage collector would copy and visit five objects for each.
  */
 import type { CommandEntry } from "./entry.ts";
 import type { Slot } from "./slot.ts";
@@ -41,7 +41,7 @@ export class PackedCommands {
     };
   }
 
-  /** Forgets the slots up to `through`. */
+  /** Discards the slots up to `through`. */
   trim(through: Slot): void {
     for (const block of this.blocks.keys()) if (block < blockOf(through + 1)) this.blocks.delete(block);
   }

@@ -13,7 +13,7 @@ const accepted = (round: number, first: number): DurableRecord => ({
   entries: [commandAt(first)],
 });
 
-test("PX-4 PX-9 every prefix of a stream is a state: promises rise, entries stay below them, indexes are in order", () => {
+test("PX-4 PX-9 every prefix of a stream is a valid state: promises increase, entries stay below them, indexes are ordered", () => {
   for (let seed = 1; seed <= 30; seed++) {
     const records = randomStream(seed, 40).flatMap((step) => step.records);
     let before = recover([], none);
@@ -34,13 +34,13 @@ test("PX-4 PX-9 every prefix of a stream is a state: promises rise, entries stay
   }
 });
 
-test("PX-4 a record below the promise before it is a corrupt disk", () => {
+test("PX-4 a record below the preceding promise is reported as corruption", () => {
   const promised: DurableRecord = { kind: "promised", ballot: ballotOf(3) };
   expect(() => recover([promised, accepted(2, 1)], none)).toThrow(/PX-4/);
   expect(() => recover([promised, { kind: "promised", ballot: ballotOf(2) }], none)).toThrow(/PX-4/);
 });
 
-test("PX-4 an entry above the promise is a corrupt disk: a promise is lost", () => {
+test("PX-4 an entry above the promise is reported as corruption, because a promise was lost", () => {
   expect(() => recover([accepted(2, 1)], none)).toThrow(/PX-4/);
   expect(() => recover([{ kind: "promised", ballot: ballotOf(1) }, accepted(2, 1)], none)).toThrow(/PX-4/);
   const damaged = { kind: "damaged", ballot: ballotOf(2), first: slot(1), count: 1 } as const;
@@ -50,13 +50,13 @@ test("PX-4 an entry above the promise is a corrupt disk: a promise is lost", () 
   expect(entries).toHaveLength(1);
 });
 
-test("PX-9 a log trimmed past the checkpoint is a corrupt disk", () => {
+test("PX-9 a log trimmed past the checkpoint is reported as corruption", () => {
   expect(() => recover([{ kind: "trimmed", slot: slot(3) }], none)).toThrow(/PX-9/);
   const { checkpoint } = checkpointDataAt(2, 20);
   expect(() => recover([{ kind: "checkpoint", checkpoint, trimmed: slot(3) }], none)).toThrow(/PX-9/);
 });
 
-test("a learned entry is decided with its record and is nobody's vote; a later accept heals a damaged one", () => {
+test("a learned entry is decided by its record and is not a vote; a later accept repairs a damaged one", () => {
   const records = [
     { kind: "promised", ballot: ballotOf(2) },
     accepted(2, 1),

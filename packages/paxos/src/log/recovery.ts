@@ -15,7 +15,7 @@ import type { DurableRecord } from "./durable-record.ts";
 import type { Entry } from "./entry.ts";
 import { NO_SLOT, type Slot } from "./slot.ts";
 
-/** A record whose entries are unreadable, while their slots and their ballot are known. */
+/** A record whose entries are unreadable, although their slots and ballot are known. */
 export interface DamagedRecord {
   readonly kind: "damaged";
   readonly ballot: Ballot;
@@ -42,7 +42,7 @@ export const EMPTY_DISK: Recovered = Object.freeze({
 
 /**
  * Computes the durable state from the records.
- * @param preface returns the first `prefaceSize` bytes of the image of a checkpoint, or undefined if it is
+ * @param preface returns the first `prefaceSize` bytes of a checkpoint's data, or undefined if it is
  * unreadable.
  * @throws PaxosError `KHONSU_STORAGE_CORRUPT` if the records contradict each other, for example if an entry
  * has no promise.

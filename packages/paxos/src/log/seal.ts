@@ -1,4 +1,4 @@
-/** Makes the entries that a leader proposes. Each entry gets the checksum for its slot. */
+/** Creates the entries that a leader proposes. Each entry gets the checksum for its slot. */
 
 import type { Configuration } from "../membership/configuration.ts";
 import { entryChecksum } from "./checksum.ts";

@@ -1,6 +1,6 @@
 /**
- * Positions in the log. Slots count from 1. 0 stands for "none yet", so a decided index of 0 means that
- * nothing is decided.
+ * Positions in the log. Slots count from 1. 0 means "none yet", so a decided index of 0 means that nothing is
+ * decided.
  */
 
 declare const slotBrand: unique symbol;

@@ -29,7 +29,7 @@ export class MembershipChanges {
     this.transfer = transfer;
   }
 
-  /** Proposes `change`, or refuses it with the reason. */
+  /** Proposes `change`, or rejects it with a reason. */
   request(change: MembershipChange, leader: Leader | undefined, known: ReplicaId | undefined): void {
     const problem = this.begin(change, leader);
     if (problem === undefined) return;
@@ -38,7 +38,7 @@ export class MembershipChanges {
     this.context.outbox.emit({ kind: "membershipRefused", change, refusal: response });
   }
 
-  /** Makes a voter of a learner that asks for promotion and has caught up. */
+  /** Promotes a learner that is marked for promotion and has caught up. */
   promoteLearner(leader: Leader): void {
     if (this.isBusy(leader)) return;
     const learners = this.learner.configuration?.learners ?? [];
@@ -53,7 +53,7 @@ export class MembershipChanges {
       return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry, a change or a transfer is in progress"];
     }
     if (change.kind === "remove" && change.replica === this.context.self) {
-      return ["KHONSU_MEMBERSHIP_INVALID", "the leader does not remove itself: hand leadership over first"];
+      return ["KHONSU_MEMBERSHIP_INVALID", "the leader does not remove itself: transfer leadership first"];
     }
     const promotes = change.kind === "promote" && isLearner(configuration, change.replica);
     if (promotes && !this.isCaughtUp(leader, change.replica)) {

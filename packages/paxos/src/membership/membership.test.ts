@@ -20,7 +20,7 @@ const anyChange: fc.Arbitrary<MembershipChange> = anyReplica.chain(({ life, node
   );
 });
 
-test("PX-11 PX-12 whatever changes follow each other: quorums meet, nodes are distinct, who was removed never returns", () => {
+test("PX-11 PX-12 after any sequence of changes, quorums intersect, nodes are distinct, and removed replicas never return", () => {
   fc.assert(
     fc.property(fc.array(anyChange, { maxLength: 60 }), (changes) => {
       let configuration = THREE;
@@ -48,7 +48,7 @@ test.each<[string, MembershipChange, RegExp]>([
   ["a voter promoted", { kind: "promote", replica: replicaId(1) }, /not a learner/],
   ["a stranger removed", { kind: "remove", replica: replicaId(7) }, /not a member/],
   [
-    "quorums that miss each other",
+    "quorums that do not intersect",
     { kind: "quorums", quorums: { prepare: 1, accept: 2 } },
     /miss each other/,
   ],
@@ -56,7 +56,7 @@ test.each<[string, MembershipChange, RegExp]>([
   expect(changed(THREE, change).problem).toMatch(problem);
 });
 
-test("PX-12 a removed incarnation and those below are refused, a higher one is not", () => {
+test("PX-12 a removed incarnation and lower ones are rejected, but a higher one is accepted", () => {
   const before: Configuration = { ...THREE, voters: [replicaId(1), replicaId(2, 5), replicaId(3)] };
   const removed = changed(before, { kind: "remove", replica: replicaId(2, 5) }).configuration!;
   const again = (life: number) =>
@@ -81,6 +81,6 @@ test.each<[string, Partial<Configuration>, RegExp]>([
   ["a node twice", { voters: [replicaId(1), replicaId(1, 2)] }, /twice/],
   ["out of order", { voters: ids(2, 1) }, /order/],
   ["quorums", { quorums: { prepare: 1, accept: 1 } }, /miss/],
-])("a group is not founded with %s", (_name, fields, problem) => {
+])("a group cannot be bootstrapped with %s", (_name, fields, problem) => {
   expect(problemOf({ ...THREE, ...fields })).toMatch(problem);
 });

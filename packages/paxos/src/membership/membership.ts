@@ -38,7 +38,7 @@ export function membersOf(configuration: Configuration | undefined): ReplicaId[]
   );
 }
 
-/** What is wrong with the first configuration of a group; undefined if it is valid. */
+/** The problem with a group's initial configuration; undefined if it is valid. */
 export function problemOf(configuration: Configuration): string | undefined {
   const members = membersOf(configuration);
   if (configuration.voters.length === 0) return "there is no voter";
@@ -46,7 +46,7 @@ export function problemOf(configuration: Configuration): string | undefined {
   if (!isAscending(configuration.voters)) return "the voters are not in ascending order";
   if (!isAscending(configuration.learners.map(({ replica }) => replica)))
     return "the learners are not in ascending order";
-  if (!quorumsMeet(configuration)) return "a prepare and an accept quorum can miss each other";
+  if (!quorumsMeet(configuration)) return "a prepare quorum and an accept quorum might not intersect";
   return undefined;
 }
 
@@ -54,13 +54,13 @@ function isAscending(replicas: readonly ReplicaId[]): boolean {
   return replicas.every((replica, i) => i === 0 || replicas[i - 1]! < replica);
 }
 
-/** Applies `change` to `before`. Refuses it if quorums before and after the change could miss each other. */
+/** Applies `change` to `before`. Rejects it if quorums before and after the change might not intersect. */
 export function changed(before: Configuration, change: MembershipChange): ChangeResult {
   const after = apply(before, change);
   if (typeof after === "string") return { problem: after };
   if (after.voters.length === 0) return { problem: "no voter would be left" };
   if (!consecutiveQuorumsMeet(before, after))
-    return { problem: "quorums before and after the change can miss each other" };
+    return { problem: "quorums before and after the change might not intersect" };
   return { configuration: after };
 }
 

@@ -39,7 +39,7 @@ function meetByEnumeration(
   );
 }
 
-test("PX-11 quorums of two sets of voters meet exactly when enumeration says so", () => {
+test("PX-11 quorums of two voter sets intersect exactly when enumeration says so", () => {
   const universe = ids(1, 2, 3, 4, 5);
   const sets = [1, 2, 3, 4, 5].flatMap((size) => subsets(universe, size));
   for (const a of sets) {
@@ -53,7 +53,7 @@ test("PX-11 quorums of two sets of voters meet exactly when enumeration says so"
   }
 });
 
-test("PX-11 adding or removing one voter keeps majorities meeting; exchanging one in three at once does not", () => {
+test("PX-11 majorities still intersect after adding or removing one voter, but not after replacing one of three in one step", () => {
   for (let size = 1; size <= 8; size++) {
     const before = configuration(ids(...Array.from({ length: size }, (_, i) => i + 1)));
     const after = configuration([...before.voters, replicaId(9)]);
@@ -63,7 +63,7 @@ test("PX-11 adding or removing one voter keeps majorities meeting; exchanging on
   expect(consecutiveQuorumsMeet(configuration(ids(1, 2, 3)), configuration(ids(1, 2, 4)))).toBe(false);
 });
 
-test("PX-5 sizes that let a prepare and an accept quorum miss each other are refused", () => {
+test("PX-5 sizes that allow disjoint prepare and accept quorums are rejected", () => {
   const voters = ids(1, 2, 3, 4, 5);
   expect(quorumsMeet(configuration(voters, { prepare: 4, accept: 2 }))).toBe(true);
   expect(quorumsMeet(configuration(voters, { prepare: 3, accept: 2 }))).toBe(false);
@@ -71,7 +71,7 @@ test("PX-5 sizes that let a prepare and an accept quorum miss each other are ref
   expect(quorumsMeet(configuration(voters, { prepare: 5, accept: 0 }))).toBe(false);
 });
 
-test("PX-5 a quorum counts distinct voters of the configuration, not learners, strangers or former incarnations", () => {
+test("PX-5 a quorum counts distinct voters of the configuration, not learners, non-members or former incarnations", () => {
   const members = configuration(ids(1, 2, 3));
   const heard = new Set([replicaId(1), replicaId(2, 2), replicaId(3, 0), replicaId(7)]);
   expect(countVoters(members, heard)).toBe(1);
@@ -79,7 +79,7 @@ test("PX-5 a quorum counts distinct voters of the configuration, not learners, s
   expect(isAcceptQuorum(members, new Set([...heard, replicaId(3)]))).toBe(true);
 });
 
-test("PX-8 the index that an accept quorum reached is the highest that enough voters are at or above", () => {
+test("PX-8 the index reached by an accept quorum is the highest one that enough voters have reached", () => {
   fc.assert(
     fc.property(
       fc

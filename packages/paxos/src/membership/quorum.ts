@@ -1,7 +1,7 @@
 /**
  * Quorums: sets of distinct voters of one configuration that are large enough for a phase of Paxos (PX-5).
  *
- * The two phases may need quorums of different size. Safety requires that each prepare quorum meets each
+ * The two phases may need quorums of different size. Safety requires that each prepare quorum intersects each
  * accept quorum (Flexible Paxos, Howard et al. 2016), within a configuration and between consecutive ones
  * (PX-11).
  */
@@ -55,14 +55,15 @@ export function everyPairMeets(
   sizeB: number,
 ): boolean {
   const common = a.filter((replica) => b.includes(replica)).length;
-  // Two sets that share no member first use the members of one side only. The rest must come from the common
+  // Two disjoint sets first use up the members exclusive to each side. The rest must come from the common
   // members.
   const needed = Math.max(0, sizeA - (a.length - common)) + Math.max(0, sizeB - (b.length - common));
   return needed > common;
 }
 
 /**
- * Whether prepare and accept quorums of `configuration` meet, and both sizes are possible with its voters.
+ * Whether prepare and accept quorums of `configuration` intersect, and both sizes are possible with its
+ * voters.
  */
 export function quorumsMeet(configuration: Configuration): boolean {
   const { voters } = configuration;
@@ -72,7 +73,9 @@ export function quorumsMeet(configuration: Configuration): boolean {
   return sizesFit && everyPairMeets(voters, prepare, voters, accept);
 }
 
-/** Whether prepare and accept quorums of two consecutive configurations meet, in both directions (PX-11). */
+/**
+ * Whether prepare and accept quorums of two consecutive configurations intersect, in both directions (PX-11).
+ */
 export function consecutiveQuorumsMeet(before: Configuration, after: Configuration): boolean {
   const meets = (prepare: Configuration, accept: Configuration): boolean =>
     everyPairMeets(prepare.voters, prepareQuorumSize(prepare), accept.voters, acceptQuorumSize(accept));

@@ -20,7 +20,7 @@ function contextOf(self: ReplicaId, leaseTicks: number, clockDriftMax: number): 
 
 const ballot = (node: number) => ({ round: node, priority: 0, replica: replicaId(node) });
 
-test("PX-18 whatever clocks do within the bound, a lease ends at the leader before its acceptor promises another", () => {
+test("PX-18 with any clock drift within the bound, the leader's lease expires before its acceptor promises another ballot", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 50 }),
@@ -59,7 +59,7 @@ test("after a restart an acceptor waits for a whole lease, since it may have gra
   expect(lease.forbids(ballot(1))).toBe(false);
 });
 
-test("a lease that was given up is not taken again within the leadership; without the option there is none", () => {
+test("a surrendered lease is not reacquired within the same leadership, and there is no lease without the option", () => {
   const context = contextOf(replicaId(1), 10, 0);
   const lease = new Lease(context, false);
   lease.extend(0);

@@ -1,10 +1,10 @@
 /**
- * The optional leader lease (PX-18). While a leader holds a lease, it serves reads without asking other
+ * The optional leader lease (PX-18). While a leader holds a lease, it serves reads without contacting other
  * members.
  *
- * An acceptor that confirms a leader refuses all other candidates for `leaseTicks` of its own clock. The
- * leader counts on a shorter time, which starts before it asked. It subtracts the configured drift between
- * clocks, and one tick. Leases depend on the rates of clocks and nothing else does, so they are off by
+ * An acceptor that confirms a leader rejects all other candidates for `leaseTicks` by its own clock. The
+ * leader relies on a shorter period, which starts before it sent the request; it subtracts the configured
+ * clock drift and one tick. Leases are the only feature that depends on clock rates, so they are off by
  * default.
  */
 import type { Ballot } from "../ballot.ts";
@@ -19,7 +19,7 @@ export class Lease {
   private heldUntil = 0;
   private surrendered = false;
 
-  /** @param restarted whether leases granted before a restart may still run. */
+  /** @param restarted whether leases granted before a restart may still be active. */
   constructor(context: Context, restarted: boolean) {
     this.context = context;
     this.grantedUntil = restarted ? context.options.lease.leaseTicks : 0;
@@ -36,13 +36,13 @@ export class Lease {
     this.grantedUntil = this.context.elapsed + this.context.options.lease.leaseTicks + 1;
   }
 
-  /** Whether a lease of another replica forbids this acceptor to promise `ballot`. */
+  /** Whether another replica's lease prevents this acceptor from promising `ballot`. */
   forbids(ballot: Ballot): boolean {
     return this.context.elapsed < this.grantedUntil && this.grantedTo?.replica !== ballot.replica;
   }
 
   /**
-   * Extends the leader's lease: an accept quorum has confirmed the question that it sent at tick `askedAt`.
+   * Extends the leader's lease: an accept quorum has confirmed the request that it sent at tick `askedAt`.
    */
   extend(askedAt: number): void {
     if (!this.enabled || this.surrendered) return;
@@ -55,7 +55,7 @@ export class Lease {
     return this.enabled && this.context.elapsed < this.heldUntil;
   }
 
-  /** Whether the leader should ask again before the lease runs out. */
+  /** Whether the leader should renew the lease before it expires. */
   get isDue(): boolean {
     return (
       this.enabled &&

@@ -14,7 +14,7 @@ import { Reads } from "./reads.ts";
 const voters = [replicaId(1), replicaId(2), replicaId(3)];
 const self = voters[0]!;
 
-test("PX-18 a lease runs from the moment of the question, however late the answers are", () => {
+test("PX-18 a lease starts when the request is sent, however late the responses are", () => {
   const lasting = { leaseTicks: 10, clockDriftMax: 0 };
   const options = resolveOptions({ self, seed: 1, start: { kind: "join" }, lease: lasting });
   const context: Context = {

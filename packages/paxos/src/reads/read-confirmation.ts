@@ -1,7 +1,7 @@
 /**
  * Confirms reads on the leader (PX-17, PX-18). The leader asks the voters whether they still follow it, and
- * releases the reads once an accept quorum has agreed. While it holds a lease, it releases them at once.
- * `reads.ts` keeps the waiting reads.
+ * releases the reads once an accept quorum has agreed. While it holds a lease, it releases them immediately.
+ * `reads.ts` tracks the pending reads.
  */
 import type { Context } from "../context.ts";
 import { type Refusal, type RefusalCode, refusal } from "../errors.ts";
@@ -25,7 +25,7 @@ export class ReadConfirmation {
     this.lease = lease;
   }
 
-  /** Adds a read of this replica's client, or refuses it. */
+  /** Adds a read from a client of this replica, or rejects it. */
   request(id: number, retired: boolean, known: ReplicaId | undefined): void {
     const { elapsed, outbox, self } = this.context;
     const code = retired ? "KHONSU_REPLICA_STOPPED" : this.reads.isFull ? "KHONSU_OVERLOADED" : undefined;
@@ -37,7 +37,7 @@ export class ReadConfirmation {
     outbox.emit({ kind: "readRefused", id, refusal: cannotServe(code, message, known) });
   }
 
-  /** Starts to confirm all waiting reads together. The leader calls it at the end of every step. */
+  /** Starts confirming all pending reads together. The leader calls it at the end of every step. */
   confirm(leader: Leader): void {
     const { configuration, decided } = this.learner;
     if (!leader.established || configuration === undefined) return;
@@ -48,7 +48,7 @@ export class ReadConfirmation {
     this.onConfirmed(this.context.self, sequence);
   }
 
-  /** Asks the voters again if their answers are late. */
+  /** Resends the request to the voters if their responses are late. */
   repeat(leader: Leader): void {
     const sequence = this.reads.retryConfirmation();
     if (sequence !== undefined) this.ask(leader, sequence);

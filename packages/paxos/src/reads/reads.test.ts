@@ -38,7 +38,7 @@ test("PX-17 a read that arrives during a confirmation waits for the next one, an
   expect(context.outbox.take(0)).toEqual([{ kind: "readReady", id: 2, index: 6 }]);
 });
 
-test("PX-17 an answer to an earlier confirmation does not confirm the current one", () => {
+test("PX-17 a response to an earlier confirmation does not confirm the current one", () => {
   const reads = new Reads(contextOf(), 0);
   const earlier = reads.beginConfirmation(slot(5), true)!;
   reads.abandonConfirmation();
@@ -48,7 +48,7 @@ test("PX-17 an answer to an earlier confirmation does not confirm the current on
   expect(reads.onConfirmed(replicaId(3), current)?.confirmedBy).toEqual(new Set([self, replicaId(3)]));
 });
 
-test("a confirmation is repeated once in each time for an answer", () => {
+test("a confirmation request is resent once per response timeout", () => {
   const context = contextOf();
   const { retryTicks } = context.options;
   const reads = new Reads(context, 0);
@@ -60,7 +60,7 @@ test("a confirmation is repeated once in each time for an answer", () => {
   expect(repeated).toEqual([retryTicks, 2 * retryTicks]);
 });
 
-/** A follower whose read 1 waits for an answer of replica 2, and the sequence of its request. */
+/** A follower whose read 1 waits for a response from replica 2, and the sequence of its request. */
 function asking(run = 0) {
   const context = contextOf();
   const reads = new Reads(context, run);
@@ -75,7 +75,7 @@ function asking(run = 0) {
   return { context, reads, ask, sequence: ask()! };
 }
 
-test("PX-17 a follower does not use the answer to an earlier request", () => {
+test("PX-17 a follower does not use the response to an earlier request", () => {
   const { context, reads, ask, sequence } = asking();
   reads.abandonRequest();
   reads.add({ kind: "own", id: 2, since: 0 });
@@ -91,14 +91,14 @@ test("PX-17 a follower does not use the answer to an earlier request", () => {
   ]);
 });
 
-test("PX-17 a follower that has restarted does not use the answer to a request before it", () => {
+test("PX-17 a restarted follower does not use the response to a request from before the restart", () => {
   const { context, reads } = asking(1);
   reads.onResponse(asking(0).sequence, slot(5));
   reads.release(slot(9));
   expect(context.outbox.take(0)).toEqual([]);
 });
 
-test("a follower asks again if the replica that it has asked leads no more", () => {
+test("a follower retries if the replica that it asked is no longer the leader", () => {
   const { context, reads, ask, sequence } = asking();
   reads.onResponse(sequence, NO_SLOT);
   reads.release(slot(9));
@@ -106,7 +106,7 @@ test("a follower asks again if the replica that it has asked leads no more", () 
   expect(ask()).toBe(sequence + 1);
 });
 
-test("a request is given up once all of its reads are late, and a later read waits on", () => {
+test("a request is abandoned once all its reads have timed out, and a later read keeps waiting", () => {
   const context = contextOf();
   const reads = new Reads(context, 0);
   reads.add({ kind: "own", id: 1, since: 0 });

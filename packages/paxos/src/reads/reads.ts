@@ -1,9 +1,9 @@
 /**
  * Linearizable reads without a log entry (the read index of Ongaro 2014, §6.4).
  *
- * The leader notes its decided index. Then an accept quorum confirms that it has promised no higher ballot.
+ * The leader records its decided index. Then an accept quorum confirms that it has promised no higher ballot.
  * The reads can be served once that index is applied. A later leader would have needed a prepare quorum,
- * which meets the confirming quorum. So nothing was acknowledged above the index before the reads began
+ * which intersects the confirming quorum, so nothing was acknowledged above the index before the reads began
  * (PX-17).
  *
  * Reads that arrive during a confirmation share the next one. Followers ask the leader for an index.
@@ -13,7 +13,7 @@ import type { Refusal } from "../errors.ts";
 import type { Slot } from "../log/slot.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
-/** A waiting read of this replica, or a batch of reads of another replica. */
+/** A pending read of this replica, or a batch of reads from another replica. */
 export type Reader =
   | { readonly kind: "own"; readonly id: number; readonly since: number }
   | { readonly kind: "remote"; readonly replica: ReplicaId; readonly sequence: number };
@@ -44,9 +44,7 @@ export class Reads {
   private confirmSequence = 0;
   private requestSequence: number;
 
-  /**
-   * @param run separates the numbers of requests from those of earlier runs, whose late answers are outdated.
-   */
+  /** @param run distinguishes request numbers from those of earlier runs, whose late responses are stale. */
   constructor(context: Context, run: number) {
     this.context = context;
     this.requestSequence = run * 2 ** 30;
@@ -65,7 +63,7 @@ export class Reads {
     this.waiting.push(reader);
   }
 
-  /** Answers the waiting reads with `index` at once, because the leader holds a lease. */
+  /** Releases the pending reads with `index` immediately, because the leader holds a lease. */
   answerWaiting(index: Slot): void {
     const readers = this.waiting;
     this.waiting = [];
@@ -73,8 +71,8 @@ export class Reads {
   }
 
   /**
-   * Begins a confirmation at `index` if none is in progress and a read waits, or if `force` is set. Returns
-   * its sequence.
+   * Begins a confirmation at `index` if none is in progress and a read is pending, or if `force` is set.
+   * Returns its sequence.
    */
   beginConfirmation(index: Slot, force: boolean): number | undefined {
     if (this.confirmation !== undefined || (this.waiting.length === 0 && !force)) return undefined;
@@ -93,7 +91,7 @@ export class Reads {
     return sequence;
   }
 
-  /** The sequence of the current confirmation if the leader must ask for it again. */
+  /** The sequence of the current confirmation if the leader must resend its request. */
   retryConfirmation(): number | undefined {
     const { confirmation } = this;
     const { now, options } = this.context;
@@ -103,7 +101,7 @@ export class Reads {
   }
 
   /**
-   * Handles a confirmation by `from`. Returns the current state, or undefined if the answer belongs to an
+   * Handles a confirmation from `from`. Returns the current state, or undefined if the response belongs to an
    * earlier confirmation.
    */
   onConfirmed(from: ReplicaId, sequence: number): Pick<Confirmation, "confirmedBy" | "begunAt"> | undefined {
@@ -145,7 +143,7 @@ export class Reads {
     );
   }
 
-  /** Asks `leader` for an index, or repeats a request that is late. */
+  /** Requests an index from `leader`, or resends an overdue request. */
   ask(leader: ReplicaId): void {
     const { now, options, outbox } = this.context;
     if (this.request === undefined) {
@@ -157,7 +155,7 @@ export class Reads {
     outbox.sendDurably(leader, { kind: "readRequest", sequence: this.request.sequence });
   }
 
-  /** Makes the reads of the current request wait again, because the leader has changed. */
+  /** Requeues the reads of the current request, because the leader has changed. */
   abandonRequest(): void {
     if (this.request === undefined) return;
     this.waiting = [...this.request.readers, ...this.waiting];
@@ -185,7 +183,7 @@ export class Reads {
     this.indexed = later;
   }
 
-  /** Refuses this replica's own reads that have waited for an index for `ticks` or longer. */
+  /** Rejects this replica's own reads that have waited for an index for `ticks` or longer. */
   expire(ticks: number, refusal: () => Refusal): void {
     if (this.request === undefined && this.waiting.length === 0) return;
     const isLate = (reader: Reader): boolean =>

@@ -48,7 +48,7 @@ const outranks = (acceptor: Acceptor, at: number): boolean =>
     .promiseFrom(slot(1), NO_SLOT)
     .entries.some((told) => told.slot === at && compareBallots(told.ballot, ballot(1e9)) > 0);
 
-test("PX-14 an entry that is known to be decided outranks others' doubts, also once it was accepted again", () => {
+test("PX-14 an entry known to be decided outranks other acceptors' doubts, even after it was accepted again", () => {
   const { acceptor } = damagedAcceptor();
   expect(acceptor.promiseFrom(slot(1), NO_SLOT).doubtful).toEqual([1]);
   expect([outranks(acceptor, 2), outranks(acceptor, 3)]).toEqual([true, true]);
@@ -56,7 +56,7 @@ test("PX-14 an entry that is known to be decided outranks others' doubts, also o
   expect([outranks(acceptor, 2), outranks(acceptor, 3)]).toEqual([true, true]);
 });
 
-test("PX-1 it is not replaced by what a leader proposes that does not know of it, and that is no vote", () => {
+test("PX-1 a decided entry is not replaced by the proposal of a leader that is unaware of it, which gets no vote", () => {
   const { acceptor, log } = damagedAcceptor();
   accept(acceptor, 2, 2, "another");
   expect(log.entryAt(slot(2))).toEqual(entry(2, "decided"));

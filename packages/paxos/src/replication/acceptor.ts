@@ -2,9 +2,9 @@
  * The acceptor of Paxos (*Paxos Made Simple* §2.2, P1a). It promises ballots, and accepts entries under the
  * highest ballot that it has promised.
  *
- * An answer leaves the replica only once the write that makes it true is durable (PX-3). If the acceptor can
- * no longer read an entry that it accepted, the slot is doubtful. Its promises name doubtful slots, instead
- * of claiming that nothing was accepted there (PX-14).
+ * A response is sent only once the write that makes it true is durable (PX-3). If the acceptor can no longer
+ * read an entry that it accepted, the slot is doubtful. Its promises list doubtful slots, instead of claiming
+ * that nothing was accepted there (PX-14).
  */
 import { type Ballot, compareBallots, ZERO_BALLOT } from "../ballot.ts";
 import type { Context } from "../context.ts";
@@ -35,7 +35,8 @@ export class Acceptor {
   private readonly certain: Slot;
   private readonly lostThrough: Slot;
   /**
-   * Those of these slots whose entry is readable. That entry outranks an entry that another acceptor reports.
+   * The slots in that range whose entry is readable. Such an entry outranks one that another acceptor
+   * reports.
    */
   private readonly vouched = new Set<Slot>();
   private readonly promises: LargeResponses;
@@ -89,7 +90,7 @@ export class Acceptor {
     return this.acceptedThrough;
   }
 
-  /** Raises the promise. The promise never goes down (PX-4). */
+  /** Raises the promise. The promise never decreases (PX-4). */
   promise(ballot: Ballot): void {
     invariant(compareBallots(ballot, this.promisedBallot) > 0, "PX-4", "a promise only rises");
     this.promisedBallot = ballot;
@@ -97,7 +98,7 @@ export class Acceptor {
     this.context.outbox.record({ kind: "promised", ballot });
   }
 
-  /** Answers a prepare, either with a promise that leaves once it is durable, or with a nack. */
+  /** Responds to a prepare, either with a promise that is sent once it is durable, or with a nack. */
   onPrepare(from: ReplicaId, message: MessageOf<"prepare">, decided: Slot): void {
     const order = compareBallots(message.ballot, this.promisedBallot);
     if (order < 0) {
@@ -118,8 +119,8 @@ export class Acceptor {
   }
 
   /**
-   * The promise for the slots from `from` on: the entries that this acceptor accepted and does not know to be
-   * decided, as many as one message holds.
+   * The promise for the slots starting at `from`: the entries that this acceptor accepted and does not know
+   * to be decided, as many as fit into one message.
    */
   promiseFrom(from: Slot, decided: Slot): MessageOf<"promise"> {
     const { batchBytesMax, batchEntriesMax } = this.context.options;
@@ -154,9 +155,9 @@ export class Acceptor {
   }
 
   /**
-   * Handles an accept message. Returns true if its ballot stands, false if the acceptor refuses it.
+   * Handles an accept message. Returns true if its ballot is current, false if the acceptor rejects it.
    *
-   * The caller sends the answer later, because the decided index in the answer may still rise in this step.
+   * The caller sends the response later, because the decided index in it may still rise during this step.
    */
   onAccept(from: ReplicaId, message: MessageOf<"accept">, decided: Slot): boolean {
     const order = compareBallots(message.ballot, this.promisedBallot);
@@ -214,8 +215,8 @@ export class Acceptor {
   }
 
   /**
-   * Whether slot `at` is known to be decided with another entry. Then the sender is a replaced leader that
-   * does not know it.
+   * Whether slot `at` is known to be decided with a different entry. If so, the sender is a deposed leader
+   * that does not know it yet.
    */
   private isOutdated(at: Slot, entry: Entry): boolean {
     return this.vouched.has(at) && this.context.log.entryAt(at)?.checksum !== entry.checksum;
@@ -226,7 +227,7 @@ export class Acceptor {
    *
    * An entry that was accepted here and is decided, or that was accepted under the promised ballot, admits no
    * other value. A learned entry does: it may have been chosen under a higher ballot that this acceptor has
-   * not promised, while a replaced leader with a lower ballot still proposes another value. The acceptor does
+   * not promised, while a deposed leader with a lower ballot still proposes another value. The acceptor does
    * not store that value, and it can no longer be chosen.
    */
   private compare(at: Slot, entry: Entry): void {
@@ -242,7 +243,10 @@ export class Acceptor {
     );
   }
 
-  /** Raises `acceptedThrough` up to the first gap. Slots that the leader knows to be decided are no gaps. */
+  /**
+   * Raises `acceptedThrough` up to the first gap. Slots that the leader knows to be decided do not count as
+   * gaps.
+   */
   private extend(leaderDecided: Slot, decided: Slot): void {
     const { log } = this.context;
     let through = Math.max(this.acceptedThrough, leaderDecided, decided) as Slot;
@@ -251,8 +255,8 @@ export class Acceptor {
   }
 
   /**
-   * The decided index that follows from what the leader of the promised ballot tells, limited to entries that
-   * are here (PX-8).
+   * The decided index implied by the report of the promised ballot's leader, limited to entries that are
+   * present here (PX-8).
    */
   decidedBy(ballot: Ballot, leaderDecided: Slot, decided: Slot): Slot {
     if (compareBallots(ballot, this.promisedBallot) !== 0) return decided;
@@ -264,15 +268,15 @@ export class Acceptor {
   }
 
   /**
-   * Stores a decided entry that came from another replica. It counts as no vote: promises do not report
-   * decided slots.
+   * Stores a decided entry that came from another replica. It does not count as a vote: promises do not
+   * report decided slots.
    */
   learn(at: Slot, entry: Entry): void {
     this.context.log.set(at, ZERO_BALLOT, entry);
     this.doubts.delete(at);
   }
 
-  /** Drops the doubts about slots that an image covers. */
+  /** Drops the doubts about slots that a checkpoint covers. */
   forget(through: Slot): void {
     for (const at of this.doubts) if (at <= through) this.doubts.delete(at);
   }

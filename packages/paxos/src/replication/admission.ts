@@ -1,10 +1,10 @@
 /**
- * Whether this replica takes part in its group (PX-12): the identity record on its disk, whether it may vote
- * yet, and whether it was removed.
+ * This replica's membership state (PX-12): the identity record on its disk, whether it may vote yet, and
+ * whether it was removed.
  *
  * A replica that began with an empty disk does not vote until it is admitted. It is admitted once it has
- * caught up with the leader and finds itself a learner in the configuration. A removed replica never comes
- * back.
+ * caught up with the leader and finds itself a learner in the configuration. A removed replica can never
+ * rejoin.
  */
 
 import type { Context } from "../context.ts";
@@ -26,8 +26,8 @@ export class Admission {
   private isAdmitted: boolean;
   private isRetired = false;
   /**
-   * The decided index of the first leader that this replica hears of. A joining replica must apply up to
-   * there before it is admitted.
+   * The decided index reported by the first leader that this replica hears from. A joining replica must apply
+   * up to there before it is admitted.
    */
   private admissionAt: Slot | undefined;
 
@@ -54,14 +54,14 @@ export class Admission {
     this.context.outbox.record({ kind: "identity", replica: this.context.self, genesis, run, admitted });
   }
 
-  /** Notes the decided index that a leader tells. */
+  /** Records the decided index that a leader reports. */
   noteLeader(decided: Slot): void {
     this.admissionAt ??= decided;
   }
 
   /**
-   * Admits this replica if it has caught up and is a learner. A replica that lost its disk and comes back
-   * under its old identity finds itself a voter; it is not admitted and abstains.
+   * Admits this replica if it has caught up and is a learner. A replica that lost its disk and returns under
+   * its old identity finds itself a voter; it is not admitted and abstains.
    */
   seek(): void {
     const { applied, configuration } = this.learner;

@@ -1,10 +1,10 @@
 /**
- * Fetches decided entries that are missing here. A replica that hears of a higher decided index than it can
- * apply asks a member for the missing entries. It asks the leader first, and has one request in progress at a
+ * Fetches decided entries that are missing here. A replica that learns of a higher decided index than it can
+ * apply asks a member for the missing entries. It asks the leader first, and has one request in flight at a
  * time.
  *
- * This serves replicas that lag, candidates with a short log, repairs of damaged entries (PX-14), and
- * replicas that the leader cannot reach. It works also while nothing is proposed.
+ * This serves lagging replicas, candidates with a short log, repairs of damaged entries (PX-14), and replicas
+ * that the leader cannot reach. It also works while nothing is proposed.
  */
 
 import type { Context } from "../context.ts";
@@ -20,14 +20,14 @@ import type { Learner } from "./learner.ts";
 export class CatchUp {
   private readonly context: Context;
   private readonly learner: Learner;
-  /** The last decided index that each member told. */
+  /** The last decided index that each member reported. */
   private readonly told = new Map<ReplicaId, Slot>();
   private outstanding: { readonly from: ReplicaId; readonly since: number } | undefined;
-  /** The applied index at the last tick. A replica asks only if it lags for a whole tick. */
+  /** The applied index at the last tick. A replica fetches only if it lags for a whole tick. */
   private appliedLastTick: Slot = NO_SLOT;
   /**
-   * The member that got the last request, as long as no useful answer has come. The next request goes to
-   * another member.
+   * The member that received the last request, as long as no useful response has arrived. The next request
+   * goes to another member.
    */
   private fruitless: ReplicaId | undefined;
   private readonly answers: LargeResponses;
@@ -42,12 +42,12 @@ export class CatchUp {
     this.told.set(from, decided);
   }
 
-  /** Forgets replicas that are not among `members`. */
+  /** Drops replicas that are not among `members`. */
   retain(members: readonly ReplicaId[]): void {
     for (const replica of this.told.keys()) if (!members.includes(replica)) this.told.delete(replica);
   }
 
-  /** The highest decided index that this replica has heard of, its own included. */
+  /** The highest decided index that this replica has seen, including its own. */
   get target(): Slot {
     let target = this.learner.decided;
     for (const decided of this.told.values()) if (decided > target) target = decided;
@@ -58,7 +58,7 @@ export class CatchUp {
     return !this.learner.restoring && this.learner.applied < this.target;
   }
 
-  /** Asks for missing entries if this replica has lagged since the last tick. Called once a tick. */
+  /** Requests missing entries if this replica has lagged since the last tick. Called once per tick. */
   onTick(leader: ReplicaId | undefined): void {
     const { applied } = this.learner;
     const lagLasts = this.isBehind && applied === this.appliedLastTick;
@@ -66,7 +66,7 @@ export class CatchUp {
     if (lagLasts) this.ask(leader);
   }
 
-  /** Asks for the first gap at once, unless an earlier request may still be answered. */
+  /** Requests the first gap immediately, unless a response to an earlier request may still arrive. */
   ask(leader: ReplicaId | undefined): void {
     const { now, options } = this.context;
     if (!this.isBehind) return;
@@ -80,8 +80,8 @@ export class CatchUp {
   }
 
   /**
-   * The member to ask for slot `first`: the leader if it has the slot, unless the last request to it brought
-   * nothing. Otherwise the next member in turn.
+   * The member to ask for slot `first`: the leader if it has the slot, unless the last request to it returned
+   * nothing. Otherwise the next member in round-robin order.
    */
   private sourceFor(first: Slot, leader: ReplicaId | undefined): ReplicaId | undefined {
     const sources = [...this.told].filter(([, decided]) => decided >= first).map(([replica]) => replica);
@@ -96,18 +96,18 @@ export class CatchUp {
     return through;
   }
 
-  /** Notes that `from` has answered the request. */
+  /** Records that `from` has responded to the request. */
   onAnswer(from: ReplicaId): void {
     if (this.outstanding?.from === from) this.outstanding = undefined;
   }
 
-  /** Notes that a complete image has arrived, so the member that sent it was useful. */
+  /** Records that a complete checkpoint has arrived, so the member that sent it was useful. */
   onImage(): void {
     this.fruitless = undefined;
   }
 
   /**
-   * The entries of an answer from the first slot that is missing here; empty if the answer has none of use.
+   * The entries of a response, starting at the first slot that is missing here; empty if none is useful.
    * @throws PaxosError `KHONSU_LOG_DIVERGED` if the sender's history differs from the one applied here
    * (PX-13).
    */
@@ -136,14 +136,14 @@ export class CatchUp {
     );
   }
 
-  /** Whether an answer to this request may still be on its way to `to`, because it is large. */
+  /** Whether a large response to this request may still be in flight to `to`. */
   isAnswering(to: ReplicaId, { from }: MessageOf<"fetch">): boolean {
     return this.answers.isOnItsWay(to, `${from}`);
   }
 
   /**
-   * Answers a fetch with decided entries, as many as one message holds. The entries may lie beyond a gap in
-   * this replica's log. Returns undefined if the first requested entry is not here.
+   * Responds to a fetch with as many decided entries as fit into one message. The entries may lie beyond a
+   * gap in this replica's log. Returns undefined if the first requested entry is not here.
    */
   answer(to: ReplicaId, message: MessageOf<"fetch">): MessageOf<"learn"> | undefined {
     const { log, options } = this.context;

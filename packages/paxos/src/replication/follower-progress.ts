@@ -1,4 +1,4 @@
-/** What the leader knows about one other member, and what it has sent to that member. */
+/** The leader's view of one other member: its progress and the entries sent to it. */
 
 import { timeoutFor } from "../election/retry-pace.ts";
 import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
@@ -6,25 +6,27 @@ import type { ReplicaId } from "../replica-id.ts";
 
 export class FollowerProgress {
   readonly replica: ReplicaId;
-  /** Up to this slot the member has durably accepted the leader's entries. It only rises. */
+  /** Up to this slot the member has durably accepted the leader's entries. It never decreases. */
   match: Slot = NO_SLOT;
   /** The first slot not sent yet. */
   next: Slot;
-  /** The decided index that the leader told the member last. */
+  /** The decided index that the leader last sent to the member. */
   told: Slot = NO_SLOT;
   private toldAt = 0;
-  /** The decided index that the member reported last. */
+  /** The decided index that the member last reported. */
   decided: Slot = NO_SLOT;
   /**
-   * The slot in the member's last answer. It is below `match` after a late answer, or if an entry turned out
-   * to be damaged.
+   * The slot in the member's last response. It is below `match` after a late response, or if an entry turned
+   * out to be damaged.
    */
   private answered: Slot = NO_SLOT;
   private progressAt: number;
   private heardAt: number;
   private readonly patience: number;
 
-  /** @param patience after this many ticks of silence the leader sends the member no more entries. */
+  /**
+   * @param patience after this many ticks without a response the leader stops sending entries to the member.
+   */
   constructor(replica: ReplicaId, next: Slot, now: number, timeout: number) {
     this.replica = replica;
     this.next = next;
@@ -67,10 +69,10 @@ export class FollowerProgress {
   }
 
   /**
-   * Goes back to the first unconfirmed slot if the member has made no progress for `retryTicks`, and longer
+   * Rewinds to the first unconfirmed slot if the member has made no progress for `retryTicks`, or for longer
    * after large commands.
    *
-   * @param bytesOf the size of the commands in some slots
+   * @param bytesOf the size of the commands in a range of slots
    */
   retry(
     now: number,

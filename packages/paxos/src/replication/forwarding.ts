@@ -1,9 +1,9 @@
 /**
  * Forwards proposals to the leader while another replica leads.
  *
- * A follower sends its clients' proposals to the leader. It sends them again after a while, and when the
- * leader changes, until they are decided or time out. Sending a proposal twice is harmless (PX-15). The
- * number of forwarded proposals is limited.
+ * A follower sends its clients' proposals to the leader. It resends them periodically and when the leader
+ * changes, until they are decided or time out. Sending a proposal twice is harmless (PX-15). The number of
+ * forwarded proposals is limited.
  */
 import type { Context } from "../context.ts";
 import { timeoutFor } from "../election/retry-pace.ts";
@@ -13,9 +13,9 @@ import type { ReplicaId } from "../replica-id.ts";
 
 interface Forwarded {
   readonly proposal: Proposal;
-  /** When the proposal came, among all ticks, because a client waits for it. */
+  /** When the proposal arrived, counting missed ticks too, because a client is waiting for it. */
   readonly since: number;
-  /** The tick when the proposal was last sent; undefined if the current leader has not got it yet. */
+  /** The tick when the proposal was last sent; undefined if the current leader has not received it yet. */
   sentAt: number | undefined;
 }
 
@@ -59,7 +59,7 @@ export class Forwarding {
     return proposals;
   }
 
-  /** Marks all proposals as not sent, because the leader has changed. */
+  /** Marks all proposals as unsent, because the leader has changed. */
   restart(): void {
     this.dirty = true;
     for (const forwarded of this.pending.values()) forwarded.sentAt = undefined;
@@ -74,8 +74,8 @@ export class Forwarding {
   }
 
   /**
-   * Sends the proposals that are due, in batches. Only the bytes of one message are on their way at a time.
-   * Otherwise all large commands that wait would go to each new leader, and keep it too busy to lead.
+   * Sends the proposals that are due, in batches. At most one message's worth of bytes is in flight at a
+   * time. Otherwise all pending large commands would go to each new leader, and keep it too busy to lead.
    */
   send(leader: ReplicaId): void {
     if (this.pending.size === 0 || !this.dirty) return;
@@ -107,7 +107,7 @@ export class Forwarding {
     if (batch.length > 0) this.context.outbox.send(leader, { kind: "forward", proposals: batch });
   }
 
-  /** Refuses the proposals that have waited for `proposalTimeoutTicks`. */
+  /** Rejects the proposals that have waited for `proposalTimeoutTicks`. */
   expire(refusal: () => Refusal): void {
     this.dirty = true;
     for (const [key, { proposal, since }] of this.pending) {

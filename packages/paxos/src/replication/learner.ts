@@ -1,7 +1,7 @@
 /**
- * Delivers decided entries to the state machine, in slot order and each slot once a run (PX-7). It also keeps
- * the state that depends only on the decided log: the chain checksum (PX-13), the sessions (PX-15) and the
- * configuration (PX-11).
+ * Delivers decided entries to the state machine, in slot order and each slot once per run (PX-7). It also
+ * keeps the state that depends only on the decided log: the chain checksum (PX-13), the sessions (PX-15) and
+ * the configuration (PX-11).
  */
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
@@ -14,7 +14,7 @@ import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import { Sessions } from "./sessions.ts";
 
-/** An image that the state machine is making. */
+/** A checkpoint that the state machine is writing. */
 interface PartialCheckpoint {
   readonly slot: Slot;
   readonly chain: number;
@@ -38,8 +38,8 @@ export class Learner {
   private current: Configuration | undefined;
   private configuredAtSlot: Slot = NO_SLOT;
   /**
-   * The images that the driver has not reported yet, by slot. A driver may ignore a request, or take longer
-   * for an image than the log takes until the next request.
+   * The checkpoints that the driver has not reported yet, by slot. A driver may ignore a request, or still be
+   * writing a checkpoint when the next one is requested.
    */
   private readonly asked = new Map<Slot, PartialCheckpoint>();
   private restoringTo: Checkpoint | undefined;
@@ -73,7 +73,7 @@ export class Learner {
     return this.current;
   }
 
-  /** The slot of the current configuration; 0 if it is the first one of the group or comes from an image. */
+  /** The slot of the current configuration; 0 if it is the group's initial one or comes from a checkpoint. */
   get configuredAt(): Slot {
     return this.configuredAtSlot;
   }
@@ -82,7 +82,7 @@ export class Learner {
     return this.restoringTo !== undefined;
   }
 
-  /** Raises the decided index. It never falls. */
+  /** Raises the decided index. It never decreases. */
   decide(through: Slot): void {
     if (through > this.decidedThrough) this.decidedThrough = through;
   }
@@ -140,7 +140,7 @@ export class Learner {
     this.events.configured(at, configuration);
   }
 
-  /** Does nothing if an image was made or received since the last request. */
+  /** Does nothing if a checkpoint was written or received since the last request. */
   askAgainForCheckpoint(): void {
     if (this.asked.size > 0) this.askForCheckpoint();
   }
@@ -155,10 +155,7 @@ export class Learner {
     this.context.outbox.emit({ kind: "takeCheckpoint", slot, preface });
   }
 
-  /**
-   * The checkpoint of an image that the driver reports; undefined if the image was not requested or is
-   * outdated.
-   */
+  /** The checkpoint for data that the driver reports; undefined if it was not requested or is outdated. */
   checkpointOf(slot: Slot, size: number, checksum: number): Checkpoint | undefined {
     const asked = this.asked.get(slot);
     if (asked === undefined) return undefined;
@@ -167,19 +164,19 @@ export class Learner {
     return { ...asked, size, checksum };
   }
 
-  /** Pauses delivery until an image above the applied index has replaced the state machine. */
+  /** Pauses delivery until a checkpoint above the applied index has replaced the state machine. */
   beginRestore(checkpoint: Checkpoint): void {
     invariant(
       checkpoint.slot > this.appliedThrough,
       "PX-7",
-      "an image at or below the applied index is not installed",
+      "a checkpoint at or below the applied index is not installed",
     );
     this.restoringTo = checkpoint;
     this.asked.clear();
     this.decide(checkpoint.slot);
   }
 
-  /** The image has replaced the state machine. Returns whether it is the expected image. */
+  /** The checkpoint has replaced the state machine. Returns whether it is the expected one. */
   endRestore(slot: Slot, preface: Uint8Array): boolean {
     const checkpoint = this.restoringTo;
     if (checkpoint?.slot !== slot) return false;
@@ -188,9 +185,9 @@ export class Learner {
     return true;
   }
 
-  /** Takes over the state that belongs to an image, at the start or after a restore. */
+  /** Adopts the state that belongs to a checkpoint, at startup or after a restore. */
   startFrom(checkpoint: Checkpoint, preface: Uint8Array): void {
-    invariant(checkpoint.slot >= this.appliedThrough, "PX-7", "the applied index never goes back");
+    invariant(checkpoint.slot >= this.appliedThrough, "PX-7", "the applied index never decreases");
     this.sessions.decode(preface);
     this.appliedThrough = checkpoint.slot;
     this.chainNow = checkpoint.chain;

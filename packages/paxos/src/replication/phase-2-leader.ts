@@ -1,13 +1,13 @@
 /**
- * Phase 2 of Paxos: the leader proposes entries and counts which of them are decided.
+ * Phase 2 of Paxos: the leader proposes entries and tracks which of them are decided.
  *
- * The leader first proposes again the entries that phase 1 reported, and fills gaps with no-ops. Then it
- * proposes a no-op of its own, and after that the commands of clients, in batches and without waiting for
- * earlier ones. A slot is decided once an accept quorum of the configuration has durably accepted it under
- * the leader's ballot. The leader counts itself only after its own write is durable (PX-8).
+ * The leader first re-proposes the entries that phase 1 reported, and fills gaps with no-ops. Then it
+ * proposes a no-op of its own, and after that client commands, in batches and without waiting for earlier
+ * ones. A slot is decided once an accept quorum of the configuration has durably accepted it under the
+ * leader's ballot. The leader counts itself only after its own write is durable (PX-8).
  *
  * A membership entry is proposed only when all earlier slots are decided, and later slots wait until it is
- * decided (PX-11). So the configuration of a slot is known when the slot is proposed. After a membership
+ * decided (PX-11), so the configuration of a slot is known when the slot is proposed. After a membership
  * entry that phase 1 reported, the leader completes phase 1 under the new configuration before it continues.
  */
 
@@ -100,7 +100,7 @@ export class Leader {
     return this.learner.decided - this.replication.decidedOf(replica);
   }
 
-  /** Takes a proposal, unless it is already queued or in flight. Returns false when the queue is full. */
+  /** Enqueues a proposal, unless it is already queued or in flight. Returns false when the queue is full. */
   take(proposal: Proposal): boolean {
     if (this.pending.has(proposal)) return true;
     if (!this.queue.push(proposal)) return false;
@@ -108,7 +108,7 @@ export class Leader {
     return true;
   }
 
-  /** Forgets a proposal that is decided. */
+  /** Stops tracking a decided proposal. */
   forget(proposal: ProposalId): void {
     this.pending.delete(proposal);
   }
@@ -123,12 +123,12 @@ export class Leader {
     invariant(
       this.established && !this.membershipUnderWay,
       "PX-11",
-      "one membership change at a time, after an own entry",
+      "one membership change at a time, and only after an entry of the leader's own ballot",
     );
     this.pendingConfiguration = configuration;
   }
 
-  /** Proposes and sends what is possible now. The replica calls it at the end of every step. */
+  /** Proposes and sends everything that is ready. The replica calls it at the end of every step. */
   advance(): void {
     this.settle();
     if (this.openedAt === NO_SLOT) this.recover();
@@ -166,7 +166,7 @@ export class Leader {
     this.claim(entries);
   }
 
-  /** Drops queued proposals that `entries` contain, since a second slot for them would be in vain (PX-15). */
+  /** Drops queued proposals that `entries` contain, since a second slot for them would be wasted (PX-15). */
   private claim(entries: readonly Entry[]): void {
     const claimed = new ProposalIds();
     for (const entry of entries) {
@@ -249,7 +249,7 @@ export class Leader {
     this.replication.onTick(this.proposed);
   }
 
-  /** Tells all members the decided index at once, because this leader is about to resign. */
+  /** Sends the decided index to all members immediately, because this leader is about to resign. */
   tellAll(): void {
     this.replication.tellAll(this.proposed);
   }

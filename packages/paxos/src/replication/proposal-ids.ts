@@ -1,6 +1,6 @@
 /**
- * The proposals that are queued or in flight at the leader. A repeated proposal is found here, so it uses no
- * second slot (PX-15).
+ * The proposals that are queued or in flight at the leader. A duplicate proposal is detected here, so it does
+ * not use a second slot (PX-15).
  */
 import type { ProposalId } from "../log/entry.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The proposals that wait at the leader until they can be sent: first in, first out, with limits on entries
- * and bytes.
+ * The proposals that wait at the leader until they can be sent: a FIFO queue with limits on entries and
+ * bytes.
  */
 import type { Proposal } from "../log/entry.ts";
 import type { ResolvedOptions } from "../options.ts";

@@ -1,6 +1,6 @@
 /**
- * Handles the proposals of clients at one replica. A proposal goes into the queue if this replica leads, or
- * to the leader (`forwarding.ts`), or is refused.
+ * Handles client proposals at one replica. A proposal goes into the queue if this replica leads, or to the
+ * leader (`forwarding.ts`), or is rejected.
  *
  * A replica that stops leading forwards its undecided proposals to the next leader. The same proposal may
  * then be decided twice, and the sessions make sure that it is applied once (PX-15).
@@ -28,7 +28,7 @@ export class Proposals {
     return this.forwarding.size;
   }
 
-  /** Handles a proposal of a client of this replica. */
+  /** Handles a proposal from a client of this replica. */
   propose(
     proposal: Proposal,
     leader: Leader | undefined,
@@ -76,7 +76,7 @@ export class Proposals {
     });
   }
 
-  /** Handles proposals that another replica forwards to this one, which leads. */
+  /** Handles proposals that another replica forwards to this leader. */
   onForward(from: ReplicaId, proposals: readonly Proposal[], leader: Leader): void {
     const refused: ProposalId[] = [];
     for (const proposal of proposals) {
@@ -101,7 +101,8 @@ export class Proposals {
   }
 
   onTick(known: ReplicaId | undefined): void {
-    const message = "Cannot tell whether the proposal is decided: it was not in time, and may be later";
+    const message =
+      "Cannot tell whether the proposal is decided: it timed out, but may still be decided later";
     this.forwarding.expire(() => refusal("KHONSU_OUTCOME_UNKNOWN", message, known));
   }
 
@@ -141,5 +142,5 @@ const REASON: Partial<Record<RefusalCode, string>> = {
   KHONSU_SESSION_EXPIRED: "it is older than the client's window",
   KHONSU_OVERLOADED: "the queue is full",
   KHONSU_NOT_LEADER: "another replica leads",
-  KHONSU_OUTCOME_UNKNOWN: "the leader changed, it may be decided later",
+  KHONSU_OUTCOME_UNKNOWN: "the leader changed, so it may be decided later",
 };

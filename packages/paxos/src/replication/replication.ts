@@ -1,7 +1,7 @@
 /**
  * Sends the leader's entries to the other members. It tracks what each member has received and made durable,
- * repeats what was not answered, and tells the members the decided index. Members that have reached the same
- * slot get the same batch.
+ * resends unacknowledged entries, and informs the members of the decided index. Members that have reached the
+ * same slot get the same batch.
  */
 import type { Ballot } from "../ballot.ts";
 import type { Context } from "../context.ts";
@@ -31,7 +31,7 @@ export class Replication {
     return this.peers.get(replica)?.match ?? NO_SLOT;
   }
 
-  /** The decided index that `replica` reported last. */
+  /** The decided index that `replica` last reported. */
   decidedOf(replica: ReplicaId): Slot {
     return this.peers.get(replica)?.decided ?? NO_SLOT;
   }
@@ -89,7 +89,7 @@ export class Replication {
     return last;
   }
 
-  /** Repeats what was not answered, and tells the decided index to members that may not know it. */
+  /** Resends unacknowledged entries, and sends the decided index to members that may not know it. */
   onTick(proposed: Slot): void {
     const { now, options } = this.context;
     const { decided } = this.learner;
@@ -101,7 +101,7 @@ export class Replication {
     }
   }
 
-  /** The size of the commands from `first` to before `end`. */
+  /** The size of the commands from `first` up to but excluding `end`. */
   private readonly bytesOf = (first: Slot, end: Slot): number => {
     let bytes = 0;
     for (let slot = first; slot < end; slot = slotAfter(slot))
@@ -117,7 +117,7 @@ export class Replication {
     peer.wasTold(decided, this.context.now);
   }
 
-  /** Tells all members the decided index at once, because this leader is about to resign. */
+  /** Sends the decided index to all members immediately, because this leader is about to resign. */
   tellAll(proposed: Slot): void {
     for (const peer of this.peers.values()) this.tellDecided(peer, proposed);
   }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type Slot, slot } from "../log/slot.ts";
 import { Sessions, type SessionVerdict } from "./sessions.ts";
 
-/** A simple reference that remembers every command and applies the rule for forgetting. */
+/** A simple reference model that remembers every command and applies the eviction rule. */
 class Oracle {
   private readonly clients = new Map<number, { applied: Map<number, Slot>; max: number; lastUsed: number }>();
   private readonly window: number;
@@ -38,7 +38,7 @@ const proposals = fc.array(
   },
 );
 
-test("PX-15 the table says what a table that remembers everything says, also after an image", () => {
+test("PX-15 the session table agrees with a model that remembers everything, also after a checkpoint", () => {
   fc.assert(
     fc.property(proposals, fc.nat(119), (list, checkpointDataAt) => {
       let sessions = new Sessions(8, 3);
@@ -61,7 +61,7 @@ test("PX-15 the table says what a table that remembers everything says, also aft
   );
 });
 
-test("an image of a group with other limits, or cut short, is refused", () => {
+test("a truncated preface, or one from a group with different limits, is rejected", () => {
   const sessions = new Sessions(8, 3);
   sessions.apply(1, 1, slot(1));
   const checkpointData = sessions.encode();

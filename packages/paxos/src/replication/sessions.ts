@@ -1,10 +1,9 @@
 /**
- * Remembers which commands were applied, so that each one is applied once however often it is proposed
- * (PX-15).
+ * Tracks which commands were applied, so that each one is applied once however often it is proposed (PX-15).
  *
  * The table is part of the replicated state. It depends only on the decided entries, and the preface of every
- * image contains it. It holds up to `sessionsMax` clients with `sessionWindow` sequences each. The client
- * with the oldest last entry is forgotten first.
+ * checkpoint contains it. It holds up to `sessionsMax` clients with `sessionWindow` sequences each. The
+ * client with the oldest last entry is evicted first.
  */
 import { PaxosError } from "../errors.ts";
 import { NO_SLOT, type Slot } from "../log/slot.ts";
@@ -19,14 +18,14 @@ interface Session {
   readonly slots: Float64Array;
 }
 
-/** What the table knows of a command: not applied, applied at a slot, or too old to know. */
+/** The status of a command in the table: not applied, applied at a slot, or too old to know. */
 export type SessionVerdict = "new" | "expired" | Slot;
 
 export class Sessions {
   private readonly window: number;
   private readonly limit: number;
   private readonly sessions = new Map<number, Session>();
-  /** The session used last. Neighbouring entries often have the same client. */
+  /** The most recently used session. Adjacent entries often have the same client. */
   private recent: Session | undefined;
 
   constructor(window: number, limit: number) {
@@ -44,8 +43,8 @@ export class Sessions {
   }
 
   /**
-   * Notes that `sequence` of `client` is decided at slot `at`. Returns "new" if it is to be applied there, or
-   * where it was applied before.
+   * Records that `sequence` of `client` is decided at slot `at`. Returns "new" if it is to be applied there,
+   * otherwise the slot where it was applied before.
    */
   apply(client: number, sequence: number, at: Slot): SessionVerdict {
     const session = this.find(client) ?? this.open(client);
@@ -97,8 +96,8 @@ export class Sessions {
   }
 
   /**
-   * Encodes the table for the preface of an image. It uses little-endian doubles, with clients in ascending
-   * order, so that equal tables give equal bytes.
+   * Encodes the table for the preface of a checkpoint. It uses little-endian doubles, with clients in
+   * ascending order, so that equal tables give equal bytes.
    */
   encode(): Uint8Array {
     const numbers = [this.window, this.limit, this.sessions.size];
@@ -119,7 +118,7 @@ export class Sessions {
   }
 
   /**
-   * Replaces the table by an encoded one.
+   * Replaces the table with an encoded one.
    * @throws PaxosError `KHONSU_STORAGE_CORRUPT` if the bytes are not a table, `KHONSU_INVALID_OPTION` if its
    * limits differ.
    */
@@ -156,7 +155,10 @@ class NumberReader {
 
   next(): number {
     if (this.offset + 8 > this.view.byteLength) {
-      throw new PaxosError("KHONSU_STORAGE_CORRUPT", "Cannot read the preface of an image: it ends too soon");
+      throw new PaxosError(
+        "KHONSU_STORAGE_CORRUPT",
+        "Cannot read the preface of a checkpoint: it is truncated",
+      );
     }
     const number = this.view.getFloat64(this.offset, true);
     this.offset += 8;

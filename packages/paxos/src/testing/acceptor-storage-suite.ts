@@ -2,8 +2,8 @@
  * The compliance suite for implementations of `AcceptorStorage`. It takes the test function as an option and
  * asserts with `node:assert`, so it works with any test runner.
  *
- * A storage passes if, after any crash, it recovers what `recover` makes of a prefix of the written records.
- * The prefix must contain every acknowledged record.
+ * A storage passes if, after any crash, it recovers the state that `recover` derives from a prefix of the
+ * written records. The prefix must contain every acknowledged record.
  */
 import assert from "node:assert/strict";
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
@@ -30,11 +30,11 @@ import {
 export interface AcceptorStorageHarness {
   /** Opens a storage on the disk. The previous one was closed or has crashed. */
   open(): Promise<AcceptorStorage>;
-  /** Simulates a loss of power. Unacknowledged records may be lost, from any record on. */
+  /** Simulates a power failure. Any suffix of the unacknowledged records may be lost. */
   crash?(): Promise<void>;
   /** Damages the stored entry of `slot`. */
   corruptEntry?(slot: Slot): Promise<void>;
-  /** Damages the stored image at `slot`. */
+  /** Damages the stored checkpoint at `slot`. */
   corruptImage?(slot: Slot): Promise<void>;
   /** Makes the `count`-th write from now on fail. */
   failWrites?(count: number): Promise<void>;
@@ -45,7 +45,7 @@ export interface AcceptorStorageHarness {
 export interface AcceptorStorageSuiteOptions {
   readonly test: (name: string, body: () => Promise<void>) => void;
   readonly factory: () => Promise<AcceptorStorageHarness>;
-  /** The optional functions of the harness. Cases that need a missing one are left out. */
+  /** The optional functions of the harness. Cases that need a missing one are skipped. */
   readonly supports: {
     readonly crash: boolean;
     readonly corruptEntry: boolean;
@@ -72,14 +72,14 @@ export function acceptorStorageSuite({ test, factory, supports }: AcceptorStorag
   checkpointData(onDisk);
   streams(onDisk);
   if (supports.crash) crashes(onDisk);
-  if (supports.corruptEntry) onDisk("a damaged entry is reported, and nothing else", damagedEntry);
-  if (supports.corruptImage) onDisk("a damaged image is reported", damagedCheckpoint);
-  if (supports.failWrites) onDisk("after a write that failed every later one fails", failedWrite);
+  if (supports.corruptEntry) onDisk("a damaged entry is reported, and no other", damagedEntry);
+  if (supports.corruptImage) onDisk("a damaged checkpoint is reported", damagedCheckpoint);
+  if (supports.failWrites) onDisk("after a failed write, every later write fails", failedWrite);
 }
 
 type OnDisk = (name: string, body: (disk: SuiteDisk) => Promise<void>) => void;
 
-/** Numbers the writes of each opening and remembers the acknowledged records. */
+/** Numbers the writes of each run and remembers the acknowledged records. */
 class SuiteDisk {
   readonly harness: AcceptorStorageHarness;
   readonly acknowledged: DurableRecord[] = [];
@@ -170,7 +170,7 @@ function basics(onDisk: OnDisk): void {
   onDisk("an empty disk recovers as empty", async (disk) => {
     assertRecovered(await disk.open(), EMPTY_DISK);
   });
-  onDisk("every kind of record and of entry survives", async (disk) => {
+  onDisk("every kind of record and entry survives reopening", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1));
     const entries = [commandAt(1), noOpAt(2), membershipAt(3), commandAt(4, "")];
@@ -178,7 +178,7 @@ function basics(onDisk: OnDisk): void {
     await disk.write({ kind: "learned", first: 3 as Slot, entries: [membershipAt(3)] }, promised(2));
     assertRecovered(await disk.reopen(), disk.expected());
   });
-  onDisk("a later ballot replaces what was accepted in a slot, and no other", async (disk) => {
+  onDisk("a later ballot replaces the accepted entry of its slot and no other", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1), accepted(1, 1, 5));
     await disk.write(promised(3), accepted(3, 2, 2));
@@ -197,7 +197,7 @@ function basics(onDisk: OnDisk): void {
       ],
     );
   });
-  onDisk("several writes in progress resolve in order", async (disk) => {
+  onDisk("concurrent writes resolve in order", async (disk) => {
     await disk.open();
     const order: number[] = [];
     const writes = [[identity, promised(1)], [accepted(1, 1, 3)], [], [decided(2)]] as DurableRecord[][];
@@ -213,21 +213,24 @@ function basics(onDisk: OnDisk): void {
 }
 
 function checkpointData(onDisk: OnDisk): void {
-  onDisk("a saved image becomes current with its record, and lets the log below go", async (disk) => {
-    await disk.open();
-    await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
-    const { checkpoint, image } = checkpointDataAt(6, 5000);
-    await disk.save(checkpoint.slot, image);
-    await disk.write({ kind: "checkpoint", checkpoint, trimmed: 4 as Slot });
-    const recovered = await disk.reopen();
-    assertRecovered(recovered, disk.expected());
-    assert.deepEqual(
-      recovered.entries.map(({ slot }) => slot),
-      [5, 6, 7, 8, 9],
-    );
-    await assertCheckpointData(disk, checkpoint, image);
-  });
-  onDisk("the image before the current one is gone", async (disk) => {
+  onDisk(
+    "a saved checkpoint becomes current with its record, and allows the log below it to be trimmed",
+    async (disk) => {
+      await disk.open();
+      await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
+      const { checkpoint, image } = checkpointDataAt(6, 5000);
+      await disk.save(checkpoint.slot, image);
+      await disk.write({ kind: "checkpoint", checkpoint, trimmed: 4 as Slot });
+      const recovered = await disk.reopen();
+      assertRecovered(recovered, disk.expected());
+      assert.deepEqual(
+        recovered.entries.map(({ slot }) => slot),
+        [5, 6, 7, 8, 9],
+      );
+      await assertCheckpointData(disk, checkpoint, image);
+    },
+  );
+  onDisk("the previous checkpoint is deleted", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1), accepted(1, 1, 9), decided(9));
     for (const at of [3, 7]) {
@@ -240,7 +243,7 @@ function checkpointData(onDisk: OnDisk): void {
     assertRecovered(await disk.reopen(), disk.expected());
     assert.equal(await disk.current.readImage(3 as Slot, 0, 10), undefined);
   });
-  onDisk("an image is received in pieces, also across a restart", async (disk) => {
+  onDisk("a checkpoint is received in chunks, also across a restart", async (disk) => {
     await disk.open();
     const { checkpoint, image } = checkpointDataAt(50, 1000);
     const pieces = chunksOf(checkpoint, image, 300);
@@ -255,7 +258,7 @@ function checkpointData(onDisk: OnDisk): void {
     assert.equal(recovered.staged, undefined);
     await assertCheckpointData(disk, checkpoint, image);
   });
-  onDisk("the first piece of another image discards the pieces of the one before", async (disk) => {
+  onDisk("the first chunk of another checkpoint discards the chunks of the previous one", async (disk) => {
     await disk.open();
     const [before, after] = [checkpointDataAt(50, 400), checkpointDataAt(60, 500)];
     await disk.write(
@@ -277,18 +280,21 @@ async function assertCheckpointData(
   image: Uint8Array,
 ): Promise<void> {
   const whole = await disk.current.readImage(slot, 0, size);
-  assert(whole !== undefined && Buffer.compare(whole, image) === 0, "the image is what was stored");
+  assert(
+    whole !== undefined && Buffer.compare(whole, image) === 0,
+    "the checkpoint data equals what was stored",
+  );
   const middle = await disk.current.readImage(slot, 10, 20);
   assert(
     middle !== undefined && Buffer.compare(middle, image.subarray(10, 30)) === 0,
-    "a piece is read by offset",
+    "a chunk is read by offset",
   );
   const tail = await disk.current.readImage(slot, size - 5, 100);
-  assert.equal(tail?.length, 5, "a piece ends with the image");
+  assert.equal(tail?.length, 5, "a chunk ends at the end of the checkpoint");
 }
 
 function streams(onDisk: OnDisk): void {
-  onDisk("random streams recover as the fold of their records says, reopened at any point", async (disk) => {
+  onDisk("random streams recover to the fold of their records when reopened at any point", async (disk) => {
     await disk.open();
     for (const step of randomStream(1, 60)) {
       await disk.perform(step);
@@ -305,7 +311,7 @@ function streams(onDisk: OnDisk): void {
 }
 
 function crashes(onDisk: OnDisk): void {
-  onDisk("a crash keeps what was acknowledged and a prefix of the rest", async (disk) => {
+  onDisk("a crash keeps all acknowledged records and a prefix of the rest", async (disk) => {
     await disk.open();
     const stream = randomStream(3, 30);
     for (const step of stream.slice(0, 20)) await disk.perform(step);
@@ -328,7 +334,7 @@ function crashes(onDisk: OnDisk): void {
         return false;
       }
     });
-    assert(matches, "what is recovered is a prefix that holds all that was acknowledged");
+    assert(matches, "the recovered state is a prefix that contains all acknowledged records");
   });
 }
 
@@ -345,12 +351,12 @@ async function damagedEntry(disk: SuiteDisk): Promise<void> {
   assert.deepEqual(
     recovered.entries.map(({ slot }) => slot),
     [1, 2, 3, 4, 5, 6],
-    "the slot is not denied",
+    "the damaged slot is still reported",
   );
   assert.deepEqual(
     readable.map(({ slot }) => slot),
     [1, 3, 4, 5, 6],
-    "the damage is found, and only there",
+    "only the damaged slot is reported as damaged",
   );
 }
 
@@ -363,7 +369,7 @@ async function damagedCheckpoint(disk: SuiteDisk): Promise<void> {
   await disk.current.close();
   await disk.harness.corruptImage?.(6 as Slot);
   const recovered = await disk.open();
-  assert.equal(recovered.preface, undefined, "an image whose checksum does not hold has no preface");
+  assert.equal(recovered.preface, undefined, "a checkpoint whose checksum does not match has no preface");
   assert.equal(recovered.checkpoint?.slot, 6);
 }
 
@@ -378,11 +384,11 @@ async function failedWrite(disk: SuiteDisk): Promise<void> {
   const slots = recovered.entries.map(({ slot }) => slot);
   assert(
     slots.length === 2 || (slots.length === 3 && slots[2] === 3),
-    "what was acknowledged is there, in order",
+    "all acknowledged records are present, in order",
   );
 }
 
-/** Parts of several sizes, as a state machine makes them. */
+/** Parts of several sizes, as a state machine produces them. */
 async function* inParts(image: Uint8Array): AsyncGenerator<Uint8Array, void> {
   for (let at = 0, size = 1; at < image.length; at += size, size = (size * 3) % 1000) {
     yield image.subarray(at, at + size);

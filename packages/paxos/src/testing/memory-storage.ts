@@ -1,5 +1,5 @@
 /**
- * The in-memory reference of `AcceptorStorage`: a list of records that `recover` evaluates.
+ * The in-memory reference implementation of `AcceptorStorage`: a list of records that `recover` evaluates.
  *
  * The disk outlives the storages that are opened on it. A test can make it lose writes that were not synced,
  * keep a prefix of them (a torn tail), damage durable records, or fail. By default a write becomes durable at
@@ -53,7 +53,7 @@ export class MemoryDisk {
   }
 
   /**
-   * Simulates a loss of power. Of the records that were not synced only the first `kept` remain, by default
+   * Simulates a power failure. Of the records that were not synced only the first `kept` remain, by default
    * none.
    */
   crash(kept = 0): void {
@@ -64,21 +64,21 @@ export class MemoryDisk {
     this.opened++;
   }
 
-  /** Makes the `count`-th write from now on fail, and every later one until the disk is opened again. */
+  /** Makes the `count`-th write from now on fail, and every later one until the disk is reopened. */
   failWrites(count: number): void {
     this.failAfter = count;
   }
 
-  /** Damages the stored entry of `slot`, so that its checksum does not hold. */
+  /** Damages the stored entry of `slot`, so that its checksum does not match. */
   corruptEntry(slot: Slot): void {
     this.records = this.records.flatMap((record) => damaged(record, slot));
   }
 
-  /** Flips a bit in the image at `slot`. */
+  /** Flips a bit in the checkpoint at `slot`. */
   corruptImage(slot: Slot): void {
     const checkpointData = this.images.get(slot)?.slice();
     if (checkpointData === undefined)
-      throw new RangeError(`Cannot corrupt the image at slot ${slot}: there is none`);
+      throw new RangeError(`Cannot corrupt the checkpoint at slot ${slot}: there is none`);
     checkpointData[checkpointData.length - 1]! ^= 1;
     this.images.set(slot, checkpointData);
   }
@@ -120,7 +120,8 @@ export class MemoryDisk {
   }
 
   /**
-   * Makes the image of the checkpoint current, which was saved or received in pieces. Deletes older images.
+   * Makes the checkpoint's data current, whether it was saved or received in chunks. Deletes older
+   * checkpoints.
    */
   private makeCurrent({ slot, size }: Checkpoint): void {
     const received = join(this.staged);

@@ -1,4 +1,6 @@
-/** Random streams of records as a replica writes them, with their images. For the compliance suite. */
+/**
+ * Random streams of records as a replica writes them, with their checkpoint data. For the compliance suite.
+ */
 import { type Ballot, ZERO_BALLOT } from "../ballot.ts";
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import { crc32c, entryChecksum } from "../log/checksum.ts";
@@ -35,7 +37,7 @@ export function membershipAt(at: number, configuration = SUITE_CONFIGURATION): E
   return { ...unsealed, checksum: entryChecksum(unsealed, at as Slot) };
 }
 
-/** A checkpoint and its image of `size` bytes, of which the first eight are the preface. */
+/** A checkpoint and its data of `size` bytes, of which the first eight are the preface. */
 export function checkpointDataAt(
   at: number,
   size: number,
@@ -59,8 +61,8 @@ export interface StreamStep {
 }
 
 /**
- * A random stream that follows the rules of order: promises rise, decided entries were accepted, and trimmed
- * entries are covered by an image.
+ * A random stream that follows the ordering rules: promises increase, decided entries were accepted, and
+ * trimmed entries are covered by a checkpoint.
  */
 export function randomStream(seed: number, steps: number): StreamStep[] {
   return new StreamBuilder(new Random(seed)).build(steps);
@@ -155,7 +157,7 @@ class StreamBuilder {
     return { kind: "trimmed", slot: this.trimmed as Slot };
   }
 
-  /** Receives some pieces of an image, or all of them. A complete image becomes current. */
+  /** Receives some or all chunks of a checkpoint. A complete checkpoint becomes current. */
   private receiveStep(): StreamStep {
     const { checkpoint, image } = checkpointDataAt(
       this.last + 1 + this.random.below(3),
@@ -170,7 +172,7 @@ class StreamBuilder {
   }
 }
 
-/** The records for receiving `bytes`, the start of an image, in pieces of `length` bytes. */
+/** The records for receiving `bytes`, the start of a checkpoint, in chunks of `length` bytes. */
 export function chunksOf(checkpoint: Checkpoint, bytes: Uint8Array, length: number): DurableRecord[] {
   const records: DurableRecord[] = [];
   let running = 0;
