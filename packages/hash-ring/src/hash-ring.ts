@@ -3,7 +3,7 @@
  * else to the next one after it.
  *
  * A ring is immutable, and a membership change creates a new ring. Equal nodes and options give equal rings,
- * regardless of node order (HR-1 in docs/internals/spec/hash-ring.md). `test/linear-ring.ts` is a slow,
+ * regardless of node order (HR-1 in docs/internals/spec/hash-ring.md). `test/linear-ring.ts` is a slow
  * reference implementation.
  */
 import { TOKEN_COUNT, type Token } from "./hash.ts";

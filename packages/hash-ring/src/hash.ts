@@ -4,8 +4,7 @@
  *
  * Invariant HR-1: the result depends only on the bytes and the seed. Tests with golden vectors check that it
  * stays the same in all versions and on all platforms. `docs/internals/adr/0008-hash-function-for-tokens.md`
- * explains
- * the choice of this function.
+ * explains the choice of this function.
  */
 import { xxHash32 } from "js-xxhash";
 

@@ -63,8 +63,8 @@ export type PaxosErrorCode =
   /** Two replicas decided different histories. */
   | "KHONSU_LOG_DIVERGED"
   /**
-   * An invariant of `docs/internals/spec/paxos.md` was violated. The cause is a bug in Khonsu or a driver that that breaks
-   * its contract.
+   * An invariant of `docs/internals/spec/paxos.md` was violated. The cause is a bug in Khonsu or a driver
+   * that that breaks its contract.
    */
   | "KHONSU_INVARIANT_VIOLATED"
   /** The replica was removed from its group. Only the driver reports this code. */

@@ -146,7 +146,8 @@ export class Cluster {
 
   private restore(node: Node, checkpoint: Checkpoint): void {
     const checkpointData = node.disk.images.get(checkpoint.slot);
-    if (checkpointData === undefined) throw new Error(`node ${node.id} has no checkpoint at ${checkpoint.slot}`);
+    if (checkpointData === undefined)
+      throw new Error(`node ${node.id} has no checkpoint at ${checkpoint.slot}`);
     decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
     const preface = checkpointData.slice(0, checkpoint.prefaceSize);
     this.step(node.id, { kind: "restored", slot: checkpoint.slot, preface });

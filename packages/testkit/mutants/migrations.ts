@@ -1,5 +1,5 @@
-// Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants migrations`
-// runs random shifts between shards under transfers, scans and watches over each one.
+// Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants
+// migrations` runs random shifts between shards under transfers, scans and watches over each one.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

@@ -39,7 +39,8 @@ export type ValidationResult =
  * Whether everything that was read is still the newest. The caller has taken a read index at the leader after
  * the last read in any shard, and `shard` has applied everything up to it.
  *
- * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after the
+ * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after
+ * the
  *   validation began
  */
 export function validate(

@@ -1,9 +1,9 @@
 /**
- * The replicated log of one group in etcd, as seen by one replica. docs/internals/spec/etcd-log.md numbers numbers the
- * invariants.
+ * The replicated log of one group in etcd, as seen by one replica. docs/internals/spec/etcd-log.md numbers
+ * the invariants.
  *
- * `Appender` sends proposals. `LogReplay` applies the log in order through `Applier`. `Checkpointing` keeps the
- * log short. `EtcdLeadership` and `EtcdMembership` are records stored next to the log.
+ * `Appender` sends proposals. `LogReplay` applies the log in order through `Applier`. `Checkpointing` keeps
+ * the log short. `EtcdLeadership` and `EtcdMembership` are records stored next to the log.
  */
 import {
   backoff,

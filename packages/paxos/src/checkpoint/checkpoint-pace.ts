@@ -53,7 +53,8 @@ export class CheckpointPace {
   }
 
   /**
-   * @param inProgress whether a checkpoint is being written. If so, only the configured limits request another.
+   * @param inProgress whether a checkpoint is being written. If so, only the configured limits request
+   * another.
    */
   isDue(inProgress: boolean): boolean {
     const { checkpointBytes, checkpointEntries } = this.options;

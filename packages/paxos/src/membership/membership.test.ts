@@ -50,7 +50,7 @@ test.each<[string, MembershipChange, RegExp]>([
   [
     "quorums that do not intersect",
     { kind: "quorums", quorums: { prepare: 1, accept: 2 } },
-    /miss each other/,
+    /might not intersect/,
   ],
 ])("refused: %s", (_name, change, problem) => {
   expect(changed(THREE, change).problem).toMatch(problem);
@@ -80,7 +80,7 @@ test.each<[string, Partial<Configuration>, RegExp]>([
   ["nobody", { voters: [] }, /no voter/],
   ["a node twice", { voters: [replicaId(1), replicaId(1, 2)] }, /twice/],
   ["out of order", { voters: ids(2, 1) }, /order/],
-  ["quorums", { quorums: { prepare: 1, accept: 1 } }, /miss/],
+  ["quorums", { quorums: { prepare: 1, accept: 1 } }, /might not intersect/],
 ])("a group cannot be bootstrapped with %s", (_name, fields, problem) => {
   expect(problemOf({ ...THREE, ...fields })).toMatch(problem);
 });

@@ -67,6 +67,6 @@ test("a truncated preface, or one from a group with different limits, is rejecte
   const checkpointData = sessions.encode();
   expect(() => new Sessions(9, 3).decode(checkpointData)).toThrow(/sessionWindow 9/);
   expect(() => new Sessions(8, 3).decode(checkpointData.subarray(0, checkpointData.length - 8))).toThrow(
-    /ends too soon/,
+    /is truncated/,
   );
 });
