@@ -11,4 +11,5 @@ plugins:
 inputs:
   - directory: ../../proto
     paths:
+      - ../../proto/khonsu/directory
       - ../../proto/khonsu/shard

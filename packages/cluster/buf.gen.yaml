@@ -11,4 +11,3 @@ inputs:
   - directory: ../../proto
     paths:
       - ../../proto/khonsu/backup
-      - ../../proto/khonsu/directory

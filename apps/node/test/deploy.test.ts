@@ -71,16 +71,16 @@ test("each container of compose.yaml has a configuration, and an address at whic
 });
 
 test("the image and the unit start the node alike, with settings that there are", async () => {
-  const checkpointData = textOf("Dockerfile");
+  const image = textOf("Dockerfile");
   const unit = textOf("khonsu.service");
   const start = "khonsu serve --config /etc/khonsu/khonsu.yaml";
   expect(unit).toContain(`ExecStart=/usr/local/bin/${start}\n`);
   const [entry, command] = ["ENTRYPOINT", "CMD"].map(
-    (word) => checkpointData.match(new RegExp(`^${word} (.*)$`, "m"))?.[1],
+    (word) => image.match(new RegExp(`^${word} (.*)$`, "m"))?.[1],
   );
   expect([...JSON.parse(entry!), ...JSON.parse(command!)].join(" ")).toBe(start);
   const environment = Object.fromEntries(
-    [...checkpointData.matchAll(/(KHONSU_\w+)=(\S+)/g)].map(([, name, value]) => [name, value]),
+    [...image.matchAll(/(KHONSU_\w+)=(\S+)/g)].map(([, name, value]) => [name, value]),
   );
   const config = await loadConfig({
     file: pathOf("khonsu.yaml"),

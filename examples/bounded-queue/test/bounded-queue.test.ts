@@ -30,12 +30,12 @@ test("every item is taken once, in order, and the queue never holds more than it
 test("two takers that wait get one item each", async () => {
   await using db = await Khonsu.open();
   const queue = new BoundedQueue("q", 2);
-  const targets = [1, 2].map(() => db.transact((tx) => queue.take(tx)));
+  const consumers = [1, 2].map(() => db.transact((tx) => queue.take(tx)));
   await db.transact((tx) => {
     queue.put(tx, 1);
     queue.put(tx, 2);
   });
-  expect((await Promise.all(targets)).toSorted()).toEqual([1, 2]);
+  expect((await Promise.all(consumers)).toSorted()).toEqual([1, 2]);
 });
 
 test("the urgent queue goes first, and either of them wakes who waits for both", async () => {

@@ -15,6 +15,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import { DEFAULT_RETENTION } from "../replica/threshold-keeper.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./codec.ts";
 import type { Admission, DirectoryCommand } from "./command.ts";
 import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
@@ -26,13 +27,7 @@ import { LeaderSurvey } from "./membership/leader-survey.ts";
 import { NodeRecordKeeper } from "./membership/node-record.ts";
 import { Mover } from "./rebalance/mover.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
-import {
-  type DirectoryResponse,
-  decodeRequest,
-  decodeResponse,
-  encodeRequest,
-  encodeResponse,
-} from "./request.ts";
+import type { DirectoryResponse } from "./request.ts";
 import { serveRequest } from "./serve.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 

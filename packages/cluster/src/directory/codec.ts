@@ -1,314 +1,224 @@
 /**
- * Encodes and decodes the directory's state, its commands and their outcomes (proto/khonsu/directory/v1).
+ * Encodes and decodes the directory's state, commands, requests and responses (proto/khonsu/directory/v1).
  * Unknown fields are errors.
  */
-
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
-import * as pb from "../gen/khonsu/directory/v1/directory_pb.ts";
-import { malformed, rising } from "../wire/fields.ts";
-import { known, toInteger } from "../wire/generated-messages.ts";
-import type {
-  Admission,
-  DirectoryCommand,
-  DirectoryOutcome,
-  DirectoryRefusal,
-  DirectoryRefusalCode,
-} from "./command.ts";
+import type { ReplicaUsage } from "../migration/growth/usage.ts";
 import {
-  fromGrowth,
-  fromMigrations,
-  fromSpan,
-  toGrowth,
-  toMigrations,
-  toRemoved,
-  toSpans,
-} from "./migrations-codec.ts";
-import type {
-  DirectoryState,
-  GroupMove,
-  GroupRecord,
-  Member,
-  MemberState,
-  ReplicaIdentity,
-} from "./state.ts";
+  bool,
+  type Codec,
+  checked,
+  constant,
+  double,
+  empty,
+  enumeration,
+  type Field,
+  type Fields,
+  list,
+  mapped,
+  nested,
+  oneOf,
+  optional,
+  presentDouble,
+  presentString,
+  presentUint,
+  record,
+  single,
+  string,
+  uint,
+  uint32,
+  uint32s,
+} from "../wire/codec.ts";
+import { decode, encode, malformed, rising } from "../wire/fields.ts";
+import { span } from "../wire/migration-codec.ts";
+import type { Admission, DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
+import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./request.ts";
+import type { DirectoryState } from "./state.ts";
+import { directoryState, growthFields, move, optionalUint32, replica } from "./state-codec.ts";
 
-const STATE: Readonly<Record<MemberState, pb.MemberState>> = {
-  active: pb.MemberState.ACTIVE,
-  leaving: pb.MemberState.LEAVING,
-  gone: pb.MemberState.GONE,
-};
+type Command<K extends DirectoryCommand["kind"]> = Extract<DirectoryCommand, { kind: K }>;
+type Request<K extends DirectoryRequest["kind"]> = Extract<DirectoryRequest, { kind: K }>;
+type Response<K extends DirectoryResponse["kind"]> = Extract<DirectoryResponse, { kind: K }>;
 
-export function encodeState(state: DirectoryState): Uint8Array {
-  return toBinary(pb.StateSchema, fromState(state));
+/** A case of a union whose message is a record. */
+function message<T extends { readonly kind: string }>(
+  number: number,
+  kind: T["kind"],
+  fields: Omit<Fields<T>, "kind">,
+): Field<T> {
+  return nested(number, record<T>(kind, { kind: constant(kind), ...fields } as Fields<T>));
 }
 
-/** @throws ClusterError `KHONSU_DIRECTORY_MALFORMED` */
-export function decodeState(bytes: Uint8Array): DirectoryState {
-  return decoding("state", bytes, () => toState(fromBinary(pb.StateSchema, bytes)));
-}
+const admission: Codec<Admission> = record<Admission>("an admission", {
+  node: uint32(1),
+  nonce: string(2),
+  address: string(3),
+  zone: optional(presentString(4)),
+  weight: double(5),
+});
 
-export function encodeDirectoryCommand(command: DirectoryCommand): Uint8Array {
-  return toBinary(pb.CommandSchema, fromCommand(command));
-}
+const command: Codec<DirectoryCommand> = checked(
+  oneOf<DirectoryCommand>("a command", {
+    found: single("found", "state", nested(1, directoryState)),
+    admit: single("admit", "admission", nested(2, admission)),
+    update: message<Command<"update">>(3, "update", {
+      node: uint32(1),
+      address: optional(presentString(2)),
+      weight: optional(presentDouble(3)),
+    }),
+    remove: message<Command<"remove">>(4, "remove", { node: uint32(1) }),
+    beginMove: message<Command<"beginMove">>(5, "beginMove", {
+      group: uint32(1),
+      add: optionalUint32(2),
+      remove: optional(nested(3, replica)),
+    }),
+    endMove: message<Command<"endMove">>(6, "endMove", { group: uint32(1), move: nested(2, move) }),
+    cancelMove: message<Command<"cancelMove">>(7, "cancelMove", {
+      group: uint32(1),
+      add: nested(2, replica),
+    }),
+    retire: message<Command<"retire">>(8, "retire", { node: uint32(1) }),
+    setReplicas: message<Command<"setReplicas">>(9, "setReplicas", { replicas: uint32(1) }),
+    beginShift: message<Command<"beginShift">>(10, "beginShift", {
+      giver: uint32(1),
+      taker: optionalUint32(2),
+      spans: list(3, span),
+      founders: uint32s(4),
+    }),
+    cancelShift: message<Command<"cancelShift">>(11, "cancelShift", { shift: uint32(1) }),
+    endShift: message<Command<"endShift">>(12, "endShift", { shift: uint32(1), isDone: bool(2) }),
+    removeShard: message<Command<"removeShard">>(13, "removeShard", {
+      shard: uint32(1),
+      edition: uint32(2),
+      idFloor: uint(3),
+    }),
+    setGrowth: message<Command<"setGrowth">>(14, "setGrowth", growthFields),
+  }),
+  (value) => {
+    if (value.kind !== "beginShift") return value;
+    if (value.spans.length === 0) throw malformed("a key migration has no spans");
+    rising(value.spans, ({ from }) => from, "spans");
+    return value;
+  },
+);
 
-/** @throws ClusterError `KHONSU_DIRECTORY_MALFORMED` */
-export function decodeDirectoryCommand(bytes: Uint8Array): DirectoryCommand {
-  return decoding("command", bytes, () => toCommand(fromBinary(pb.CommandSchema, bytes)));
-}
+const refusal: Codec<DirectoryRefusal> = checked(
+  record<DirectoryRefusal>("a refusal", {
+    code: string(1) as Field<DirectoryRefusal["code"]>,
+    message: string(2),
+    retryable: bool(3),
+  }),
+  (value) => {
+    if (/^KHONSU_[A-Z_]{1,64}$/.test(value.code)) return value;
+    throw malformed(`a refusal has the code ${JSON.stringify(value.code)}`);
+  },
+);
 
-export function decoding<T>(what: string, bytes: Uint8Array, decode: () => T): T {
+const outcome: Codec<DirectoryOutcome> = oneOf<DirectoryOutcome>("an outcome", {
+  done: single("done", "version", presentUint(1)),
+  refused: single("refused", "refusal", nested(2, refusal)),
+});
+
+const changeGroup: Codec<Request<"changeGroup">> = mapped(
+  record<GroupChange & { readonly group: number }>("a group change", {
+    group: uint32(1),
+    kind: enumeration(2, [undefined, "add", "promote", "remove", "transfer"]),
+    replica: nested(3, replica),
+  }),
+  ({ group, change }) => ({ group, ...change }),
+  ({ group, ...change }) => ({ kind: "changeGroup", group, change }),
+);
+
+const request: Codec<DirectoryRequest> = oneOf<DirectoryRequest>("a request", {
+  hello: message<Request<"hello">>(1, "hello", { node: uint32(1), nonce: string(2) }),
+  join: single("join", "admission", nested(2, admission)),
+  fetch: message<Request<"fetch">>(3, "fetch", { after: uint(1) }),
+  change: single("change", "command", nested(4, command)),
+  inspect: message<Request<"inspect">>(5, "inspect", { group: uint32(1) }),
+  changeGroup: nested(6, changeGroup),
+  knowsShifts: empty(7, "knowsShifts"),
+  usage: empty(8, "usage"),
+});
+
+const replicaUsage: Codec<ReplicaUsage> = record<ReplicaUsage>("the usage of a replica", {
+  shard: uint32(1),
+  isLeader: bool(2),
+  bytes: uint(3),
+  load: double(4),
+});
+
+const response: Codec<DirectoryResponse> = oneOf<DirectoryResponse>("a response", {
+  greeting: message<Response<"greeting">>(1, "greeting", {
+    self: nested(1, admission),
+    clusterId: optional(presentString(2)),
+    founding: optional(nested(3, directoryState)),
+  }),
+  state: single("state", "state", nested(2, directoryState)),
+  nothingNew: empty(3, "nothingNew"),
+  outcome: single("outcome", "outcome", nested(4, outcome)),
+  group: message<Response<"group">>(5, "group", {
+    isLeader: bool(1),
+    voters: list(2, replica),
+    learners: list(3, replica),
+    isStopping: bool(4),
+  }),
+  groupChanged: empty(6, "groupChanged"),
+  refused: single("refused", "refusal", nested(7, refusal)),
+  usage: message<Response<"usage">>(8, "usage", { load: double(1), replicas: list(2, replicaUsage) }),
+});
+
+/** Every decoder throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, and nothing else. */
+function decoding<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
   try {
-    return decode();
+    return decode(codec, bytes);
   } catch (cause) {
-    const why = cause instanceof Error ? `: ${cause.message}` : "";
-    const message = `Cannot decode ${bytes.length} bytes as a ${what} of the directory${why}`;
-    throw new ClusterError("KHONSU_DIRECTORY_MALFORMED", message, { cause });
+    const text = `Cannot decode ${bytes.length} bytes as a directory ${what}: ${messageOf(cause)}`;
+    throw new ClusterError("KHONSU_DIRECTORY_MALFORMED", text, { cause });
   }
 }
 
-export function fromReplica({ node, incarnation }: ReplicaIdentity): pb.Replica {
-  return create(pb.ReplicaSchema, { node, incarnation });
+export function encodeState(value: DirectoryState): Uint8Array {
+  return encode(directoryState, value);
 }
 
-export function toReplica(message: pb.Replica | undefined): ReplicaIdentity {
-  const { node, incarnation } = known(message, "a replica");
-  if (node < 1 || incarnation < 1) throw malformed(`a replica is ${node}#${incarnation}`);
-  return { node, incarnation };
+export function decodeState(bytes: Uint8Array): DirectoryState {
+  return decoding("state", directoryState, bytes);
 }
 
-function optional<M, T>(message: M | undefined, to: (message: M) => T): T | undefined {
-  return message === undefined ? undefined : to(message);
-}
-
-function fromMove({ add, remove }: GroupMove): pb.Move {
-  return create(pb.MoveSchema, {
-    ...(add === undefined ? {} : { add: fromReplica(add) }),
-    ...(remove === undefined ? {} : { remove: fromReplica(remove) }),
-  });
-}
-
-function toMove(message: pb.Move | undefined): GroupMove {
-  const { add, remove } = known(message, "a move");
-  return { add: optional(add, toReplica), remove: optional(remove, toReplica) };
-}
-
-export function fromState(state: DirectoryState): pb.State {
-  const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, members, groups } = state;
-  return create(pb.StateSchema, {
-    ...(state.shifts === undefined ? {} : { shifts: fromMigrations(state.shifts) }),
-    ...(state.growth === undefined ? {} : { growth: fromGrowth(state.growth) }),
-    version: BigInt(version),
-    clusterId,
-    shardCount,
-    ...(delimiter === undefined ? {} : { delimiter }),
-    replicas,
-    lastIncarnation,
-    members: Array.from(members.values(), fromMember),
-    groups: Array.from(groups.values(), fromGroup),
-  });
-}
-
-export function toState(message: pb.State | undefined): DirectoryState {
-  const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, shifts, growth, ...lists } =
-    known(message, "a state");
-  const members = rising(lists.members.map(toMember), ({ node }) => node, "members");
-  const groups = rising(lists.groups.map(toGroup), ({ group }) => group, "groups");
-  return {
-    version: toInteger(version, "a version"),
-    clusterId,
-    shardCount,
-    delimiter,
-    replicas,
-    lastIncarnation,
-    members: new Map(members.map((member) => [member.node, member])),
-    groups: new Map(groups.map((group) => [group.group, group])),
-    // A state without shifts equals the one that its founders made, also in its properties (PL-3).
-    ...(shifts !== undefined && { shifts: toMigrations(shifts) }),
-    ...(growth !== undefined && { growth: toGrowth(growth) }),
-  };
-}
-
-function fromMember({ zone, state, ...rest }: Member): pb.Member {
-  return create(pb.MemberSchema, { ...rest, ...(zone === undefined ? {} : { zone }), state: STATE[state] });
-}
-
-function toMember(message: pb.Member): Member {
-  const { node, address, zone, weight, incarnation, nonce, state } = known(message, "a member");
-  const named = (Object.keys(STATE) as MemberState[]).find((name) => STATE[name] === state);
-  if (named === undefined) throw malformed(`a member's state is ${state}`);
-  return { node, address, zone, weight, incarnation, nonce, state: named };
-}
-
-function fromGroup({ group, replicas, move, founders = [] }: GroupRecord): pb.Group {
-  return create(pb.GroupSchema, {
-    group,
-    replicas: replicas.map(fromReplica),
-    founders: founders.map(fromReplica),
-    ...(move === undefined ? {} : { move: fromMove(move) }),
-  });
-}
-
-function toGroup(message: pb.Group): GroupRecord {
-  const { group, replicas, move, founders } = known(message, "a group");
-  return {
-    group,
-    ...(founders.length > 0 && { founders: founders.map(toReplica) }),
-    replicas: rising(replicas.map(toReplica), ({ node }) => node, "replicas"),
-    move: optional(move, toMove),
-  };
-}
-
-export function fromAdmission({ zone, node, nonce, address, weight }: Admission): pb.Admit {
-  return create(pb.AdmitSchema, { node, nonce, address, weight, ...(zone === undefined ? {} : { zone }) });
-}
-
-export function toAdmission(message: pb.Admit): Admission {
-  const { node, nonce, address, zone, weight } = known(message, "an admission");
-  return { node, nonce, address, zone, weight };
-}
-
-export function fromCommand(command: DirectoryCommand): pb.Command {
-  return create(pb.CommandSchema, { command: commandCase(command) });
-}
-
-function commandCase(command: DirectoryCommand): pb.Command["command"] {
-  switch (command.kind) {
-    case "found":
-      return { case: "found", value: fromState(command.state) };
-    case "admit":
-      return { case: "admit", value: fromAdmission(command.admission) };
-    case "update": {
-      const { node, address, weight } = command;
-      const fields = {
-        node,
-        ...(address === undefined ? {} : { address }),
-        ...(weight === undefined ? {} : { weight }),
-      };
-      return { case: "update", value: create(pb.UpdateSchema, fields) };
-    }
-    case "remove":
-      return { case: "remove", value: create(pb.RemoveSchema, { node: command.node }) };
-    case "retire":
-      return { case: "retire", value: create(pb.RetireSchema, { node: command.node }) };
-    case "setReplicas":
-      return { case: "setReplicas", value: create(pb.SetReplicasSchema, { replicas: command.replicas }) };
-    case "beginMove": {
-      const { group, add, remove } = command;
-      const fields = {
-        group,
-        ...(add === undefined ? {} : { add }),
-        ...(remove === undefined ? {} : { remove: fromReplica(remove) }),
-      };
-      return { case: "beginMove", value: create(pb.BeginMoveSchema, fields) };
-    }
-    case "endMove": {
-      const fields = { group: command.group, move: fromMove(command.move) };
-      return { case: "endMove", value: create(pb.EndMoveSchema, fields) };
-    }
-    case "cancelMove": {
-      const fields = { group: command.group, add: fromReplica(command.add) };
-      return { case: "cancelMove", value: create(pb.CancelMoveSchema, fields) };
-    }
-    case "beginShift": {
-      const { founders, giver, spans, taker } = command;
-      const fields = { giver, founders: [...founders], spans: spans.map(fromSpan) };
-      const message = create(pb.BeginShiftSchema, fields);
-      if (taker !== undefined) message.taker = taker;
-      return { case: "beginShift", value: message };
-    }
-    case "cancelShift":
-      return { case: "cancelShift", value: create(pb.CancelShiftSchema, { shift: command.shift }) };
-    case "endShift": {
-      const fields = { shift: command.shift, done: command.isDone };
-      return { case: "endShift", value: create(pb.EndShiftSchema, fields) };
-    }
-    case "removeShard": {
-      const fields = { shard: command.shard, edition: command.edition, idFloor: BigInt(command.idFloor) };
-      return { case: "removeShard", value: create(pb.RemoveShardSchema, fields) };
-    }
-    case "setGrowth":
-      return { case: "setGrowth", value: fromGrowth(command) };
+/**
+ * The numbers in a command come from operators, and the writer does not check them. An entry that cannot be
+ * decoded would stop every replica of the directory, so the command is decoded once before it is proposed.
+ *
+ * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, or RangeError, if a value does not fit its field
+ */
+export function encodeDirectoryCommand(value: DirectoryCommand): Uint8Array {
+  const bytes = encode(command, value);
+  const decoded = new Map(Object.entries(decodeDirectoryCommand(bytes)));
+  for (const [name, given] of Object.entries(value)) {
+    if (typeof given === "number" && !Object.is(decoded.get(name), given))
+      throw new RangeError(`Cannot encode the command ${value.kind}: ${name} is ${given}`);
   }
+  return bytes;
 }
 
-export function toCommand(message: pb.Command | undefined): DirectoryCommand {
-  const { command } = known(message, "a command");
-  switch (command.case) {
-    case "found":
-      return { kind: "found", state: toState(command.value) };
-    case "admit":
-      return { kind: "admit", admission: toAdmission(command.value) };
-    case "update": {
-      const { node, address, weight } = known(command.value, "an update");
-      return { kind: "update", node, address, weight };
-    }
-    case "remove":
-      return { kind: "remove", node: known(command.value, "a removal").node };
-    case "retire":
-      return { kind: "retire", node: known(command.value, "a retirement").node };
-    case "setReplicas":
-      return { kind: "setReplicas", replicas: known(command.value, "a number of replicas").replicas };
-    case "beginMove": {
-      const { group, add, remove } = known(command.value, "the beginning of a move");
-      return { kind: "beginMove", group, add, remove: optional(remove, toReplica) };
-    }
-    case "endMove": {
-      const { group, move } = known(command.value, "the end of a move");
-      return { kind: "endMove", group, move: toMove(move) };
-    }
-    case "cancelMove": {
-      const { group, add } = known(command.value, "the end of a move");
-      return { kind: "cancelMove", group, add: toReplica(add) };
-    }
-    case "beginShift": {
-      const { founders, giver, spans, taker } = known(command.value, "the beginning of a shift");
-      return { kind: "beginShift", giver, taker, spans: toSpans(spans), founders };
-    }
-    case "cancelShift":
-      return { kind: "cancelShift", shift: known(command.value, "a cancellation").shift };
-    case "endShift": {
-      const { done, shift } = known(command.value, "the end of a shift");
-      return { kind: "endShift", shift, isDone: done };
-    }
-    case "removeShard":
-      return { kind: "removeShard", edition: command.value.edition, ...toRemoved(command.value) };
-    case "setGrowth":
-      return { kind: "setGrowth", ...toGrowth(command.value) };
-    case undefined:
-      throw malformed("a command is empty");
-  }
+export function decodeDirectoryCommand(bytes: Uint8Array): DirectoryCommand {
+  return decoding("command", command, bytes);
 }
 
-const CODE = /^KHONSU_[A-Z_]{1,64}$/;
-
-export function fromRefusal(refusal: DirectoryRefusal): pb.Refused {
-  return create(pb.RefusedSchema, { ...refusal });
+export function encodeRequest(value: DirectoryRequest): Uint8Array {
+  if (value.kind === "change") encodeDirectoryCommand(value.command);
+  return encode(request, value);
 }
 
-export function toRefusal(message: pb.Refused): DirectoryRefusal {
-  const { code, message: text, retryable } = known(message, "a refusal");
-  if (!CODE.test(code)) throw malformed(`a refusal has the code ${JSON.stringify(code)}`);
-  return { code: code as DirectoryRefusalCode, message: text, retryable };
+export function decodeRequest(bytes: Uint8Array): DirectoryRequest {
+  return decoding("request", request, bytes);
 }
 
-export function fromOutcome(outcome: DirectoryOutcome): pb.Outcome {
-  return create(pb.OutcomeSchema, {
-    outcome:
-      outcome.kind === "done"
-        ? { case: "done", value: BigInt(outcome.version) }
-        : { case: "refused", value: fromRefusal(outcome.refusal) },
-  });
+export function encodeResponse(value: DirectoryResponse): Uint8Array {
+  return encode(response, value);
 }
 
-export function toOutcome(message: pb.Outcome | undefined): DirectoryOutcome {
-  const { outcome } = known(message, "an outcome");
-  switch (outcome.case) {
-    case "done":
-      return { kind: "done", version: toInteger(outcome.value, "a version") };
-    case "refused":
-      return { kind: "refused", refusal: toRefusal(outcome.value) };
-    case undefined:
-      throw malformed("an outcome is empty");
-  }
+export function decodeResponse(bytes: Uint8Array): DirectoryResponse {
+  return decoding("response", response, bytes);
 }

@@ -10,7 +10,7 @@ import { ClusterError } from "../errors.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
-import { decodeDirectoryCommand, encodeDirectoryCommand } from "./codec.ts";
+import { encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
@@ -138,8 +138,6 @@ export class Directory {
   async proposeHere(command: DirectoryCommand): Promise<DirectoryOutcome | undefined> {
     if (this.#consensus === undefined) throw unavailable(new Error("its log is not here"));
     const encoded = encodeDirectoryCommand(command);
-    // An entry that replicas cannot decode would stop all of them.
-    decodeDirectoryCommand(encoded);
     return (await this.#consensus.propose(encoded)) as DirectoryOutcome | undefined;
   }
 

@@ -80,6 +80,22 @@ export function fixed64<T extends number = number>(number: number): Field<T> {
   };
 }
 
+export function double(number: number): Field<number> {
+  return {
+    numbers: [number],
+    absent: 0,
+    write: (writer, value) => {
+      if (value !== 0) writer.presentDouble(number, value);
+    },
+    read: (reader) => reader.double(),
+  };
+}
+
+/** A floating-point number that is written even if it is 0, because its presence has a meaning. */
+export function presentDouble(number: number): Field<number> {
+  return { ...required(double(number)), write: (writer, value) => writer.presentDouble(number, value) };
+}
+
 export function bool(number: number): Field<boolean> {
   return {
     numbers: [number],

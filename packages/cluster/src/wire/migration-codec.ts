@@ -23,12 +23,12 @@ import { decodeSent, encode, itself, key, malformed, presentTimestamp, rising, t
 
 type Kind<K extends MigrationCommand["kind"]> = Extract<MigrationCommand, { kind: K }>;
 
-const span: Codec<Span> = checked(record<Span>("a span", { from: uint(1), to: uint(2) }), (value) => {
+export const span: Codec<Span> = checked(record<Span>("a span", { from: uint(1), to: uint(2) }), (value) => {
   if (!(value.from < value.to && value.to <= 2 ** 32)) throw malformed("a span is empty or too long");
   return value;
 });
 
-const migration: Codec<KeyMigration> = checked(
+export const migration: Codec<KeyMigration> = checked(
   record<KeyMigration>("a shift", {
     number: uint32(1),
     giver: uint32(2),

@@ -88,6 +88,12 @@ export class WireReader {
     return this.#fixed64();
   }
 
+  double(): number {
+    this.#expect(FIXED64);
+    const words = Uint32Array.of(this.#fixed32(), this.#fixed32());
+    return new DataView(words.buffer).getFloat64(0, true);
+  }
+
   bytes(): Uint8Array {
     const end = this.#delimited();
     const value = this.#bytes.subarray(this.#at, end);
@@ -199,15 +205,15 @@ export class WireReader {
     let byte = first;
     // The lower 28 bits, then the upper 25. An integer with more is not safe.
     let low = byte & 0x7f;
-    for (let migration = 7; migration < 28; migration += 7) {
+    for (let shift = 7; shift < 28; shift += 7) {
       byte = this.#byte();
-      low |= (byte & 0x7f) << migration;
+      low |= (byte & 0x7f) << shift;
       if (byte < 0x80) return low;
     }
     let high = 0;
-    for (let migration = 0; migration < 28; migration += 7) {
+    for (let shift = 0; shift < 28; shift += 7) {
       byte = this.#byte();
-      high |= (byte & 0x7f) << migration;
+      high |= (byte & 0x7f) << shift;
       if (byte < 0x80) {
         if (high >= TWO_21 * 16) break;
         return high * 0x1000_0000 + low;

@@ -75,6 +75,14 @@ export class WireWriter {
     this.fixed64Item(value);
   }
 
+  /** A floating-point field. It is written even for 0. */
+  presentDouble(field: number, value: number): void {
+    this.#reserve(16);
+    this.#tag(field, FIXED64);
+    new DataView(this.#buffer.buffer).setFloat64(this.#length, value, true);
+    this.#length += 8;
+  }
+
   /** An item of a packed list. */
   fixed64Item(value: number): void {
     this.#reserve(8);

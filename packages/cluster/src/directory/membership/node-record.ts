@@ -3,12 +3,10 @@
  * node whose disk was emptied has lost the promises of its replicas, and must not be taken for the former
  * node (PL-9). The record is written before a replica is opened, and after the data of a replica was deleted.
  */
-import { fromJson, toJson } from "@bufbuild/protobuf";
 import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
-import { StateSchema } from "../../gen/khonsu/directory/v1/directory_pb.ts";
-import { fromState, toState } from "../codec.ts";
 import type { DirectoryState } from "../state.ts";
+import { type BootstrapJson, fromBootstrapJson, toBootstrapJson } from "./bootstrap-json.ts";
 import { type SeenStart, type Starts, startedAgain } from "./starts.ts";
 
 /** Stores one short text. */
@@ -53,7 +51,7 @@ export interface NodeRecord {
 /** The record as text. The checksum covers everything before it. */
 type Written = Omit<NodeRecord, "founding"> & {
   readonly format: number;
-  readonly founding?: Parameters<typeof fromJson>[1];
+  readonly founding?: BootstrapJson;
   readonly checksum: number;
 };
 
@@ -64,7 +62,7 @@ export function encodeRecord({ founding, ...record }: NodeRecord): string {
   const contents = {
     format: FORMAT,
     ...record,
-    ...(founding === undefined ? {} : { founding: toJson(StateSchema, fromState(founding)) }),
+    ...(founding === undefined ? {} : { founding: toBootstrapJson(founding) }),
   };
   const checksum = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
   return `${JSON.stringify({ ...contents, checksum }, undefined, 2)}\n`;
@@ -82,7 +80,7 @@ export function decodeRecord(text: string): NodeRecord {
       node,
       nonce,
       cluster,
-      founding: founding === undefined ? undefined : toState(fromJson(StateSchema, founding)),
+      founding: founding === undefined ? undefined : fromBootstrapJson(founding),
       replicas,
       version,
       addresses,

@@ -1,15 +1,23 @@
 /** Tests the encoding of questions and answers about membership, with damaged bytes too. */
+
+import { toJson } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { admissionOf, bootstrapped } from "../../test/directory-arbitraries.ts";
+import { admissionOf, bootstrapped, history, intention } from "../../test/directory-arbitraries.ts";
+import { StateSchema } from "../../test/gen/khonsu/directory/v1/directory_pb.ts";
+import { fromState } from "../../test/generated/directory/codec.ts";
+import * as generated from "../../test/generated/directory/request.ts";
 import {
-  type DirectoryRequest,
-  type DirectoryResponse,
   decodeRequest,
   decodeResponse,
+  encodeDirectoryCommand,
   encodeRequest,
   encodeResponse,
-} from "./request.ts";
+} from "./codec.ts";
+import type { DirectoryCommand } from "./command.ts";
+import { bootstrapState } from "./membership/bootstrap.ts";
+import { fromBootstrapJson, toBootstrapJson } from "./membership/bootstrap-json.ts";
+import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 
 const node = fc.integer({ min: 1, max: 2 ** 21 - 1 });
 const replica = fc.record({ node, incarnation: fc.integer({ min: 1, max: 2 ** 32 - 1 }) });
@@ -18,7 +26,38 @@ const version = fc.nat(Number.MAX_SAFE_INTEGER);
 const admission = fc
   .tuple(node, fc.option(fc.string(), { nil: undefined }))
   .map(([id, zone]) => ({ ...admissionOf(id), zone }));
-const state = fc.constantFrom(bootstrapped(1, 1), bootstrapped(3, 2), bootstrapped(5, 4));
+const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined });
+const spans = fc.constantFrom(
+  [{ from: 0, to: 2 ** 32 }],
+  [
+    { from: 5, to: 9 },
+    { from: 20, to: 2 ** 31 },
+  ],
+);
+const growth = { isAutomatic: maybe(fc.boolean()), bytesMax: maybe(version) };
+const migration = fc.record({ number: node, giver: group, taker: group, spans });
+const migrations = fc.record({
+  last: node,
+  done: fc.array(migration, { maxLength: 1 }),
+  underWay: maybe(migration),
+  isCancelled: fc.boolean(),
+  removed: fc.array(fc.record({ shard: group, idFloor: version }), { maxLength: 1 }),
+});
+const state = fc
+  .tuple(
+    fc.constantFrom(bootstrapped(1, 1), bootstrapped(3, 2), bootstrapped(5, 4)),
+    fc.array(intention),
+    fc.record(
+      { shifts: migrations, growth: fc.record(growth), delimiter: fc.string() },
+      { requiredKeys: [] },
+    ),
+  )
+  .map(([start, intentions, more]) => ({
+    ...([...history(start, intentions)].at(-1)?.after ?? start),
+    ...more,
+  }));
+const commandOf = (kind: string, fields: object) =>
+  fc.record({ kind: fc.constant(kind), ...fields }) as fc.Arbitrary<DirectoryCommand>;
 const refusal = fc.record({
   code: fc.constantFrom("KHONSU_MEMBER_UNKNOWN" as const, "KHONSU_UNAVAILABLE" as const),
   message: fc.string(),
@@ -35,6 +74,15 @@ const command = fc.oneof(
     remove: fc.option(replica, { nil: undefined }),
   }),
   fc.record({ kind: fc.constant("cancelMove" as const), group, add: replica }),
+  commandOf("update", { node, address: maybe(fc.string()), weight: maybe(fc.constantFrom(0, 0.25, 3)) }),
+  commandOf("retire", { node }),
+  commandOf("setReplicas", { replicas: fc.nat(9) }),
+  commandOf("endMove", { group, move: fc.record({ add: maybe(replica), remove: maybe(replica) }) }),
+  commandOf("beginShift", { giver: group, taker: maybe(group), spans, founders: fc.array(node) }),
+  commandOf("cancelShift", { shift: node }),
+  commandOf("endShift", { shift: node, isDone: fc.boolean() }),
+  commandOf("removeShard", { shard: group, edition: group, idFloor: version }),
+  commandOf("setGrowth", growth),
 );
 
 const request: fc.Arbitrary<DirectoryRequest> = fc.oneof(
@@ -122,4 +170,31 @@ test("damaged and random bytes give one error, or something that can be asked", 
     }),
   );
   expect(() => decodeRequest(new Uint8Array())).toThrow(malformed);
+});
+
+test("requests and responses have the bytes of the generated code", () => {
+  const property = fc.property(request, response, (sent, received) => {
+    expect(encodeRequest(sent)).toEqual(generated.encodeRequest(sent));
+    expect(encodeResponse(received)).toEqual(generated.encodeResponse(received));
+  });
+  fc.assert(property, { numRuns: 500 });
+});
+
+test.each([-1, 2.5, 2 ** 32, Number.NaN])(
+  "a command with the number %s is rejected before it is sent",
+  (replicas) => {
+    const command = { kind: "setReplicas", replicas } as const;
+    expect(() => encodeDirectoryCommand(command)).toThrow();
+    expect(() => encodeRequest({ kind: "change", command })).toThrow();
+  },
+);
+
+test("the bootstrap state in a node record has the JSON of the generated code", () => {
+  const members = [admissionOf(1), { ...admissionOf(2), zone: "b", weight: 0.5 }, admissionOf(3)];
+  for (const delimiter of [undefined, "/"]) {
+    const state = bootstrapState("cluster", members, { shardCount: 3, delimiter });
+    const json = JSON.stringify(toJson(StateSchema, fromState(state)));
+    expect(JSON.stringify(toBootstrapJson(state))).toBe(json);
+    expect(fromBootstrapJson(JSON.parse(json))).toStrictEqual(state);
+  }
 });

@@ -1,0 +1,30 @@
+/** Encodes messages of the directory with the generated code, for comparison with the product's codec. */
+import { create } from "@bufbuild/protobuf";
+import type { GrowthPolicy, MigrationRecord } from "../../../src/directory/state.ts";
+import type { KeyMigration, Span } from "../../../src/ports/key-layout.ts";
+import * as pb from "../../gen/khonsu/directory/v1/directory_pb.ts";
+
+export function fromMigrations({ done, isCancelled, last, removed, underWay }: MigrationRecord): pb.Shifts {
+  return create(pb.ShiftsSchema, {
+    last,
+    done: done.map(fromMigration),
+    ...(underWay === undefined ? {} : { underWay: fromMigration(underWay) }),
+    cancelled: isCancelled,
+    removed: removed.map(({ idFloor, shard }) => ({ shard, idFloor: BigInt(idFloor) })),
+  });
+}
+
+export function fromGrowth({ bytesMax, isAutomatic }: GrowthPolicy): pb.GrowthPolicy {
+  return create(pb.GrowthPolicySchema, {
+    ...(isAutomatic === undefined ? {} : { automatic: isAutomatic }),
+    ...(bytesMax === undefined ? {} : { bytesMax: BigInt(bytesMax) }),
+  });
+}
+
+function fromMigration({ spans, ...rest }: KeyMigration): pb.Shift {
+  return create(pb.ShiftSchema, { ...rest, spans: spans.map(fromSpan) });
+}
+
+export function fromSpan({ from, to }: Span): pb.Span {
+  return create(pb.SpanSchema, { from: BigInt(from), to: BigInt(to) });
+}
