@@ -68,6 +68,9 @@ importers:
       crc-32:
         specifier: ^1.2.2
         version: 1.2.2
+      damerau-levenshtein:
+        specifier: ^1.0.8
+        version: 1.0.8
       edn-data:
         specifier: ^1.2.2
         version: 1.2.2
@@ -246,6 +249,9 @@ importers:
       commander:
         specifier: ^15.1.0
         version: 15.1.0
+      damerau-levenshtein:
+        specifier: ^1.0.8
+        version: 1.0.8
       hdr-histogram-js:
         specifier: ^3.0.1
         version: 3.0.1
@@ -286,6 +292,9 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+      '@types/damerau-levenshtein':
+        specifier: ^1.0.0
+        version: 1.0.2
       axe-core:
         specifier: ^4.14.1
         version: 4.14.1
@@ -655,6 +664,9 @@ importers:
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
+      damerau-levenshtein:
+        specifier: ^1.0.8
+        version: 1.0.8
     devDependencies:
       '@duckdb/node-bindings':
         specifier: 2.0.0-r.1
@@ -662,6 +674,9 @@ importers:
       '@khonsu/flight':
         specifier: workspace:^
         version: link:../flight
+      '@types/damerau-levenshtein':
+        specifier: ^1.0.0
+        version: 1.0.2
 
   packages/storage-level:
     dependencies:
@@ -1876,6 +1891,9 @@ packages:
   '@types/cli-progress@3.11.6':
     resolution: {integrity: sha512-cE3+jb9WRlu+uOSAugewNpITJDt1VF8dHOopPO4IABFc3SXYL5WE/+PTz/FCdZRRfIujiWW3n3aMbv1eIGVRWA==}
 
+  '@types/damerau-levenshtein@1.0.2':
+    resolution: {integrity: sha512-2IcR1RKFITuOO24yzurWAS3/2Lo7ptVDTCL+YkCa4Ir1ZjjEfqsJa3nRMhqf4hb+4AkE5nd6cRzqp9qpVvWSfw==}
+
   '@types/deep-eql@4.0.2':
     resolution: {integrity: sha512-c9h9dVVMigMPc4bwTvC5dxqtqJZwQPePsWjPlpSOnojbor6pGqdk541lfA7AqFQr5pB1BRdq0juY9db81BwyFw==}
 
@@ -2323,6 +2341,9 @@ packages:
 
   csstype@3.2.4:
     resolution: {integrity: sha512-PoKaoPzQapnEoqUSnHx1u6W6ku8CVEgKsnpmmzU3m1nwkidpPBQ8V/Zq2+bWNrsOKoKLwTGdbx6xF7BXP1zLVQ==}
+
+  damerau-levenshtein@1.0.8:
+    resolution: {integrity: sha512-sdQSFB7+llfUcQHUQO3+B8ERRj0Oa4w9POWMI/puGtuf7gFywGmkaLCElnudfTiKZV+NvHqL0ifzdrI8Ro7ESA==}
 
   debug@4.4.3:
     resolution: {integrity: sha512-RGwwWnwQvkVfavKVt22FGLw+xYSdzARwm0ru6DhTVA3umU5hZc28V3kO4stgYryrTlLpuvgI9GiijltAjNbcqA==}
@@ -4325,6 +4346,8 @@ snapshots:
     dependencies:
       '@types/node': 24.19.2
 
+  '@types/damerau-levenshtein@1.0.2': {}
+
   '@types/deep-eql@4.0.2': {}
 
   '@types/estree@1.0.10': {}
@@ -4695,6 +4718,8 @@ snapshots:
   crc-32@1.2.2: {}
 
   csstype@3.2.4: {}
+
+  damerau-levenshtein@1.0.8: {}
 
   debug@4.4.3(supports-color@7.2.0):
     dependencies:

@@ -1,4 +1,5 @@
 /** The errors of commands, and the text that a failed command prints on standard error. */
+import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
 import { NEXT_STEPS } from "./next-step.ts";
 
@@ -42,15 +43,4 @@ function failureText(error: unknown): string {
 /** The demo may run from modules of its own, which have another copy of the class. So this compares names. */
 function isCommandError(error: Error): boolean {
   return error.name === "CommandError";
-}
-
-/** The code of an error from any of Khonsu's packages. */
-export function codeOf(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !("code" in error) || typeof error.code !== "string") return undefined;
-  return error.code.startsWith("KHONSU_") ? error.code : undefined;
-}
-
-/** The reason for a failure, to end a message with. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -27,6 +27,7 @@ export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
+export { PREFIX_BYTES, prefixBytesAt } from "./ipc/message-prefix.ts";
 export { emptyBatch, type MessageBatches, readMessages } from "./ipc/read-messages.ts";
 export { nameFields } from "./ipc/read-stream.ts";
 export {

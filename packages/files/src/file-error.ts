@@ -20,8 +20,3 @@ export class FileError extends KhonsuError<FileErrorCode> {
     super(code, printable(message), { cause });
   }
 }
-
-/** The reason for a failure, to end a message with. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

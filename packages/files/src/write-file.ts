@@ -1,8 +1,10 @@
 /** Replaces a file atomically, and keeps its permissions. */
+
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { FileError, reasonOf } from "./file-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FileError } from "./file-error.ts";
 
 /**
  * Writes a file, which gets its name only once it is complete. A pipe or a device is written directly.
@@ -23,7 +25,7 @@ export async function writeFile(path: string, pieces: AsyncIterable<string | Uin
   } catch (error) {
     if (partial !== undefined) await rm(partial, { force: true });
     if (!(error instanceof Error && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${messageOf(error)}`, error);
   }
 }
 

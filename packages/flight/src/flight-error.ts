@@ -58,7 +58,3 @@ export function invalid(why: string, cause?: unknown): FlightError {
 export function unsupported(what: string): FlightError {
   return new FlightError("KHONSU_FLIGHT_UNSUPPORTED", `Cannot serve the request: ${what}`);
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

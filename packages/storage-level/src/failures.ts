@@ -1,5 +1,7 @@
 /** The errors of this storage. */
+
 import { KhonsuError } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 
 /** The database is damaged. */
 export function corrupt(what: string, cause?: unknown): KhonsuError {
@@ -13,7 +15,7 @@ export function unknownFormat(what: string): KhonsuError {
 
 /** The database could not be opened, read or written. */
 export function failed(what: string, cause: unknown): KhonsuError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new KhonsuError("KHONSU_STORAGE_FAILED", `${what}: ${reason}`, { cause });
 }
 
@@ -28,13 +30,13 @@ export function quoted(key: string): string {
 export function readFailure(error: unknown): KhonsuError {
   if (error instanceof KhonsuError) return error;
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  if (codeOf(cause) === "LEVEL_CORRUPTION")
+  if (levelCodeOf(cause) === "LEVEL_CORRUPTION")
     return corrupt(`LevelDB finds it damaged: ${String(cause)}`, cause);
   return failed("Cannot read the database", cause);
 }
 
 /** The code of a LevelDB error. */
-export function codeOf(error: unknown): unknown {
+export function levelCodeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
 

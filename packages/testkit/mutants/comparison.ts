@@ -1,6 +1,6 @@
 // Mutants that drop the rules of docs/internals/spec/replica-comparison.md one at a time.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const comparison = (file: string) => `packages/cluster/src/comparison/${file}`;
 
@@ -38,14 +38,6 @@ const mutants: readonly Mutant[] = [
 
 export const comparisonMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t RC- cluster/supervision",
-    ],
-    minutesMax: 10,
-  },
+  trial: vitestTrial(10, { root: "testkit", args: "-t RC- cluster/supervision", isLong: true }),
   mutants,
 };

@@ -1,7 +1,7 @@
 // Typical bugs of a multi-version store with serializable snapshot isolation, planted in `@khonsu/core` one
 // at a time. `pnpm mutants core` shows that the tests of core notice each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const source = (file: string) => `packages/core/src/${file}`;
 
@@ -523,17 +523,16 @@ const durabilityMutants: readonly Mutant[] = [
   },
 ];
 
-const VITEST = "node_modules/.bin/vitest run --root packages/core --bail=1 --reporter=default";
 const SLOW = ["arrow/**", "smallbank*", "interleavings*"].map((name) => `--exclude 'test/${name}'`).join(" ");
 
 export const coreMutants: MutantSuite = {
   packages: ["core", "testkit"],
-  trial: {
-    kind: "command",
-    // The quick tests run first. The test of all interleavings runs only if they notice nothing.
-    command: ["sh", "-c", `${VITEST} test ${SLOW} && KHONSU_LONG=1 ${VITEST} test/interleavings`],
-    minutesMax: 10,
-  },
+  // The quick tests run first. The test of all interleavings runs only if they find nothing.
+  trial: vitestTrial(
+    10,
+    { root: "core", args: `test ${SLOW}` },
+    { root: "core", args: "test/interleavings", isLong: true },
+  ),
   mutants: [
     ...dangerousStructureMutants,
     ...readsMutants,

@@ -1,7 +1,7 @@
 // Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants
 // migrations` runs random shifts between shards under transfers, scans and watches over each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const MIGRATION = cluster("shard/shard-migration.ts");
@@ -262,14 +262,14 @@ const mutants: readonly Mutant[] = [
 
 export const migrationsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "KHONSU_LONG=1 node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default -t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/watch shard-removal && node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t SH- cluster/removal after-migrations supervision",
-    ],
-    minutesMax: 10,
-  },
+  trial: vitestTrial(
+    10,
+    {
+      root: "cluster",
+      args: "-t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/watch shard-removal",
+      isLong: true,
+    },
+    { root: "testkit", args: "-t SH- cluster/removal after-migrations supervision" },
+  ),
   mutants,
 };

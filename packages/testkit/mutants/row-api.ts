@@ -1,6 +1,6 @@
 // Bugs in the order of operations and in the row API. The transaction suite must notice each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const core = (file: string) => `packages/core/src/${file}`;
 const session = (file: string) => `packages/cluster/src/session/${file}`;
@@ -59,14 +59,6 @@ const mutants: readonly Mutant[] = [
 
 export const rowApiMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default src/transaction-suite",
-    ],
-    minutesMax: 5,
-  },
+  trial: vitestTrial(5, { root: "testkit", args: "src/transaction-suite" }),
   mutants,
 };

@@ -1,7 +1,7 @@
 // Mutants that drop the rules for single rows of a table one at a time (TX-37, TX-39, and RW-1 to RW-9 of
 // docs/internals/spec/isolation.md). `pnpm mutants rows` shows that the tests of the shard notice each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const shard = (file: string) => `packages/cluster/src/shard/${file}`;
 
@@ -116,14 +116,9 @@ const mutants: readonly Mutant[] = [
 
 export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default src/shard/rows.test.ts src/shard/tables test/released-logs",
-    ],
-    minutesMax: 10,
-  },
+  trial: vitestTrial(10, {
+    root: "cluster",
+    args: "src/shard/rows.test.ts src/shard/tables test/released-logs",
+  }),
   mutants,
 };

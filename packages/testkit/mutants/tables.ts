@@ -1,6 +1,6 @@
 // Bugs in the rules of declared tables (docs/internals/spec/tables.md).
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
@@ -108,16 +108,11 @@ const mutants: readonly Mutant[] = [
 
 export const tablesMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "node_modules/.bin/vitest run --root packages/core --bail=1 --reporter=default declared-tables && " +
-        "node_modules/.bin/vitest run --root packages/cluster --bail=1 --reporter=default unique-locks && " +
-        "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default src/transaction-suite declared-tables",
-    ],
-    minutesMax: 5,
-  },
+  trial: vitestTrial(
+    5,
+    { root: "core", args: "declared-tables" },
+    { root: "cluster", args: "unique-locks" },
+    { root: "testkit", args: "src/transaction-suite declared-tables" },
+  ),
   mutants,
 };

@@ -1,7 +1,7 @@
 // Bugs in the store that threads share. Each is named after the invariant of docs/internals/spec/threads.md
 // it breaks.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const core = (file: string) => `packages/core/src/${file}`;
 const threads = (file: string) => `packages/threads/src/${file}`;
@@ -144,18 +144,24 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const threadsMutants: MutantSuite = {
-  packages: ["core", "sql", "storage-level", "threads"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      // The quick files come first.
-      ["races limits replicas", "histories threads.test transaction-suite"]
-        .map((files) => `node_modules/.bin/vitest run --root packages/threads --bail=1 ${files}`)
-        .join(" && "),
-    ],
-    minutesMax: 5,
-  },
+  packages: [
+    "2pc",
+    "cluster",
+    "core",
+    "files",
+    "flight",
+    "hash-ring",
+    "paxos",
+    "sql",
+    "storage-level",
+    "testkit",
+    "threads",
+  ],
+  // The quick files come first.
+  trial: vitestTrial(
+    5,
+    { root: "threads", args: "races limits replicas" },
+    { root: "threads", args: "histories threads.test transaction-suite" },
+  ),
   mutants,
 };

@@ -1,7 +1,7 @@
 // Mutants that drop the rules of docs/internals/spec/uploads.md one at a time. `pnpm mutants uploads` runs
 // the tests of uploads in the simulator over each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 
@@ -101,14 +101,6 @@ const mutants: readonly Mutant[] = [
 
 export const uploadsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: {
-    kind: "command",
-    command: [
-      "sh",
-      "-c",
-      "node_modules/.bin/vitest run --root packages/testkit --bail=1 --reporter=default -t UP- values/uploads",
-    ],
-    minutesMax: 10,
-  },
+  trial: vitestTrial(10, { root: "testkit", args: "-t UP- values/uploads" }),
   mutants,
 };

@@ -65,8 +65,3 @@ export class TransportError extends KhonsuError<TransportErrorCode> {
     super(code, message, { cause: options.cause, retryable: RETRYABLE.has(code) });
   }
 }
-
-/** The message of an error, or of any other thrown value. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

@@ -4,9 +4,11 @@
  * that it signed stays valid. Existing certificates are replaced only if the caller renews them. Only their
  * owner can read the private keys.
  */
+
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CommandError, reasonOf } from "../failure.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { CommandError } from "../failure.ts";
 import { described, type Issued, issue, issueCa } from "./issue.ts";
 
 export type Kind = "node" | "client";
@@ -134,5 +136,5 @@ async function namesIn(folder: string): Promise<readonly string[]> {
 }
 
 function failed(what: string, cause: unknown): CommandError {
-  return new CommandError(`Cannot ${what}: ${reasonOf(cause)}`, { code: "KHONSU_FILE_FAILED", cause });
+  return new CommandError(`Cannot ${what}: ${messageOf(cause)}`, { code: "KHONSU_FILE_FAILED", cause });
 }

@@ -1,10 +1,10 @@
 /** Prints a watch as lines of text, one a change. */
 
 import type { CommitTimestamp, KeySelection } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/table";
 import { rowsOf, toJson } from "@khonsu/files/values";
 import colors from "picocolors";
-import { codeOf } from "../failure.ts";
 import type { StoreClient, WatchEvent } from "./store-client.ts";
 
 export interface ChangeLineOptions {

@@ -1,8 +1,10 @@
 /** The client's credentials and trusted authorities, from the flags and the environment. */
+
 import { readFile } from "node:fs/promises";
+import { messageOf } from "@khonsu/core/errors";
 import type { ClientTls } from "@khonsu/transport-connect";
 import type { ConnectionFlags } from "../commands/options.ts";
-import { CommandError, reasonOf } from "../failure.ts";
+import { CommandError } from "../failure.ts";
 
 /** The bearer token. If a file is named, the token is read from it. */
 export async function tokenOf({ token, tokenFile }: ConnectionFlags): Promise<string | undefined> {
@@ -27,7 +29,7 @@ async function textOf(path: string, what: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (cause) {
-    throw new CommandError(`Cannot read the file of the ${what}, ${path}: ${reasonOf(cause)}`, {
+    throw new CommandError(`Cannot read the file of the ${what}, ${path}: ${messageOf(cause)}`, {
       code: "KHONSU_FILE_FAILED",
       cause,
     });

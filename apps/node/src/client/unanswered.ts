@@ -1,6 +1,7 @@
 /** Explains why a cluster did not answer in time: which of its nodes can be reached and which cannot. */
+import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
-import { CommandError, codeOf } from "../failure.ts";
+import { CommandError } from "../failure.ts";
 import type { StatusConnection, StatusResponse } from "./status/fetch-status.ts";
 
 /** The errors of a client that got no answer, or none in time. */

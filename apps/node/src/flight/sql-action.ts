@@ -1,9 +1,9 @@
 /** Runs a statement of `khonsu sql` on the node, so that only its result travels. */
+import { codeOf } from "@khonsu/core/errors";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type FlightAction, type FlightCall, FlightError } from "@khonsu/flight";
 import type { SqlDatabase } from "@khonsu/sql";
 import { Table } from "apache-arrow";
-import { codeOf } from "../failure.ts";
 import { encodeFrame, SQL_ACTION, type SqlFrame, type SqlRequest } from "./sql-frames.ts";
 
 export function sqlAction(database: () => Promise<SqlDatabase>): FlightAction {

@@ -2,8 +2,9 @@
  * Asks the other nodes for their status when a user views the cluster through this node. Requests within half
  * a second share one report. A node that does not answer delays the report by at most a second.
  */
+
 import type { ShardStateMachine } from "@khonsu/cluster";
-import { codeOf } from "../failure.ts";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import type { RecentTraffic } from "../node/metrics/recent-traffic.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport } from "./cluster-report.ts";
@@ -77,7 +78,7 @@ export class ClusterReporter {
       this.#last.set(node, digest);
       return { node, digest };
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       // A node of an older release that does not know the question answers in this way.
       const isOlder = codeOf(error) === "KHONSU_PEER_FAILED" && problem.includes("There is no channel");
       return { node, problem, isOlder, last };

@@ -2,10 +2,12 @@
  * Chooses the node that `khonsu start` starts: a stopped one if there is any, otherwise a new one. The lock
  * on a node's data shows whether it is running.
  */
+
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { codeOf } from "@khonsu/core/errors";
 import { makeDirectory, syncDirectory } from "@khonsu/storage-level";
-import { CommandError, codeOf } from "../failure.ts";
+import { CommandError } from "../failure.ts";
 import { commandName } from "./command-name.ts";
 import { givenSettings } from "./given-settings.ts";
 import { checkGuards, givenGuards, guardsOf, newSecret } from "./guards.ts";

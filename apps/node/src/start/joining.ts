@@ -2,11 +2,13 @@
  * Finds the cluster that `khonsu start --join` names. One address is enough: the node there introduces its
  * cluster over the protocol between nodes, with the same secret and the same certificates.
  */
+
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import { fetchIntroduction, type TlsIdentity } from "@khonsu/transport-connect";
 import { reach } from "../client/reach.ts";
-import { CommandError, codeOf, reasonOf } from "../failure.ts";
+import { CommandError } from "../failure.ts";
 import { readIdentity } from "../node/config/parts.ts";
 import { guardsOf } from "./guards.ts";
 import type { Guards } from "./node-folder.ts";
@@ -131,7 +133,7 @@ function seeds(members: readonly Seed[], reached: Seed): string[] {
 
 /** The error that says why no node has introduced its cluster, and what to do about it. */
 function refused(addresses: readonly string[], failures: readonly unknown[], guards: Guards): CommandError {
-  const told = failures.map((error, index) => `${addresses[index]}: ${reasonOf(error)}`).join("; ");
+  const told = failures.map((error, index) => `${addresses[index]}: ${messageOf(error)}`).join("; ");
   const isRefusal = failures.some((error) => codeOf(error) === "KHONSU_PEER_UNAUTHENTICATED");
   return new CommandError(`No node lets this one join: ${told}. ${hintFor(told, isRefusal, guards)}`, {
     code: isRefusal ? "KHONSU_PEER_UNAUTHENTICATED" : "KHONSU_PEER_UNREACHABLE",

@@ -1,7 +1,8 @@
 /** Opens the node of a folder on its previous port, or on the next free one. */
+
 import { join } from "node:path";
+import { codeOf } from "@khonsu/core/errors";
 import type { ClusterSecret } from "@khonsu/transport-connect";
-import { codeOf } from "../failure.ts";
 import { readSecret, toSecret } from "../node/config/cluster-secret.ts";
 import { loadConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";

@@ -17,6 +17,8 @@ export type BackupValue = ValueHead &
     | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
   );
 
+export type SmallValue = Extract<BackupValue, { kind: "small" }>;
+
 const SMALL_BYTES_MAX = 2 ** 19;
 
 export interface ValueOptions {
@@ -69,4 +71,30 @@ async function* entriesOf(
       yield entry;
     }
   }
+}
+
+/** A group of small values ends once it has this size. */
+const GROUP_BYTES = 2 ** 18;
+
+/**
+ * Divides values into the transactions of a restore: a list of up to `keysMax` small values, or one large
+ * value. The division depends only on the backup, so an interrupted restore can resume by position.
+ */
+export async function* groupForRestore(
+  values: AsyncIterable<BackupValue>,
+  keysMax: number,
+): AsyncGenerator<SmallValue[] | Exclude<BackupValue, SmallValue>, void, undefined> {
+  let group: SmallValue[] = [];
+  let bytes = 0;
+  for await (const value of values) {
+    if (value.kind === "small") {
+      group.push(value);
+      bytes += value.bytes;
+      if (group.length < keysMax && bytes < GROUP_BYTES) continue;
+    }
+    if (group.length > 0) yield group;
+    [group, bytes] = [[], 0];
+    if (value.kind === "large") yield value;
+  }
+  if (group.length > 0) yield group;
 }

@@ -9,7 +9,7 @@ import { type LoadOptions, loadRows, type TableDefinition } from "@khonsu/core/t
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
-import { type BackupValue, readValues } from "./backup-values.ts";
+import { type BackupValue, groupForRestore, readValues, type SmallValue } from "./backup-values.ts";
 import { verifyBackup } from "./read-backup.ts";
 
 export interface RestoreOptions {
@@ -41,7 +41,12 @@ export async function restore(
   if (options.resume !== true) await assertEmpty(session);
   const loader = new Loader(session, options);
   const onEntry = (bytes: number): void => loader.noteRead(bytes);
-  for await (const value of readValues(open(), { onEntry })) await loader.add(value);
+  for await (const part of groupForRestore(
+    readValues(open(), { onEntry }),
+    options.keysPerTransaction ?? 200,
+  )) {
+    await (Array.isArray(part) ? loader.addSmall(part) : loader.addLarge(part));
+  }
   await loader.end();
   return manifest;
 }
@@ -61,18 +66,11 @@ async function assertEmpty(session: ClusterSession): Promise<void> {
   );
 }
 
-type SmallValue = Extract<BackupValue, { kind: "small" }>;
-
-/** A transaction is written once its values have this size. */
-const TRANSACTION_BYTES = 2 ** 18;
-
 /** Writes the values, several transactions at a time. */
 class Loader {
   readonly #session: ClusterSession;
   readonly #options: RestoreOptions;
   readonly #writing = new Set<Promise<void>>();
-  #pending: SmallValue[] = [];
-  #pendingBytes = 0;
   #failure: unknown = undefined;
   #keys = 0;
   #bytes = 0;
@@ -86,31 +84,20 @@ class Loader {
     this.#bytes += bytes;
   }
 
-  async add(value: BackupValue): Promise<void> {
-    if (value.kind === "large") {
-      const upload = await this.#session.upload(value.key, value.batches, { inlineBytes: 0 });
-      await this.#session
-        .transact((tx) => tx.load(upload, howToWrite(value.definition)))
-        .finally(() => upload.drop());
-      this.#count(1);
-      return;
-    }
-    this.#pending.push(value);
-    this.#pendingBytes += value.bytes;
-    const { keysPerTransaction = 200 } = this.#options;
-    if (this.#pending.length >= keysPerTransaction || this.#pendingBytes >= TRANSACTION_BYTES)
-      await this.#flush();
+  async addLarge(value: Exclude<BackupValue, SmallValue>): Promise<void> {
+    const upload = await this.#session.upload(value.key, value.batches, { inlineBytes: 0 });
+    await this.#session
+      .transact((tx) => tx.load(upload, howToWrite(value.definition)))
+      .finally(() => upload.drop());
+    this.#count(1);
   }
 
   async end(): Promise<void> {
-    if (this.#pending.length > 0) await this.#flush();
     await Promise.all(this.#writing);
     this.#assertSound();
   }
 
-  async #flush(): Promise<void> {
-    const values = this.#pending;
-    [this.#pending, this.#pendingBytes] = [[], 0];
+  async addSmall(values: readonly SmallValue[]): Promise<void> {
     while (this.#writing.size >= (this.#options.transactionsMax ?? 4)) await Promise.race(this.#writing);
     this.#assertSound();
     const writing = this.#write(values).catch((error: unknown) => {

@@ -1,5 +1,7 @@
 /** Notices a key migration that makes no progress, at the leader of its source shard (SH-21). */
+
 import type { Runtime } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import type { KeyMigration } from "../ports/key-layout.ts";
 
 type MigrationStage = "first pass" | "later pass" | "last pass" | "taken";
@@ -49,7 +51,7 @@ export class MigrationProgress {
   }
 
   fail(error: unknown): void {
-    this.#cause = error instanceof Error ? error.message : String(error);
+    this.#cause = messageOf(error);
   }
 
   get stalled(): StalledMigration | undefined {

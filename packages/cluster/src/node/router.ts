@@ -5,6 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
 import type { CommitRequest, ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
@@ -195,7 +196,7 @@ export class Router implements ShardAccess {
 }
 
 function toUnavailable(error: unknown): ShardResponse {
-  return without(error instanceof Error ? error.message : String(error));
+  return without(messageOf(error));
 }
 
 function without(message: string): ShardResponse {

@@ -6,6 +6,7 @@
 
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
 import { TakenDigest } from "../migration/received-digest.ts";
@@ -159,7 +160,7 @@ export class ShardReplica {
           return await this.uploads.serve(request);
       }
     } catch (error) {
-      return { kind: "unavailable", message: error instanceof Error ? error.message : String(error) };
+      return { kind: "unavailable", message: messageOf(error) };
     }
   }
 

@@ -2,8 +2,10 @@
  * Runs one small random history of the model and checks it. The steps of a few clients are interleaved with
  * faults. At the end the faults stop and all transactions are finished.
  */
+
 import { formatTransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { stateHash } from "../../src/shard/state-hash.ts";
 import { Client, type Session } from "./client.ts";
@@ -27,7 +29,7 @@ export function checkHistory(seed: number): readonly Observation[] {
     history.check();
     return history.observations;
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     throw new Violation(`seed ${seed}: ${message}\n${describe(history.observations)}`, { cause: error });
   }
 }

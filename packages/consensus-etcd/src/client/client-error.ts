@@ -19,12 +19,12 @@ export function hasStaleToken(reason: unknown): boolean {
 export function fromConnectError(address: string, reason: unknown): EtcdError {
   if (reason instanceof EtcdError) return reason;
   const error = ConnectError.from(reason);
-  const code = codeOf(error);
+  const code = etcdCodeOf(error);
   const what = code === "KHONSU_ETCD_UNREACHABLE" ? "does not answer" : "refuses";
   return new EtcdError(code, `etcd at ${address} ${what}: ${error.rawMessage}`, reason);
 }
 
-function codeOf({ code, rawMessage }: ConnectError): EtcdErrorCode {
+function etcdCodeOf({ code, rawMessage }: ConnectError): EtcdErrorCode {
   // After this error the request may have been executed: the last request that fits is applied and also
   // rejected.
   if (rawMessage.includes("database space exceeded")) return "KHONSU_ETCD_NO_SPACE";

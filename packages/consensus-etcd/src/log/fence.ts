@@ -1,4 +1,5 @@
 /** Tracks whether a replica is still active. The replica stops permanently at the first fault. */
+import { messageOf } from "@khonsu/core/errors";
 import { EtcdError } from "../errors.ts";
 
 export class Fence {
@@ -39,6 +40,6 @@ export class Fence {
 
 export function asError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
-  const why = error instanceof Error ? error.message : String(error);
+  const why = messageOf(error);
   return new EtcdError("KHONSU_INVARIANT_VIOLATED", `The application cannot apply the log: ${why}`, error);
 }

@@ -1,6 +1,8 @@
 /**
  * xxHash32 (https://github.com/Cyan4973/xxHash, the 32-bit variant). The checksum finds accidental damage; it
  * is no protection against forged data. It needs only 32-bit arithmetic, which is fast on every platform.
+ *
+ * The package `js-xxhash` gives the same values, but takes about four times the CPU time from 4 KiB on.
  */
 
 const PRIME_1 = 0x9e3779b1 | 0;

@@ -10,9 +10,8 @@ import { makeBatch } from "../arrow/make-batch.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { type FlatBatch, flatBatch, writeFlatBatch } from "./flat-batch.ts";
 import { bufferCount, type FlatLayout, type FlatSchema, flatSchemaOf } from "./flat-schema.ts";
+import { isEndOfStream, PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 
-const END_BYTES = 8;
-const CONTINUATION = 0xffff_ffff;
 const ROWS_MAX = 2 ** 31 - 1;
 const EMPTY = new Uint8Array(0);
 
@@ -30,7 +29,7 @@ export function writeFlatStream(
   const flat = schema && flatSchemaOf(schema);
   if (flat === undefined) return undefined;
   const parts: FlatBatch[] = [];
-  let bytes = flat.message.length + END_BYTES;
+  let bytes = flat.message.length + PREFIX_BYTES;
   for (const batch of batches) {
     if (batch.numRows === 0) continue;
     if (batch.schema !== schema && !sameSchema(batch.schema, flat.schema)) return undefined;
@@ -45,7 +44,7 @@ export function writeFlatStream(
   stream.set(flat.message);
   let at = flat.message.length;
   for (const part of parts) at = writeFlatBatch(flat, part, stream, view, at);
-  view.setUint32(at, CONTINUATION, true);
+  writePrefix(stream, at);
   return stream;
 }
 
@@ -76,7 +75,7 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
   // A Node `Buffer` overrides `slice` with one that copies nothing.
   const aligned = stream.byteOffset % 8 === 0 ? stream : Uint8Array.prototype.slice.call(stream);
   const view = new DataView(aligned.buffer, aligned.byteOffset, aligned.byteLength);
-  const end = aligned.length - END_BYTES;
+  const end = aligned.length - PREFIX_BYTES;
   const batches: RecordBatch[] = [];
   const numbers: number[] = [];
   let at = flat.message.length;
@@ -89,7 +88,7 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
     if (batch === undefined) return undefined;
     batches.push(batch);
   }
-  const isEnd = at === end && view.getUint32(at, true) === CONTINUATION && view.getUint32(at + 4, true) === 0;
+  const isEnd = at === end && isEndOfStream(aligned, at);
   return isEnd && batches.length > 0 ? batches : undefined;
 }
 

@@ -3,11 +3,9 @@ import { RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import { batchForIpc } from "./ipc-input.ts";
+import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { nameFields } from "./read-stream.ts";
 import type { StreamMessage } from "./stream-message.ts";
-
-/** The marker before each message. */
-const CONTINUATION = [0xff, 0xff, 0xff, 0xff];
 
 export interface MessageBatches {
   readonly schema: Schema;
@@ -44,10 +42,9 @@ async function* checked(batches: AsyncIterable<RecordBatch>): AsyncGenerator<Rec
 
 async function* framed(messages: AsyncIterable<StreamMessage>): AsyncGenerator<Uint8Array> {
   for await (const { metadata, body } of messages) {
-    const head = new Uint8Array(8 + metadata.length);
-    head.set(CONTINUATION);
-    new DataView(head.buffer).setUint32(4, metadata.length, true);
-    head.set(metadata, 8);
+    const head = new Uint8Array(PREFIX_BYTES + metadata.length);
+    writePrefix(head, 0, metadata.length);
+    head.set(metadata, PREFIX_BYTES);
     yield head;
     if (body.length > 0) yield body;
     // apache-arrow asks for more before it hands out a message that ends with a piece.

@@ -7,8 +7,8 @@
  */
 import { DEPTH_MAX } from "../arrow/check-type.ts";
 import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
+import { prefixBytesAt } from "./message-prefix.ts";
 
-const CONTINUATION = 0xffff_ffff;
 /** Headers of a message, as Message.fbs numbers them. */
 export const SCHEMA = 1;
 export const DICTIONARY_BATCH = 2;
@@ -79,8 +79,7 @@ export interface Message {
 /** The message that begins at `at`; undefined at the end of the stream. */
 function messageAt(bytes: Uint8Array, at: number): Message | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const isLong = at + 4 <= bytes.length && view.getUint32(at, true) === CONTINUATION;
-  const start = at + (isLong ? 8 : 4);
+  const start = at + prefixBytesAt(bytes, at);
   if (start > bytes.length) throw new FlatBufferError("a message is cut short");
   const length = view.getInt32(start - 4, true);
   if (length === 0) return undefined;

@@ -1,13 +1,19 @@
 /**
  * Reads the messages of an Arrow stream or file one at a time, checks them, and decompresses their buffers.
  */
-import { bodyBytesOf, openMessage, readFooter, type StreamMessage } from "@khonsu/core/values";
+import {
+  bodyBytesOf,
+  openMessage,
+  PREFIX_BYTES,
+  prefixBytesAt,
+  readFooter,
+  type StreamMessage,
+} from "@khonsu/core/values";
 import type { ByteReader } from "../source/byte-reader.ts";
 import type { PlainFile } from "../source/plain-file.ts";
 import { decompressZstd } from "../source/zstd.ts";
 import { decompressLz4 } from "./lz4-frame.ts";
 
-const CONTINUATION = 0xffff_ffff;
 const FILE_MAGIC_BYTES = 6;
 /** A file ends with the length of its footer and the magic bytes. */
 const FILE_END_BYTES = 4 + FILE_MAGIC_BYTES;
@@ -41,9 +47,7 @@ export async function* messagesOfStream(
 async function metadataLength(reader: ByteReader): Promise<number | undefined> {
   const first = await reader.take(4);
   if (first.length === 0) return undefined;
-  const word = uint32(first);
-  // Programs before Arrow 0.15 wrote the length without this marker.
-  return word === CONTINUATION ? uint32(await reader.take(4)) : word;
+  return uint32(prefixBytesAt(first) === PREFIX_BYTES ? await reader.take(4) : first);
 }
 
 function uint32(bytes: Uint8Array): number {
@@ -80,10 +84,10 @@ export async function* messagesOfFile(
   const { schema, messages } = readFooter(await file.read(end - length, length));
   yield opened(schema, new Uint8Array(0), true);
   for (const at of messages) {
-    const head = await file.read(at, 8);
-    const isLong = uint32(head) === CONTINUATION;
-    const start = at + (isLong ? 8 : 4);
-    const metadata = await file.read(start, uint32(isLong ? head.subarray(4) : head));
+    const head = await file.read(at, PREFIX_BYTES);
+    const prefixBytes = prefixBytesAt(head);
+    const start = at + prefixBytes;
+    const metadata = await file.read(start, uint32(head.subarray(prefixBytes - 4)));
     const body = await file.read(start + metadata.length, bodyBytesOf(metadata));
     onRead(start + metadata.length + body.length);
     yield opened(metadata, body, false);

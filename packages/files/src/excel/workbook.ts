@@ -2,7 +2,8 @@
  * Reads a sheet of an Excel workbook with read-excel-file. The sheet becomes CSV in which only text is
  * quoted, so that titles, headers and types are found as in any other table.
  */
-import { FileError, reasonOf } from "../file-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FileError } from "../file-error.ts";
 import { type ArchivedFile, unpackedSize } from "../source/archive.ts";
 import { isoDate } from "../values/moment-text.ts";
 
@@ -61,7 +62,7 @@ export async function* sheetText(
   const { default: readWorkbook } = await import("read-excel-file/node");
   const options = { trim: false, parseNumber: (digits: string) => ({ digits }) };
   const sheets = await readWorkbook(path, options).catch((error: unknown) => {
-    throw invalid(name, `the workbook is damaged (${reasonOf(error)})`, error);
+    throw invalid(name, `the workbook is damaged (${messageOf(error)})`, error);
   });
   const { data } = chosen(sheets as unknown as readonly Sheet[], sheet, name);
   if (facts.hasErrors)

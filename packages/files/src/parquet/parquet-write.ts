@@ -2,11 +2,13 @@
  * Writes RecordBatches as a Parquet file. parquet-wasm encodes each row group as a file of its own. This
  * module joins their column chunks and writes the footer.
  */
+
 import { batchForIpc } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import { type Data, type DataType, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
-import { FileError, reasonOf } from "../file-error.ts";
+import { FileError } from "../file-error.ts";
 import { fieldsOf } from "../values/map-columns.ts";
 import { dictionaryChunk, hasCategories } from "./dictionary-chunk.ts";
 import {
@@ -130,7 +132,7 @@ function encode(batch: RecordBatch, compression: ParquetCompression): RandomAcce
     );
     return { size: bytes.length, read: async (at, length) => bytes.subarray(at, at + length) };
   } catch (error) {
-    const message = `Cannot write the table as Parquet: ${reasonOf(error)}. Write Arrow instead`;
+    const message = `Cannot write the table as Parquet: ${messageOf(error)}. Write Arrow instead`;
     throw new FileError("KHONSU_FILE_INVALID", message, error);
   }
 }

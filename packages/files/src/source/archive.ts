@@ -1,7 +1,9 @@
 /** Lists and reads the files of a ZIP archive with yauzl. Nothing is unpacked to disk. */
+
 import { crc32 } from "node:zlib";
+import { messageOf } from "@khonsu/core/errors";
 import type { Entry, ZipFile } from "yauzl";
-import { FileError, reasonOf } from "../file-error.ts";
+import { FileError } from "../file-error.ts";
 
 export interface ArchivedFile {
   /** The path within the archive. */
@@ -87,6 +89,6 @@ async function* unpack(
 
 function damaged(name: string, error: unknown): FileError {
   if (error instanceof FileError) return error;
-  const why = `its ZIP data is damaged or cut short (${reasonOf(error)})`;
+  const why = `its ZIP data is damaged or cut short (${messageOf(error)})`;
   return new FileError("KHONSU_FILE_INVALID", `Cannot read ${name}: ${why}`, error);
 }

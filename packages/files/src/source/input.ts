@@ -1,10 +1,12 @@
 /** Opens a file or standard input and removes the compression of the whole file. */
+
 import { createReadStream } from "node:fs";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { FileError, reasonOf } from "../file-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FileError } from "../file-error.ts";
 import { bytesOf, type TextSource } from "../text/text-options.ts";
 import { START_BYTES, type Wrapping, wrappingOf } from "./formats.ts";
 import { unwrapped } from "./wrap.ts";
@@ -113,7 +115,7 @@ export class TemporaryCopy implements AsyncDisposable {
       if (error instanceof FileError) throw error;
       throw new FileError(
         "KHONSU_FILE_FAILED",
-        `Cannot keep ${name} in ${tmpdir()}: ${reasonOf(error)}`,
+        `Cannot keep ${name} in ${tmpdir()}: ${messageOf(error)}`,
         error,
       );
     }
@@ -170,7 +172,7 @@ async function* observed(
     }
   } catch (error) {
     if (!(error instanceof Error && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${name}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${name}: ${messageOf(error)}`, error);
   }
 }
 
@@ -181,6 +183,6 @@ async function sizeOf(path: string): Promise<number> {
     if (found.isDirectory()) throw new Error("it is a directory");
     return found.size;
   } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }
 }

@@ -1,7 +1,9 @@
 /** Finds the data files of a table among the files of folders and archives. */
+
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { FileError, reasonOf } from "../file-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FileError } from "../file-error.ts";
 import { hasDataEnding, STANDARD } from "./formats.ts";
 import { type Partition, partitionOf } from "./partitions.ts";
 
@@ -45,7 +47,7 @@ export async function listFiles(
         found.push({ path: join(path, name), size, partition: partitionOf(name, partitionOf(`${path}/.`)) });
     } catch (error) {
       if (error instanceof FileError) throw error;
-      throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);
+      throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
     }
   }
   const parts = found.filter(({ path, size }) => size !== 0 && !MARKER.test(path));

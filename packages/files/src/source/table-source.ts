@@ -1,8 +1,9 @@
 /** One file of a table in any format: its columns, and its rows as those of a schema. */
+import { messageOf } from "@khonsu/core/errors";
 import { Field, type RecordBatch } from "apache-arrow";
 import { messagesOfFile, messagesOfStream } from "../arrow/arrow-messages.ts";
 import { batchesOf } from "../arrow/arrow-read.ts";
-import { FileError, reasonOf } from "../file-error.ts";
+import { FileError } from "../file-error.ts";
 import { parquetBatches } from "../parquet/parquet-read.ts";
 import type { FindLayout, Pool } from "../text/layout.ts";
 import type { TextFile } from "../text/read-table.ts";
@@ -66,7 +67,7 @@ export function columnarSource(
       yield* format === "arrow" ? readArrow(input, how) : readParquet(input, how);
     } catch (error) {
       if (error instanceof FileError) throw error;
-      const message = `Cannot read ${name} as ${format === "arrow" ? "Arrow" : "Parquet"}: ${reasonOf(error)}`;
+      const message = `Cannot read ${name} as ${format === "arrow" ? "Arrow" : "Parquet"}: ${messageOf(error)}`;
       throw new FileError("KHONSU_FILE_INVALID", message, error);
     }
   }

@@ -1,7 +1,9 @@
 /** Compresses and decompresses whole files. */
+
 import { pipeline } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
-import { FileError, reasonOf } from "../file-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FileError } from "../file-error.ts";
 import type { Wrapping } from "./formats.ts";
 import { zstdBytes, zstdWriter } from "./zstd.ts";
 
@@ -31,7 +33,7 @@ export async function* unwrapped(
   } catch (error) {
     if (error instanceof FileError) throw error;
     const what = wrapping === "gzip" ? "gzip" : "Zstandard";
-    const why = `its ${what} data is damaged or cut short (${reasonOf(error)})`;
+    const why = `its ${what} data is damaged or cut short (${messageOf(error)})`;
     throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${name}: ${why}`, error);
   }
 }

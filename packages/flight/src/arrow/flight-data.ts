@@ -1,8 +1,10 @@
 /** The messages `FlightData`, written without copying their bodies, and read with the checks of core. */
+
 import { fromBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { messageOf } from "@khonsu/core/errors";
 import { type Decompress, openMessage, type StreamMessage } from "@khonsu/core/values";
-import { invalid, messageOf } from "../flight-error.ts";
+import { invalid } from "../flight-error.ts";
 import { type FlightData, FlightDataSchema } from "../gen/arrow/flight/protocol/flight_pb.ts";
 import type { ArrowMessage } from "./batch-encoder.ts";
 

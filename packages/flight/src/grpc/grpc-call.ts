@@ -3,13 +3,15 @@
  * batch are sent as they lie in memory. Connect copies each message several times, and reaches a quarter of
  * the speed.
  */
+
 import {
   constants,
   type Http2ServerRequest,
   type Http2ServerResponse,
   type ServerHttp2Stream,
 } from "node:http2";
-import { FlightError, messageOf } from "../flight-error.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { FlightError } from "../flight-error.ts";
 import { timeoutOf } from "./deadline.ts";
 import { readMessages } from "./read-messages.ts";
 import { encodeText, type Status } from "./status.ts";

@@ -1,7 +1,8 @@
 /** The stream of a client's DoPut or DoExchange: its descriptor, then rows if there are any. */
+import { messageOf } from "@khonsu/core/errors";
 import { type Decompress, readMessages, type StreamMessage } from "@khonsu/core/values";
 import { arrowMessages, decodeFlightData } from "../arrow/flight-data.ts";
-import { invalid, messageOf } from "../flight-error.ts";
+import { invalid } from "../flight-error.ts";
 import type { SentRows } from "../flight-source.ts";
 import type { FlightData, FlightDescriptor } from "../gen/arrow/flight/protocol/flight_pb.ts";
 

@@ -1,4 +1,5 @@
 /** Finds a table whose name is written in another case, and else names those that look most like it. */
+import distance from "damerau-levenshtein";
 import { SqlError } from "../sql-error.ts";
 import { nameOf, type TableRef } from "../tables/names.ts";
 import type { Snapshot } from "../tables/table-value.ts";
@@ -31,22 +32,11 @@ function nearest(wanted: string, keys: readonly string[]): readonly string[] {
   const last = wanted.slice(wanted.lastIndexOf("/") + 1).toLowerCase();
   const most = Math.max(1, Math.floor(last.length / 3));
   return keys
-    .map((key) => ({ key, far: distance(last, key.slice(key.lastIndexOf("/") + 1).toLowerCase(), most) }))
+    .map((key) => ({ key, name: key.slice(key.lastIndexOf("/") + 1).toLowerCase() }))
+    .filter(({ name }) => Math.abs(name.length - last.length) <= most)
+    .map(({ key, name }) => ({ key, far: distance(last, name).steps }))
     .filter(({ far }) => far <= most)
     .sort((a, b) => a.far - b.far)
     .slice(0, SUGGESTIONS_MAX)
     .map(({ key }) => key);
-}
-
-/** How many characters have to be added, removed or changed; more than `most` if it is more than that. */
-function distance(a: string, b: string, most: number): number {
-  if (Math.abs(a.length - b.length) > most) return most + 1;
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++)
-      next.push(Math.min(next[j - 1]! + 1, row[j]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)));
-    row = next;
-  }
-  return row[b.length]!;
 }

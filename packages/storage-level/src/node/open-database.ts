@@ -5,7 +5,7 @@
 import { KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
-import { codeOf, corrupt, failed, readFailure } from "../failures.ts";
+import { corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
 import { formatIn, isSame, needsJournal, readableFormats } from "../format.ts";
 import { makeDirectory } from "../journal/durable-file.ts";
 import type { JournalLimits } from "../journal/journal.ts";
@@ -84,7 +84,7 @@ async function withJournal(
 
 function openFailure(location: string, error: unknown): KhonsuError {
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  switch (codeOf(cause)) {
+  switch (levelCodeOf(cause)) {
     case "LEVEL_LOCKED":
       return new KhonsuError(
         "KHONSU_STORAGE_LOCKED",

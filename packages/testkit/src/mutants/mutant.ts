@@ -57,3 +57,22 @@ export function replaceOnce(text: string, search: string, replace: string, where
     throw new Error(`Cannot apply ${where}: the text occurs more than once`);
   return text.slice(0, first) + replace + text.slice(first + search.length);
 }
+
+/** A run of vitest in one package. */
+export interface VitestRun {
+  /** The directory under `packages/`. */
+  readonly root: string;
+  /** File filters and options, as for a shell. */
+  readonly args: string;
+  /** Whether the tests run in their long form. Default: false. */
+  readonly isLong?: boolean;
+}
+
+/** A trial that makes the runs one after another and stops at the first failing test. */
+export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): MutantTrial {
+  const commands = runs.map(({ root, args, isLong }) => {
+    const vitest = `node_modules/.bin/vitest run --root packages/${root} --bail=1 --reporter=default ${args}`;
+    return isLong === true ? `KHONSU_LONG=1 ${vitest}` : vitest;
+  });
+  return { kind: "command", command: ["sh", "-c", commands.join(" && ")], minutesMax };
+}

@@ -3,9 +3,11 @@
  * order. The node limits how many may be open, and further questions wait here in order. Questions that wait
  * for a change have a limit of their own.
  */
+
 import { EarliestTimer } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { Failure } from "../gen/khonsu/client/v1/failure_pb.ts";
 import type { ClientRequest } from "./client-link.ts";

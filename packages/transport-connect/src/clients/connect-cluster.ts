@@ -1,9 +1,11 @@
 /** Clients in Node. They open one bidirectional stream over HTTP/2 to each node that they use. */
+
 import type { SecureClientSessionOptions } from "node:http2";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { systemRuntime } from "@khonsu/core";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { ClientStream } from "../grpc/client-stream.ts";
 import { NodeDeparture } from "../grpc/flush-scheduler.ts";

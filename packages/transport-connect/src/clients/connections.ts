@@ -4,9 +4,11 @@
  * shards in use. The client opens them in the background, at most one to each node, and no question waits for
  * them. The client learns the addresses of all members from the nodes, so that one right address is enough.
  */
+
 import { backoff, ClusterError, type ConnectionState, pause } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import type { ClientLink, OpenLink } from "./client-link.ts";
 import { isCoded } from "./failure.ts";
 import { LeaderMap } from "./leader-map.ts";

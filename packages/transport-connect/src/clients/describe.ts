@@ -2,8 +2,10 @@
  * Sends the first question to a node: which cluster it belongs to, and whether client and node have a common
  * version.
  */
+
 import { type Client, ConnectError, type Interceptor } from "@connectrpc/connect";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import type { ClientService, DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import { FailureSchema } from "../gen/khonsu/client/v1/failure_pb.ts";
 import { fromFailure } from "./failure.ts";

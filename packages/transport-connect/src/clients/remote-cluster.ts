@@ -5,6 +5,7 @@
  * it takes effect at most once and every node gives the same answer (CL-1). It is in doubt only if no node
  * answers in time (CL-2).
  */
+
 import type { TransactionId } from "@khonsu/2pc";
 import {
   backoff,
@@ -26,7 +27,7 @@ import {
   uploadedBytes,
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
-import { messageOf } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
 import { wholeResponse } from "../wire/held-responses.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
 import type { Connections } from "./connections.ts";

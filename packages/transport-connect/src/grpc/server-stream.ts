@@ -2,10 +2,12 @@
  * One stream of a link between nodes, on the side that was dialled. As in gRPC, the trailers carry the end
  * and its reason.
  */
+
 import type { Http2ServerResponse, ServerHttp2Stream } from "node:http2";
 import type { ConnectError } from "@connectrpc/connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import { toConnectError } from "../peers/connect-error.ts";
 import { NOBODY, type PeerStream, type StreamHandlers } from "../peers/peer-stream.ts";
 import { timeoutOf } from "../server/deadline.ts";

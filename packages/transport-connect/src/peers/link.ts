@@ -2,8 +2,10 @@
  * A link that is up. It has two streams that carry frames both ways, and signs of life. The link ends if a
  * frame cannot be read (WIRE-4), and if the other side is silent (WIRE-8).
  */
+
 import type { Runtime } from "@khonsu/core";
-import { messageOf, TransportError, type TransportErrorCode } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError, type TransportErrorCode } from "../errors.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { unsealed } from "./batch-message.ts";
 import type { FrameQueue } from "./frame-queue.ts";
@@ -174,7 +176,8 @@ export class Link {
       .onAsk(channel, body)
       .then(
         (response) => this.outbox.answer(number, response),
-        (error: unknown) => this.outbox.failure(number, { code: codeOf(error), message: messageOf(error) }),
+        (error: unknown) =>
+          this.outbox.failure(number, { code: failureCodeOf(error), message: messageOf(error) }),
       )
       .finally(() => this.#serving--);
   }
@@ -199,7 +202,7 @@ function unreachable(node: number, cause: TransportError): TransportError {
   return new TransportError("KHONSU_PEER_UNREACHABLE", message, { cause });
 }
 
-function codeOf(error: unknown): string {
+function failureCodeOf(error: unknown): string {
   const code = typeof error === "object" && error !== null && "code" in error ? error.code : undefined;
   return typeof code === "string" ? code.slice(0, 100) : "KHONSU_PEER_FAILED";
 }

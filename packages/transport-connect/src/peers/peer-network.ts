@@ -5,7 +5,8 @@
 
 import { untilBeat } from "@khonsu/cluster";
 import { type Runtime, systemRuntime } from "@khonsu/core";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import type { Hello } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { resolveLimits } from "../server/limits.ts";
 import type { StreamRoutes } from "../server/stream-routes.ts";

@@ -3,8 +3,10 @@
  * certificates are required, a caller without one is refused before its first message (WIRE-1). A message
  * larger than the limit is never read whole (WIRE-5).
  */
+
 import type { Runtime } from "@khonsu/core";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import { BulkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { prefixed } from "../grpc/message-reader.ts";
 import { ServerStream } from "../grpc/server-stream.ts";

@@ -3,6 +3,7 @@
  * it knows it before it is linked with or told anything (WIRE-12). A caller that is to join, and has no
  * number yet, gets an introduction to the cluster instead of a link.
  */
+
 import {
   create,
   type DescMessage,
@@ -11,7 +12,8 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import {
   type Hello,
   type IntroductionSchema,

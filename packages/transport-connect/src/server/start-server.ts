@@ -3,9 +3,11 @@
  * clients to go to another node (GOAWAY), lets open requests finish for a limited time, and then closes the
  * remaining connections.
  */
+
 import type { AddressInfo } from "node:net";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 import { connectHandler, type NodeResponse } from "./connect-handler.ts";
 import type { NodeRequest } from "./connection-info.ts";
 import { DEFAULT_SERVER_LIMITS, resolveLimits, type ServerLimits } from "./limits.ts";

@@ -2,10 +2,12 @@
  * Certificates and keys of a listener and of those who dial it. They are PEM texts, read from files once.
  * Errors name the file.
  */
+
 import { constants } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { messageOf, TransportError } from "../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../errors.ts";
 
 /** Certificates and keys as PEM texts. */
 export interface TlsIdentity {

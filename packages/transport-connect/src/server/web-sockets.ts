@@ -1,8 +1,10 @@
 /** Serves the WebSockets of `StreamRoutes` on the HTTP/1.1 server. */
+
 import { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import { messageOf } from "@khonsu/core/errors";
 import type { WebSocket, WebSocketServer } from "ws";
-import { messageOf, TransportError } from "../errors.ts";
+import { TransportError } from "../errors.ts";
 import { PREFIX_BYTES } from "../grpc/message-reader.ts";
 import { NOBODY, type StreamHandlers } from "../peers/peer-stream.ts";
 import type { MessageStream, SocketHandler } from "./stream-routes.ts";

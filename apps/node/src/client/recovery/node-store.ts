@@ -2,14 +2,16 @@
  * The data folder of a stopped node, as a store that commands can read. It works on a copy, because opening
  * a log writes to it, and the folder may be all that is left of a cluster.
  */
+
 import { rmSync } from "node:fs";
 import { access, constants, readFile, stat, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { type ClusterTransaction, DIRECTORY_GROUP, openStoppedNode, type StoppedNode } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
 import { atEnd } from "../../ending.ts";
-import { CommandError, codeOf, reasonOf } from "../../failure.ts";
+import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { copyStore } from "../store-copy.ts";
 import { groupsIn, replayLog } from "./replay-log.ts";
@@ -63,7 +65,7 @@ function notesOn({ failures, missingShards, node, shards }: StoppedNode): string
     `reading the folder of node ${node} without its cluster. Commits that had not reached this node are missing, and one that was in progress when it stopped may be included`,
     ...Array.from(failures, ([group, error]) => {
       const name = group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`;
-      return `the log of ${name} cannot be read: ${reasonOf(error)}`;
+      return `the log of ${name} cannot be read: ${messageOf(error)}`;
     }),
   ];
   const elsewhere = "Read them from the folder of another node";

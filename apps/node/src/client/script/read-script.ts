@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import { narrowed, widestSchema } from "@khonsu/core/values";
 import { FileError, jsonRows, type RowsInput, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files";
 import {
@@ -19,7 +20,6 @@ import {
   schemaText,
 } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
-import { codeOf, reasonOf } from "../../failure.ts";
 import type { Expectation, Operation, Script } from "./operation.ts";
 
 /** A bare word, or one in quotation marks as in JSON, followed by the rest of the line. */
@@ -35,7 +35,7 @@ export async function readScript(
   try {
     text = await readFile(path, "utf8");
   } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }
   return parseScript(text, path, dirname(resolve(path)));
 }
@@ -131,7 +131,7 @@ function checkRows(text: string, schema: Schema | undefined): void {
   try {
     value = parseJson(text, plainNumber);
   } catch (error) {
-    throw new Mistake(`expected rows as JSON, or @FILE: ${reasonOf(error)}`);
+    throw new Mistake(`expected rows as JSON, or @FILE: ${messageOf(error)}`);
   }
   const rows: readonly unknown[] = Array.isArray(value) ? value : [value];
   const isRow = (row: unknown) => row !== null && typeof row === "object" && !Array.isArray(row);
@@ -147,6 +147,6 @@ function word(text: string, wanted = "an operation"): readonly [string, string] 
   try {
     return [String(JSON.parse(quoted)), rest.trimEnd()];
   } catch (error) {
-    throw new Mistake(`${quoted} is not understood: ${reasonOf(error)}`);
+    throw new Mistake(`${quoted} is not understood: ${messageOf(error)}`);
   }
 }

@@ -1,11 +1,12 @@
 /** Runs a script as one transaction and returns what it read as text. */
 
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
 import colors from "picocolors";
-import { CommandError, codeOf } from "../../failure.ts";
+import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { rowsFor } from "../write-rows.ts";
 import type { Expectation, Operation, Script } from "./operation.ts";

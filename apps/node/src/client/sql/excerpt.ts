@@ -1,5 +1,6 @@
 /** Shows the line of a statement that an error is about, with a mark below the place. */
-import { CommandError, codeOf } from "../../failure.ts";
+import { codeOf } from "@khonsu/core/errors";
+import { CommandError } from "../../failure.ts";
 
 /** So much of a line is shown before and after the place. */
 const AROUND = 60;

@@ -1,5 +1,6 @@
 /** Changes a cluster's members through any of its nodes, and waits until the change is complete. */
-import { CommandError, reasonOf } from "../../failure.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { CommandError } from "../../failure.ts";
 import type { AdminCommand, AdminRefusal } from "../../node/http/admin-route.ts";
 import { reach } from "../reach.ts";
 import { fetchKnownCluster, type StatusConnection, type StatusResponse } from "./fetch-status.ts";
@@ -23,7 +24,7 @@ export async function changeMembers(connection: StatusConnection, command: Admin
       if (status !== 503 && unable.code !== "KHONSU_NOT_FOUNDED") throw unable;
     } catch (error) {
       if (error instanceof CommandError) throw error;
-      problems.push(`${address}: ${reasonOf(error) || "no connection"}`);
+      problems.push(`${address}: ${messageOf(error) || "no connection"}`);
     }
   }
   throw unable ?? new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });

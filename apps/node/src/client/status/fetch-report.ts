@@ -2,7 +2,8 @@
  * Fetches the report on a cluster that its status page shows: `GET /cluster.json` of a node. An older release
  * does not have this route. The client then makes the report itself, from each node's `GET /status.json`.
  */
-import { CommandError, reasonOf } from "../../failure.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { CommandError } from "../../failure.ts";
 import type { ClusterReport } from "../../report/cluster-report.ts";
 import { makeReport } from "../../report/make-report.ts";
 import { digestOf } from "../../report/node-digest.ts";
@@ -25,7 +26,7 @@ export async function fetchReport(connection: StatusConnection): Promise<Cluster
       if (report.verdict.level !== "stopped") return report;
       worst ??= report;
     } catch (error) {
-      problems.push(`${address}: ${reasonOf(error) || "no connection"}`);
+      problems.push(`${address}: ${messageOf(error) || "no connection"}`);
     }
   }
   if (worst !== undefined) return worst;

@@ -1,5 +1,6 @@
 /** Fetches `GET /status.json` from the given nodes and from the members that these know. */
-import { CommandError, reasonOf } from "../../failure.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { CommandError } from "../../failure.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
 import { reach } from "../reach.ts";
 import { type NodeConnection, send } from "./send.ts";
@@ -32,7 +33,7 @@ export async function fetchCluster(connection: StatusConnection): Promise<readon
       if (knowsCluster(responses)) return responses;
       starting ??= responses;
     } catch (error) {
-      problems.push(`${address}: ${reasonOf(error)}`);
+      problems.push(`${address}: ${messageOf(error)}`);
     }
   }
   if (starting !== undefined) return starting;
@@ -93,7 +94,7 @@ async function ask(address: string, connection: NodeConnection): Promise<StatusR
     if (status.format !== 1) throw new Error(`its status has format ${status.format}; this version knows 1`);
     return { address, status: status as NodeStatus };
   } catch (error) {
-    return { address, problem: reasonOf(error) || "no connection" };
+    return { address, problem: messageOf(error) || "no connection" };
   }
 }
 

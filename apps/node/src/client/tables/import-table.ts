@@ -1,8 +1,9 @@
 /** `khonsu import --table`: loads files and patterns as one table. */
+import { codeOf } from "@khonsu/core/errors";
 import { transferOf } from "@khonsu/core/tables";
 import { listFiles } from "@khonsu/files";
 import type { Progress } from "../../demo/progress.ts";
-import { CommandError, codeOf } from "../../failure.ts";
+import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { expandPatterns } from "../transfer/input-files.ts";
 import { type Loaded, type LoadHow, loadTable } from "./load-table.ts";

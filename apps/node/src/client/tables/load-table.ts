@@ -1,5 +1,7 @@
 /** Writes the rows of files to one key, in one transaction of any size. */
+
 import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import {
   applyTableChange,
   defineOf,
@@ -16,7 +18,6 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
 import type { Phase, Progress } from "../../demo/progress.ts";
-import { codeOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 
 export interface LoadHow extends TableFlags, InputFlags {

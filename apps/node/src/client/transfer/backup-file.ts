@@ -6,8 +6,8 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { type BackupManifest, type BackupValue, readValues, verifyBackup } from "@khonsu/cluster";
+import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
-import { reasonOf } from "../../failure.ts";
 
 /**
  * The values of a backup that `checkBackup` has accepted.
@@ -49,12 +49,12 @@ async function* opened(path: string): AsyncGenerator<Uint8Array> {
     if ((await stat(path)).isFIFO()) throw new Error("it is a pipe: save the backup as a file first");
     yield* createReadStream(path) as AsyncIterable<Uint8Array>;
   } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }
 }
 
 function asFileError(path: string, error: unknown): FileError {
-  return error instanceof FileError ? error : invalid(path, reasonOf(error), error);
+  return error instanceof FileError ? error : invalid(path, messageOf(error), error);
 }
 
 function invalid(path: string, why: string, cause?: unknown): FileError {

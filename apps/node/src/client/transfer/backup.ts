@@ -1,6 +1,6 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
-import { type BackupValue, backupFrames, tablesToBackUp } from "@khonsu/cluster";
+import { type BackupValue, backupFrames, groupForRestore, tablesToBackUp } from "@khonsu/cluster";
 import type { TransactionContext } from "@khonsu/core";
 import { type LoadOptions, loadRows, stageRows } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
@@ -12,9 +12,8 @@ import { checkBackup, readBackup } from "./backup-file.ts";
 import { Import, type Imported } from "./import-parts.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";
 
-/** The limits of a part in keys and bytes. A restore writes each part in one transaction. */
+/** The most keys that a restore writes in one transaction. */
 const PART_KEYS = 64;
-const PART_BYTES = 2 ** 18;
 
 /**
  * The file gets its name only once it is complete.
@@ -81,8 +80,6 @@ export async function restore(
   }
 }
 
-type SmallValue = Extract<BackupValue, { kind: "small" }>;
-
 /** BK-4: each value is written whole and with its definition. A large one is a part of its own. */
 async function writeValues(
   store: StoreClient,
@@ -94,24 +91,13 @@ async function writeValues(
     exists === "replace"
       ? { mode: "replace", definition }
       : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true };
-  let part: SmallValue[] = [];
-  let bytes = 0;
-  const flush = async (): Promise<void> => {
-    const small = part;
-    [part, bytes] = [[], 0];
-    if (small.length === 0) return;
-    await run.addWhole(new Map(small.map(({ key, batch }) => [key, batch.numRows])), (tx) => {
-      for (const value of small) loadRows(tx, value.key, value.batch, how(value));
-    });
-  };
-  for await (const value of values) {
-    if (value.kind === "small") {
-      part.push(value);
-      bytes += value.bytes;
-      if (part.length >= PART_KEYS || bytes >= PART_BYTES) await flush();
+  for await (const value of groupForRestore(values, PART_KEYS)) {
+    if (Array.isArray(value)) {
+      await run.addWhole(new Map(value.map(({ key, batch }) => [key, batch.numRows])), (tx) => {
+        for (const small of value) loadRows(tx, small.key, small.batch, how(small));
+      });
       continue;
     }
-    await flush();
     const rows = run.isNextPartDone ? undefined : await stageRows(store, value.key, value.batches);
     let count = rows?.numRows ?? 0;
     if (rows === undefined) for await (const { numRows } of value.batches) count += numRows;
@@ -119,5 +105,4 @@ async function writeValues(
       .addWhole(new Map([[value.key, count]]), (tx) => rows!.writeIn(tx, how(value)))
       .finally(() => rows?.drop());
   }
-  await flush();
 }

@@ -10,12 +10,12 @@ import { createReadStream } from "node:fs";
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
+import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import { FileError, readBatches, writeBatches } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../demo/progress.ts";
-import { reasonOf } from "../../failure.ts";
 import { toScanOptions } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
 import type { Exported } from "./write-snapshot.ts";
@@ -114,7 +114,7 @@ async function begin(directory: string, selection: Head["selection"]): Promise<r
   } catch (error) {
     if (error instanceof FileError && error.code !== "KHONSU_FILE_FAILED") throw error;
     if (!isMissing(error))
-      throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${reasonOf(error)}`, error);
+      throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${messageOf(error)}`, error);
     await writeFile(join(directory, LIST), `${JSON.stringify({ selection })}\n`);
     return [];
   }
@@ -129,7 +129,7 @@ async function addEntry(directory: string, entry: Entry): Promise<void> {
   try {
     await appendFile(join(directory, LIST), `${JSON.stringify(entry)}\n`);
   } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${messageOf(error)}`, error);
   }
 }
 
@@ -145,7 +145,7 @@ async function readList(
   try {
     text = await readFile(path, "utf8");
   } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }
   const whole = text.slice(0, text.lastIndexOf("\n") + 1);
   if (whole.length < text.length) await writeFile(path, whole);
@@ -157,7 +157,7 @@ async function readList(
     if (typeof head?.selection !== "object") throw new Error("its first line is not that of an export");
     return { head, entries };
   } catch (error) {
-    throw new FileError("KHONSU_FILE_INVALID", `Cannot use ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_INVALID", `Cannot use ${path}: ${messageOf(error)}`, error);
   }
 }
 

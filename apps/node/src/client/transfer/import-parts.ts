@@ -2,10 +2,12 @@
  * Writes parts one after the other. A part has one transaction, or several if it is too large for one. Each
  * transaction also updates the note of the import's progress.
  */
+
 import type { TransactionContext } from "@khonsu/core";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
-import { CommandError, codeOf, reasonOf } from "../../failure.ts";
+import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { type ImportNote, noteKey, otherImport, readNote, writeNote } from "./import-note.ts";
 import { lengthOf, type Part, piecesOf } from "./pieces.ts";
@@ -207,7 +209,7 @@ export class Import {
       : this.#source === undefined
         ? `standard input and pipes cannot be resumed, so keep it as a file and ${restart}`
         : "the same command continues after them";
-    const message = `${reasonOf(error)}. The first ${this.#rows} rows are in: ${next}`;
+    const message = `${messageOf(error)}. The first ${this.#rows} rows are in: ${next}`;
     return ofFile
       ? new FileError(error.code, message, error.cause)
       : new CommandError(message, { ...(code && { code }), cause: error });

@@ -6,9 +6,9 @@
 
 import { rmSync } from "node:fs";
 import type { TransactionContext } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import { createReplacement, FileError } from "@khonsu/files";
 import { atEnd } from "../../ending.ts";
-import { reasonOf } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 
 export interface Exported {
@@ -50,7 +50,7 @@ export async function writeSnapshot(
     await finish();
   } catch (error) {
     if (!(error instanceof Error && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${reasonOf(error)}`, error);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${messageOf(error)}`, error);
   } finally {
     remove();
   }

@@ -2,8 +2,9 @@
  * Repeats an operation that fails for a temporary reason, such as a change of leaders or a busy machine. The
  * operation must be safe to repeat.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
-import { codeOf } from "../../failure.ts";
+import { codeOf } from "@khonsu/core/errors";
 
 const ATTEMPTS = 30;
 const PAUSE_MS = 200;

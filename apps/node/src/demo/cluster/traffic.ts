@@ -3,12 +3,13 @@
  * when. A client that does not learn the outcome of a commit looks it up by the transaction's id, so that
  * every move counts as committed or as aborted.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TransactionId } from "@khonsu/2pc";
 import { type ClusterSession, KeyMap } from "@khonsu/cluster";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";
-import { codeOf } from "../../failure.ts";
 import { slotKey } from "../flights.ts";
 import { LatencyRecorder } from "../latency.ts";
 import type { Move, Slot } from "../move-log.ts";

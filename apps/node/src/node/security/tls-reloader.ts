@@ -2,6 +2,7 @@
  * Reads the files of `tls` again while the node runs, so that renewed certificates are used without a
  * restart, and warns of certificates that expire soon.
  */
+import { messageOf } from "@khonsu/core/errors";
 import { expiriesOf, type TlsIdentity } from "@khonsu/transport-connect";
 import { readIdentity } from "../config/parts.ts";
 import type { NodeConfig } from "../config/schema.ts";
@@ -54,7 +55,7 @@ export class TlsReloader {
       }
       this.#problem = undefined;
     } catch (error) {
-      this.#onProblem(error instanceof Error ? error.message : String(error));
+      this.#onProblem(messageOf(error));
     }
     this.#warn();
   }

@@ -2,6 +2,7 @@
  * The state in which a cluster begins. One founder makes it while all founders can be reached and have empty
  * disks. Each founder stores it before it opens a replica (PL-8).
  */
+import { messageOf } from "@khonsu/core/errors";
 import { HashRing, placeShards } from "@khonsu/hash-ring";
 import { ClusterError } from "../../errors.ts";
 import { KeyMap } from "../../placement/key-map.ts";
@@ -46,7 +47,7 @@ export function bootstrapState(
       groups: byNumber(groups, ({ group }) => group),
     };
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw new ClusterError("KHONSU_INVALID_OPTION", `A cluster cannot be founded so: ${why}`, { cause });
   }
 }

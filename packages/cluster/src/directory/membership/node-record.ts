@@ -3,6 +3,7 @@
  * node whose disk was emptied has lost the promises of its replicas, and must not be taken for the former
  * node (PL-9). The record is written before a replica is opened, and after the data of a replica was deleted.
  */
+import { messageOf } from "@khonsu/core/errors";
 import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { DirectoryState } from "../state.ts";
@@ -88,7 +89,7 @@ export function decodeRecord(text: string): NodeRecord {
       seen,
     };
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw new ClusterError("KHONSU_IDENTITY_CORRUPT", `Cannot read who this node is: ${why}`, { cause });
   }
 }

@@ -2,9 +2,11 @@
  * Bearer tokens from a file that is read again when it changes. Tokens are kept as their SHA-256. A token is
  * compared with all others in constant time, so that the time of an answer tells nothing about them.
  */
+
 import { createHash, timingSafeEqual } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { messageOf, TransportError } from "../../errors.ts";
+import { messageOf } from "@khonsu/core/errors";
+import { TransportError } from "../../errors.ts";
 import type { Authenticator, Principal } from "./principal.ts";
 
 interface Entry {
