@@ -1,4 +1,4 @@
-# A node of Khonsu, built from the packed files beside this file. docs/deploy/docker.md has the commands.
+# A node of Khonsu, built from the packed files beside this file. docs/deploy.md has the commands.
 FROM node:24-slim
 
 WORKDIR /opt/khonsu

@@ -1,4 +1,4 @@
-# Three nodes of Khonsu on one machine, which find each other by name; docs/deploy/docker.md says how to use them.
+# Three nodes of Khonsu on one machine, which find each other by name; docs/deploy.md says how to use them.
 x-node: &node
   build: .
   image: khonsu
@@ -9,7 +9,7 @@ x-node: &node
 
 # The secret that the nodes prove to each other. It comes from the file .env beside this one.
 x-secret: &secret
-  KHONSU_SECRET: ${KHONSU_SECRET:?put KHONSU_SECRET=… into the file .env, as docs/deploy/docker.md says}
+  KHONSU_SECRET: ${KHONSU_SECRET:?put KHONSU_SECRET=… into the file .env, as docs/deploy.md says}
 
 services:
   node-1:

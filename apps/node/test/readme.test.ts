@@ -1,10 +1,10 @@
 /**
- * Runs the code in three READMEs and in two chapters of the manual. Each block is a program, and must
+ * Runs the code in three READMEs and in the manual. Each block is a program, and must
  * print what the comments after `console.log(…);` and on the lines below it say. Other packages test their
  * own READMEs.
  */
 import { execFile } from "node:child_process";
-import { readFileSync, symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
@@ -18,6 +18,9 @@ const READMES = [
   "apps/node/README.md",
   "docs/transactions.md",
   "docs/tables.md",
+  "docs/live.md",
+  "docs/threads.md",
+  "docs/backup.md",
 ];
 
 /** The code blocks of a README. */
@@ -33,7 +36,7 @@ function blocksOf(readme: string): readonly { readonly name: string; readonly co
 
 /** The output that the comments announce. */
 function promisedOutput(code: string): readonly string[] {
-  const printed = /console\.log\(.*\);(?: \/\/ (.*))?\n((?:\s*\/\/ .*\n)*)/g;
+  const printed = /console\.log\(.*\);(?: \/\/ (.*))?\n((?: *\/\/ .*\n)*)/g;
   return [...code.matchAll(printed)].flatMap(([, behind, below = ""]) => [
     ...(behind === undefined ? [] : [behind]),
     ...below.split("\n").flatMap(
@@ -52,12 +55,9 @@ async function run(code: string): Promise<{ stdout: string; stderr: string }> {
   // The package is not one of its own dependencies, so a program outside imports it by its path.
   const [port] = await freePorts(1);
   const own = new URL("../src/index.ts", import.meta.url).href;
-  const args = [
-    "--input-type=module-typescript",
-    "--eval",
-    code.replace('"@khonsu/node"', JSON.stringify(own)).replaceAll("50052", String(port)),
-  ];
-  return await promisify(execFile)(process.execPath, args, { cwd: directory.path });
+  const file = join(directory.path, "example.mts");
+  writeFileSync(file, code.replace('"@khonsu/node"', JSON.stringify(own)).replaceAll("50052", String(port)));
+  return await promisify(execFile)(process.execPath, [file], { cwd: directory.path });
 }
 
 /** This timer fires only if something else keeps the process from ending. */

@@ -2,7 +2,7 @@
  * Runs every interleaving of small transactions on the store, and checks each result in three ways. A
  * brute-force search decides whether it is serializable. Exact models of snapshot isolation, read committed
  * and SSI predict which transactions commit. The last check counts what other rules would have refused;
- * docs/isolation.md has the table.
+ * docs/internals/spec/isolation.md has the table.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { howMany, isLong } from "../../../tools/properties/src/how-many.ts";
@@ -275,5 +275,5 @@ test.runIf(isLong)("how many transactions each rule refuses, and how many of the
     "",
     withoutWriteConflicts,
   ];
-  expectSection("isolation.md", "interleavings", content.join("\n"));
+  expectSection("internals/spec/isolation.md", "interleavings", content.join("\n"));
 });

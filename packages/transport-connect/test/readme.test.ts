@@ -1,4 +1,4 @@
-/** Runs the examples of the README, with the addresses of a test cluster. */
+/** Runs the example of the README, and the client of docs/clients.md with the addresses of a test cluster. */
 import { execFile, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -21,13 +21,14 @@ test("two nodes", () => {
 
 test("a client", async () => {
   const cluster = await MemoryCluster.open({ nodes: 2 });
-  const [, example = ""] = README.match(/## Clients\n.*?```ts\n(.*?)```/s) ?? [];
+  const chapter = readFileSync(new URL("../../../docs/clients.md", import.meta.url), "utf8");
+  const [, example = ""] = chapter.match(/```js\n(.*?)```/s) ?? [];
   const here = example.replace(/addresses: \[.*?\]/, `addresses: ${JSON.stringify(cluster.addresses)}`);
   expect(here).not.toBe(example);
   for (let runs = 0; runs < 2; runs++) {
     await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", here], { cwd: PACKAGE });
   }
-  const rows = await cluster.session().transact((tx) => tx.read("account/alice"));
-  expect(rows?.getChild("balance")?.get(0)).toBe(20);
+  const rows = await cluster.session().transact((tx) => tx.read("counters"));
+  expect(rows?.getChild("n")?.get(0)).toBe(2);
   await cluster.close();
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type Place, run } from "./run.ts";
 
 export async function runExample(place: Place, name = "example.mjs"): Promise<void> {
-  assert.equal(await run(place, "node", name), "alice 80\nbob 20\n2\n");
+  assert.equal(await run(place, "node", name), "alice 80\nbob 20\n");
 }
 
 /** The demo and a storage module of the user share one copy of Arrow, although the command is bundled. */

@@ -71,7 +71,7 @@ async function certificates(folder: string, flags: CertificateFlags): Promise<vo
   process.stdout.write(configurationText(folder, written));
   if (written.some(({ hasIssuerName }) => !hasIssuerName)) {
     process.stderr.write(
-      `khonsu: the CA in ${folder} has an empty name, so curl, Java and Python refuse its certificates. Make new CAs in another folder; docs/deploy/certificates.md shows how to switch without downtime\n`,
+      `khonsu: the CA in ${folder} has an empty name, so curl, Java and Python refuse its certificates. Make new CAs in another folder; docs/security.md shows how to switch without downtime\n`,
     );
   }
 }

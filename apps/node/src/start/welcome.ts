@@ -124,5 +124,5 @@ function openAccess({ config, secret, status }: WelcomeParts): string | undefine
   const isOpenToNodes = (secret === undefined || secret.isOptional) && tls?.peerAuthority === undefined;
   if (!isOpenToClients(config) && !isOpenToNodes) return undefined;
   const may = isOpenToNodes ? "read, write and join" : "read and write";
-  return `whoever reaches ${status.address} can ${may}; docs/operations.md has what closes it`;
+  return `whoever reaches ${status.address} can ${may}; docs/security.md has what closes it`;
 }

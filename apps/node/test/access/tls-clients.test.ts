@@ -1,6 +1,6 @@
 /**
  * Certificates with clients that are not ours, under an intermediate CA, and while a CA is replaced as
- * docs/deploy/certificates.md describes.
+ * docs/security.md describes.
  */
 import { execFile, spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";

@@ -16,7 +16,7 @@ export interface SpaceWatchOptions {
 const CHECK_MS = 1000;
 /** A checkpoint needs room for a second copy of its shard, so the warning comes early. */
 const WARNING_SHARE = 0.7;
-const ADVICE = "docs/consensus.md shows how to make room";
+const ADVICE = "docs/etcd.md shows how to make room";
 
 export class SpaceWatch {
   readonly #options: SpaceWatchOptions;

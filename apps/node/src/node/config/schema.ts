@@ -1,6 +1,6 @@
 /**
  * The schema of a node's configuration file: every field with its unit, default and limits.
- * `khonsu.config.schema.json` is generated from it, and docs/operations.md explains the settings.
+ * `khonsu.config.schema.json` is generated from it, and docs/settings.md explains the settings.
  */
 import {
   COOLDOWN_MS_DEFAULT,

@@ -1,7 +1,7 @@
 /**
  * The metrics that Prometheus reads from `GET /metrics`. Counters and histograms of commits and synced writes
  * are updated when the events happen. All other metrics come from the node's status, which is read once for
- * each scrape. docs/operations.md lists the metrics.
+ * each scrape. docs/monitoring.md lists the metrics.
  */
 
 import { setTimeout } from "node:timers/promises";
