@@ -68,6 +68,7 @@ export async function tablesToBackUp(tx: TransactionContext): Promise<readonly T
  * @param entries keys in the order of UTF-16 code units, each once, with all their rows
  * @param valueBytesMax for tests
  * @throws what `entries` throws; KhonsuError `KHONSU_UNSUPPORTED_TYPE`; ClusterError `KHONSU_VALUE_TOO_LARGE`
+ * @internal
  */
 export async function* backupFrames(
   entries: AsyncIterable<readonly [string, RecordBatch]>,

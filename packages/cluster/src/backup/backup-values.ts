@@ -5,11 +5,13 @@ import type { RecordBatch } from "apache-arrow";
 import type { BackupManifest } from "./backup-frames.ts";
 import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
 
+/** @internal */
 export interface ValueHead {
   readonly key: string;
   readonly definition: TableDefinition | undefined;
 }
 
+/** @internal */
 export type BackupValue = ValueHead &
   (
     | { readonly kind: "small"; readonly batch: RecordBatch; readonly bytes: number }
@@ -17,17 +19,19 @@ export type BackupValue = ValueHead &
     | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
   );
 
+/** @internal */
 export type SmallValue = Extract<BackupValue, { kind: "small" }>;
 
 const SMALL_BYTES_MAX = 2 ** 19;
 
+/** @internal */
 export interface ValueOptions {
   /** Gets the size of the key and the rows of each entry that is read. */
   readonly onEntry?: (bytes: number) => void;
   readonly onManifest?: (manifest: BackupManifest) => void;
 }
 
-/** @throws as `readBackup` */
+/** @throws as `readBackup` @internal */
 export async function* readValues(
   source: AsyncIterable<Uint8Array>,
   options: ValueOptions = {},
@@ -79,6 +83,7 @@ const GROUP_BYTES = 2 ** 18;
 /**
  * Divides values into the transactions of a restore: a list of up to `keysMax` small values, or one large
  * value. The division depends only on the backup, so an interrupted restore can resume by position.
+ * @internal
  */
 export async function* groupForRestore(
   values: AsyncIterable<BackupValue>,

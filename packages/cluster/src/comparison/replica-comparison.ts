@@ -15,6 +15,7 @@ import { range } from "../wire/transaction-codec.ts";
 import { entriesOf, type Slice, sliceFrom } from "./slice.ts";
 import { SliceDigest } from "./slice-digest.ts";
 
+/** @internal */
 export interface ReplicaComparisonOptions {
   readonly self: number;
   readonly node: Pick<ClusterNode, "replicaOf" | "replicas" | "router">;
@@ -29,7 +30,10 @@ export interface ReplicaComparisonOptions {
   readonly roundMs?: number | undefined;
 }
 
-/** Keys in which the replica on `node` differs from the leader. Either of the two may be the wrong one. */
+/**
+ * Keys in which the replica on `node` differs from the leader. Either of the two may be the wrong one.
+ * @internal
+ */
 export interface ReplicaMismatch {
   readonly shard: number;
   readonly node: number;
@@ -37,6 +41,7 @@ export interface ReplicaMismatch {
   readonly timestamp: CommitTimestamp;
 }
 
+/** @internal */
 export interface ComparisonReport {
   /** How many slices this node has compared with another replica since its start. */
   readonly slices: number;
@@ -72,6 +77,7 @@ const SLICE_PAUSE_MS = 5;
 /** The pause after a slice for each unit of its work, in milliseconds. It gives about 1 % of a CPU. */
 const PAUSE_PER_WORK_MS = 0.02;
 
+/** @internal */
 export class ReplicaComparison {
   readonly #options: ReplicaComparisonOptions;
   readonly #timer: BackgroundTimer;

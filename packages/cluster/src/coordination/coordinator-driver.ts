@@ -40,6 +40,7 @@ export interface CoordinatorDriverOptions extends ParticipantsOptions {
  */
 const RETRY_TICKS = 25;
 
+/** @internal */
 export class CoordinatorDriver implements CommitCoordinator {
   readonly #options: CoordinatorDriverOptions;
   readonly #pace: PaceOptions;

@@ -33,9 +33,11 @@ import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {
   readonly node: ClusterNode;
+  /** @internal */
   readonly directory: Directory;
+  /** @internal */
   readonly record: NodeRecordKeeper;
-  /** Which nodes lead the shards that are not on this node. */
+  /** Which nodes lead the shards that are not on this node. @internal */
   readonly leaders: LeaderSurvey;
   readonly #options: ClusterMemberOptions;
   readonly #keeper: ReplicaKeeper;

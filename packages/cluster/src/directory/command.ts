@@ -2,7 +2,7 @@
 import type { Span } from "../ports/key-layout.ts";
 import type { DirectoryState, GroupMove, GrowthPolicy, ReplicaIdentity } from "./state.ts";
 
-/** A node that asks to become a member, or reports its current address. */
+/** A node that asks to become a member, or reports its current address. @internal */
 export interface Admission {
   readonly node: number;
   /** Identifies the disk. A node with an emptied disk has another nonce. */
@@ -12,6 +12,7 @@ export interface Admission {
   readonly weight: number;
 }
 
+/** @internal */
 export type DirectoryCommand =
   /** Founds the cluster in the state on which its founders have agreed. Later ones have no effect. */
   | { readonly kind: "found"; readonly state: DirectoryState }
@@ -86,12 +87,14 @@ export type DirectoryRefusalCode =
   /** A value is out of range. */
   | "KHONSU_INVALID_OPTION";
 
+/** @internal */
 export interface DirectoryRefusal {
   readonly code: DirectoryRefusalCode;
   readonly message: string;
   readonly retryable: boolean;
 }
 
+/** @internal */
 export type DirectoryOutcome =
   /** The change was made, now or before. */
   | { readonly kind: "done"; readonly version: number }

@@ -11,6 +11,7 @@ import type { Directory } from "./directory.ts";
 import { keysOf, migrationsOf, shardsEverIn } from "./migration-changes.ts";
 import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 
+/** @internal */
 export class DirectoryPlacement implements Placement {
   readonly #directory: Directory;
   readonly #nodes = new Map<number, { readonly record: GroupRecord; readonly nodes: readonly number[] }>();

@@ -15,9 +15,10 @@ import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./com
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
-/** Asks another node. Rejects if the node cannot be reached or does not answer in time. */
+/** Asks another node. Rejects if the node cannot be reached or does not answer in time. @internal */
 export type CallNode = (node: number, request: DirectoryRequest) => Promise<DirectoryResponse>;
 
+/** @internal */
 export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
@@ -31,6 +32,7 @@ export interface DirectoryOptions {
 /** How many times longer a node waits between two questions while it follows the log of the directory. */
 const TOLD_FACTOR = 5;
 
+/** @internal */
 export class Directory {
   readonly #options: DirectoryOptions;
   readonly #timer: BackgroundTimer;

@@ -26,11 +26,12 @@ const NO_MIGRATIONS: MigrationRecord = {
   removed: [],
 };
 
+/** @internal */
 export function migrationsOf({ shifts = NO_MIGRATIONS }: Pick<DirectoryState, "shifts">): MigrationRecord {
   return shifts;
 }
 
-/** The shards by number, those without keys included. */
+/** The shards by number, those without keys included. @internal */
 export function shardsOf({ groups }: Pick<DirectoryState, "groups">): readonly number[] {
   return [...groups.keys()].filter((group) => group !== DIRECTORY_GROUP).sort((a, b) => a - b);
 }
@@ -46,7 +47,7 @@ export function keysOf(state: DirectoryState): KeyMap {
   return new KeyMap({ shardCount, delimiter, shifts: migrationsOf(state).done });
 }
 
-/** The shards that have no keys and are to get none, except the one that gives turns. */
+/** The shards that have no keys and are to get none, except the one that gives turns. @internal */
 export function spareShards(state: DirectoryState): readonly number[] {
   const needed = new Set([LOCK_SHARD, migrationsOf(state).underWay?.taker, ...keysOf(state).shards]);
   return shardsOf(state).filter((shard) => !needed.has(shard));

@@ -4,12 +4,13 @@ import type { NodeUsage } from "../migration/growth/usage.ts";
 import type { Admission, DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
 import type { DirectoryState, ReplicaIdentity } from "./state.ts";
 
+/** @internal */
 export interface GroupChange {
   readonly kind: "add" | "promote" | "remove" | "transfer";
   readonly replica: ReplicaIdentity;
 }
 
-/** The configuration of a group, as the answering replica knows it. */
+/** The configuration of a group, as the answering replica knows it. @internal */
 export interface GroupView {
   readonly isLeader: boolean;
   readonly voters: readonly ReplicaIdentity[];
@@ -18,6 +19,7 @@ export interface GroupView {
   readonly isStopping: boolean;
 }
 
+/** @internal */
 export type DirectoryRequest =
   /** Asks a node for its identity. */
   | { readonly kind: "hello"; readonly node: number; readonly nonce: string }
@@ -34,6 +36,7 @@ export type DirectoryRequest =
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
 
+/** @internal */
 export type DirectoryResponse =
   | {
       readonly kind: "greeting";

@@ -8,7 +8,7 @@
  */
 import type { KeyMigration, RemovedShard } from "../ports/key-layout.ts";
 
-/** The group of the directory's own log. The groups of shards have lower numbers. */
+/** The group of the directory's own log. The groups of shards have lower numbers. @internal */
 export const DIRECTORY_GROUP = 2 ** 20;
 
 /**
@@ -21,6 +21,7 @@ export interface ReplicaIdentity {
   readonly incarnation: number;
 }
 
+/** @internal */
 export type MemberState =
   /** The member may have replicas. */
   | "active"
@@ -29,6 +30,7 @@ export type MemberState =
   /** The member has left. A node with an empty disk may use its number again. */
   | "gone";
 
+/** @internal */
 export interface Member {
   /** From 1 to 2^21 - 1. */
   readonly node: number;
@@ -44,12 +46,13 @@ export interface Member {
   readonly state: MemberState;
 }
 
-/** A change of a group's replicas that is in progress: one comes, one goes, or both. */
+/** A change of a group's replicas that is in progress: one comes, one goes, or both. @internal */
 export interface GroupMove {
   readonly add: ReplicaIdentity | undefined;
   readonly remove: ReplicaIdentity | undefined;
 }
 
+/** @internal */
 export interface GroupRecord {
   readonly group: number;
   /** Rising by node, one for each node. These are the members of the group, apart from a move in progress. */
@@ -59,7 +62,7 @@ export interface GroupRecord {
   readonly founders?: readonly ReplicaIdentity[] | undefined;
 }
 
-/** Shifts of keys between shards. */
+/** Shifts of keys between shards. @internal */
 export interface MigrationRecord {
   /** The highest number given so far. */
   readonly last: number;
@@ -80,6 +83,7 @@ export interface GrowthPolicy {
   readonly bytesMax?: number | undefined;
 }
 
+/** @internal */
 export interface DirectoryState {
   /** The number of changes since the cluster was founded. */
   readonly version: number;

@@ -5,6 +5,7 @@
  */
 import type { Footprint } from "./advisory-locks.ts";
 
+/** @internal */
 export class AdvisoryLockTable {
   /** How many transactions write the key. */
   readonly #written = new Map<string, number>();

@@ -32,9 +32,10 @@ export interface AdvisoryLockRequest extends Footprint {
   readonly since: CommitTimestamp;
 }
 
-/** The most keys of one request. */
+/** The most keys of one request. @internal */
 export const ADVISORY_LOCK_KEYS_MAX = 64;
 
+/** @internal */
 export interface AdvisoryLockLimits {
   /** How long a turn lasts if its holder sends nothing, in milliseconds. Default 250. */
   readonly leaseMs: number;
@@ -53,7 +54,7 @@ export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
   placesMax: 512,
 });
 
-/** Since the replica was opened. */
+/** Since the replica was opened. @internal */
 export interface AdvisoryLockCounters {
   granted: number;
   /** Turns that ended because their lease expired. */
@@ -77,6 +78,7 @@ interface Holding {
   readonly lease: Deadline;
 }
 
+/** @internal */
 export class AdvisoryLocks {
   readonly counters: AdvisoryLockCounters = { granted: 0, expired: 0, denied: 0 };
   readonly #runtime: Runtime;

@@ -70,9 +70,13 @@ const LOOK_TICKS = 10;
 const IDLE_LOOK_TICKS = 25;
 
 export class ClusterNode {
+  /** @internal */
   readonly router: Router;
+  /** @internal */
   readonly coordinators: CoordinatorDriver;
+  /** @internal */
   readonly clock: HybridClock;
+  /** @internal */
   readonly turnBoard = new AdvisoryLockTable();
   readonly #options: ClusterNodeOptions;
   readonly #retention: Retention;
@@ -173,11 +177,12 @@ export class ClusterNode {
     });
   }
 
+  /** @internal */
   replicaOf(shard: number): ShardReplica | undefined {
     return this.#hosted.get(shard)?.replica;
   }
 
-  /** The replicas of shards on this node. */
+  /** The replicas of shards on this node. @internal */
   get replicas(): readonly ShardReplica[] {
     return Array.from(this.#hosted.values(), ({ replica }) => replica);
   }

@@ -57,6 +57,7 @@ interface PendingCall {
   readonly resolve: (response: ShardResponse) => void;
 }
 
+/** @internal */
 export class Router implements ShardAccess {
   readonly #options: RouterOptions;
   readonly #askMs: number;

@@ -4,6 +4,7 @@ import type { KeyLayout } from "../ports/key-layout.ts";
 import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
 import { KeyMap, type KeyMapOptions } from "./key-map.ts";
 
+/** @internal */
 export class LiveKeyMap implements KeyPlacement {
   #keys: KeyMap;
 

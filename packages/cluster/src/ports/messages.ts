@@ -125,6 +125,7 @@ export interface DigestRequest {
 /**
  * How long an answer to `changes` or `awaitChange` may take, in milliseconds. It is longer than a shard waits
  * for a change.
+ * @internal
  */
 export const WATCH_TIMEOUT_MS = 15_000;
 

@@ -17,7 +17,7 @@ import { encodeCommand } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
-/** A request that the shard certifies when its entry is applied. */
+/** A request that the shard certifies when its entry is applied. @internal */
 export type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 
 export interface CertificationsOptions {

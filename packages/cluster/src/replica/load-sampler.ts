@@ -1,7 +1,7 @@
 /** Counts the work of a replica, and keeps the keys of an even sample of its requests. */
 import type { KeyRange } from "@khonsu/core/isolation";
 
-/** What a replica was asked since the last time. */
+/** What a replica was asked since the last time. @internal */
 export interface SampledRequest {
   /** Reads that it served and entries that it applied. */
   readonly count: number;
@@ -9,7 +9,7 @@ export interface SampledRequest {
   readonly sample: readonly (readonly KeyRange[])[];
 }
 
-/** A read, or a transaction. */
+/** A read, or a transaction. @internal */
 export interface Touching {
   readonly keys?: readonly string[];
   readonly reads?: readonly { readonly key: string }[];
@@ -24,6 +24,7 @@ const KEYS_MAX = 16;
 /** Its multiples are spread evenly between whole numbers, so the sample needs no source of chance. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
 
+/** @internal */
 export class LoadSampler {
   #count = 0;
   #offered = 0;

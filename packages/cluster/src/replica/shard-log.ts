@@ -21,6 +21,7 @@ const FRAME_BYTES = 64 * 1024;
 /** About the size of the record of a key or an outcome in a checkpoint. */
 const RECORD_BYTES = 32;
 
+/** @internal */
 export class ShardLog implements LogApplication {
   readonly shard: number;
   readonly demand = new LoadSampler();

@@ -91,6 +91,7 @@ class PendingResponses {
   readonly of = (id: TransactionId): ShardStatus | undefined => this.#responses?.get(id);
 }
 
+/** @internal */
 export class ShardReplica {
   /** Leases of snapshots that long transactions read at. */
   readonly leases = new SnapshotLeases();

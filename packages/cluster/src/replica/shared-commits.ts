@@ -16,6 +16,7 @@ interface Shared {
   knownFrom: CommitTimestamp;
 }
 
+/** @internal */
 export class SharedCommits {
   readonly #byShard = new Map<number, Shared>();
   readonly #knownFrom: CommitTimestamp;

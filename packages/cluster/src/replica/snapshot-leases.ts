@@ -14,6 +14,7 @@ export const LEASE_MS = 20_000;
 /** The most snapshots with a lease. Further ones get none. */
 const LEASES_MAX = 4096;
 
+/** @internal */
 export class SnapshotLeases {
   /** The end of each lease by timestamp, by the clock of the runtime. */
   readonly #until = new Map<CommitTimestamp, number>();

@@ -20,6 +20,7 @@ interface Waiting {
   readonly resolve: () => void;
 }
 
+/** @internal */
 export class WriteThrottle {
   readonly #runtime: Runtime;
   /** Undefined while the brake is off. */

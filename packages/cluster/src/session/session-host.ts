@@ -29,7 +29,7 @@ export interface ClusterSessionOptions {
   readonly coordinator: CommitCoordinator;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
-  /** Shared by the sessions of a client or of a node. Default: a board for this session alone. */
+  /** Shared by the sessions of a client or of a node. Default: a board for this session alone. @internal */
   readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;

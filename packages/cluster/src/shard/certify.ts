@@ -34,6 +34,7 @@ export interface Install {
   readonly changes?: readonly RowsChange[] | undefined;
 }
 
+/** @internal */
 export interface Certified {
   readonly kind: "certified";
   readonly installs: readonly Install[];
@@ -45,7 +46,7 @@ export interface Certified {
   readonly dropped: readonly DroppedRows[];
 }
 
-/** The conflicts that were resolved when a transaction was certified. */
+/** The conflicts that were resolved when a transaction was certified. @internal */
 export type Resolved = Pick<Certified, "conflicts" | "dropped">;
 
 export interface CertifyContext {

@@ -11,12 +11,14 @@ import { uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
+/** @internal */
 export interface RowFootprint {
   readonly key: string;
   /** Undefined for a new row without a key. */
   readonly name: string | undefined;
 }
 
+/** @internal */
 export interface Footprint {
   readonly reads: readonly string[];
   readonly writes: readonly string[];

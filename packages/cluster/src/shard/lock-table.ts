@@ -28,11 +28,13 @@ interface RangeLocks {
   readonly ranges: readonly KeyRange[];
 }
 
+/** @internal */
 export interface Obstacle {
   readonly key: string | KeyRange;
   readonly holder: TransactionId;
 }
 
+/** @internal */
 export class LockTable {
   /** By key, and by the name of a row, which is no key. */
   readonly #locks = new Map<string, KeyLocks>();

@@ -83,6 +83,7 @@ export type ReadResult =
  * TX-18: reads what is visible at `timestamp`, on a leader or a follower.
  *
  * @param homeResponse what the home of a blocking transaction has answered
+ * @internal
  */
 export function readAt(
   shard: ShardStateMachine,
@@ -133,6 +134,7 @@ export function mayBeLate({ installs }: Prepared): boolean {
 /**
  * The identities of the newest versions, as baselines of writes that read nothing. Prepared transactions do
  * not matter.
+ * @internal
  */
 export function newestIdentities(shard: ShardStateMachine, keys: readonly string[]): PointRead[];
 export function newestIdentities(

@@ -17,7 +17,7 @@ export interface Closing {
   readonly round: number;
 }
 
-/** Keys that are on their way to this shard. */
+/** Keys that are on their way to this shard. @internal */
 export interface Coming {
   /** The layout after the shift, which is its last one. */
   readonly layout: KeyLayout;
@@ -31,11 +31,13 @@ export interface Coming {
 export interface ShardMigrationState {
   /** A layout since the last shift that has changed the keys of this shard. Undefined before the first. */
   readonly layout: KeyLayout | undefined;
+  /** @internal */
   readonly closing: Closing | undefined;
   /** The last attempt to give keys that was withdrawn. */
   readonly withdrawn: { readonly shift: number; readonly round: number } | undefined;
   /** The shifts whose keys were given and are still kept here, rising. */
   readonly given: readonly number[];
+  /** @internal */
   readonly coming: Coming | undefined;
   /**
    * The last shift that brought keys, with the clock of the source shard. All that came is at or below it.

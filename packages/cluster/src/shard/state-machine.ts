@@ -40,7 +40,7 @@ import { type RestoredVersion, Versions } from "./versions.ts";
 
 export type ShardStatus = Status<Commitment, Refusal>;
 
-/** A prepared transaction: what it will install, its timestamp, and the locks that it holds. */
+/** A prepared transaction: what it will install, its timestamp, and the locks that it holds. @internal */
 export interface Prepared {
   readonly id: TransactionId;
   /** All shards that take part, ascending. */
@@ -89,7 +89,7 @@ export interface ShardCheckpoint {
   readonly resolved: readonly ResolvedConflicts[];
   /** Undefined: `MERGE_VERSION`. */
   readonly rules?: number | undefined;
-  /** Undefined: no key of the shard was ever shifted. */
+  /** Undefined: no key of the shard was ever shifted. @internal */
   readonly shifting?: ShardMigrationState | undefined;
   /** The leading bytes of a chunk that is arriving. Undefined: none. */
   readonly fragments?: readonly Uint8Array[] | undefined;
@@ -98,7 +98,7 @@ export interface ShardCheckpoint {
   readonly entries: readonly CheckpointEntry[];
 }
 
-/** A checkpoint whose entries are taken one by one. */
+/** A checkpoint whose entries are taken one by one. @internal */
 export interface ShardCapture extends Omit<ShardCheckpoint, "entries"> {
   readonly entries: Iterable<CheckpointEntry>;
 }
@@ -124,7 +124,9 @@ const NOTHING: Applied = { status: undefined, installed: undefined };
 
 export class ShardStateMachine {
   readonly shard: number;
+  /** @internal */
   readonly versions: Versions;
+  /** @internal */
   readonly locks = new LockTable();
   readonly shifting: ShardMigration;
   /** @internal */
@@ -195,11 +197,15 @@ export class ShardStateMachine {
     return this.#table.statusOf(id);
   }
 
+  /** @internal */
   preparedAs(id: TransactionId): Prepared | undefined {
     return this.#prepared.get(id);
   }
 
-  /** The prepared transactions, and the commits decided here that a participant has not acknowledged yet. */
+  /**
+   * The prepared transactions, and the commits decided here that a participant has not acknowledged yet.
+   * @internal
+   */
   unfinished(): ReturnType<OutcomeTable<ShardTransaction, Commitment, Refusal>["unfinished"]> {
     return this.#table.unfinished();
   }
@@ -213,7 +219,7 @@ export class ShardStateMachine {
     return birth;
   }
 
-  /** The prepared transaction that holds something which `transaction` needs. */
+  /** The prepared transaction that holds something which `transaction` needs. @internal */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     if (this.locks.isEmpty) return undefined;
     // Uploaded rows are not decoded for this estimate: their tables count as written whole.
@@ -286,6 +292,7 @@ export class ShardStateMachine {
   /**
    * As `checkpoint`, but the caller takes the entries over time. Commands that are applied meanwhile do not
    * change them. The caller has to end or close the iteration of `entries`.
+   * @internal
    */
   capture(): ShardCapture {
     const resolved: ResolvedConflicts[] = [];

@@ -96,18 +96,23 @@ export interface Write {
   readonly definition?: string | undefined;
 }
 
-/** The version of the rules for merging rows. A shard that does not know the version of an entry stops. */
+/**
+ * The version of the rules for merging rows. A shard that does not know the version of an entry stops.
+ * @internal
+ */
 export const MERGE_VERSION = 1;
 
 /**
  * The version of transactions that change single rows. They go into the log of a shard once all nodes know
  * this version.
+ * @internal
  */
 export const ROWS_VERSION = 2;
 
 /**
  * The feature version from which dictionaries widen instead of refusing rows, tables are stored in chunks
  * that are bounded in bytes, and a key migration sends large chunks in fragments.
+ * @internal
  */
 export const WIDENING_VERSION = 3;
 
@@ -117,7 +122,7 @@ export const TABLES_VERSION = WIDENING_VERSION;
 /** The feature version from which a transaction can upload its rows in pieces. */
 export const UPLOADS_VERSION = TABLES_VERSION;
 
-/** The highest feature version that this code knows. */
+/** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = WIDENING_VERSION;
 
 /** Whether the shard may have to combine rows of the transaction with committed ones. */
@@ -189,7 +194,7 @@ export interface Commitment {
   readonly ignored: readonly string[];
 }
 
-/** TX-8: combines the commitments of all participants. Associative, commutative and idempotent. */
+/** TX-8: combines the commitments of all participants. Associative, commutative and idempotent. @internal */
 export function mergeCommitments(a: Commitment, b: Commitment): Commitment {
   const timestamp = Math.max(a.timestamp, b.timestamp) as CommitTimestamp;
   const ignored = [...new Set([...a.ignored, ...b.ignored])].sort(byCodeUnits);

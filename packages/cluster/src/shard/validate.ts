@@ -24,6 +24,7 @@ export interface Validation {
   readonly edition?: number | undefined;
 }
 
+/** @internal */
 export type ValidationResult =
   | { readonly kind: "valid" }
   | EpochRefusal
@@ -42,6 +43,7 @@ export type ValidationResult =
  * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after
  * the
  *   validation began
+ * @internal
  */
 export function validate(
   shard: ShardStateMachine,

@@ -9,6 +9,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** A timer for less than the clock can show would fire again and again at the same time. In milliseconds. */
 const SHORTEST_MS = 1;
 
+/** @internal */
 export class EarliestTimer {
   readonly #runtime: Pick<Runtime, "now" | "schedule">;
   readonly #onDue: (now: number) => number;

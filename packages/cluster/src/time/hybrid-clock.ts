@@ -18,6 +18,7 @@ export const MAX_AHEAD_DEFAULT_MS = 10_000;
 /**
  * The same for the clock of a node: a year. A clock of another node that is wrong by less is followed, which
  * costs nothing. The bound keeps a single reading from using up the timestamps that there are.
+ * @internal
  */
 export const NODE_MAX_AHEAD_MS = 365 * 86_400_000;
 

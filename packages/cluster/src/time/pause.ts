@@ -3,6 +3,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 
+/** @internal */
 export function pause(runtime: Runtime, milliseconds: number): Promise<void> {
   return new Promise((resolve) => runtime.schedule(milliseconds, resolve));
 }
@@ -10,6 +11,7 @@ export function pause(runtime: Runtime, milliseconds: number): Promise<void> {
 /**
  * The milliseconds until the clock shows the next whole multiple of `everyMs`. Work that a node repeats at
  * such times shares the wake-ups of the node's other work, also with the ticks of consensus.
+ * @internal
  */
 export function untilBeat(runtime: Pick<Runtime, "now">, everyMs: number): number {
   // Timers count whole milliseconds and may fire early. A beat that is less than a millisecond away has come.
@@ -33,6 +35,7 @@ export function jittered(runtime: Runtime, milliseconds: number): number {
  * @param failures how many attempts have failed so far, from 0
  * @param firstMs the longest pause after the first failure
  * @param maxMs the longest pause of all
+ * @internal
  */
 export function backoff(runtime: Runtime, failures: number, firstMs: number, maxMs: number): number {
   return jittered(runtime, Math.min(maxMs, firstMs * 2 ** failures));

@@ -34,6 +34,7 @@ const PIECE_BYTES = 16 * 1024;
  * order. The caller takes all of them or closes the iteration.
  *
  * @throws RangeError if `chunkBytesMax` is below 64
+ * @internal
  */
 export function encodeCheckpoint(
   checkpoint: ShardCapture,
@@ -51,6 +52,7 @@ export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflic
  * The checkpoint that `encodeCheckpoint` made, from its bytes in order, however they are cut into chunks.
  *
  * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if it is damaged, cut short or out of order.
+ * @internal
  */
 export function decodeCheckpoint(chunks: Iterable<Uint8Array>): ShardCheckpoint {
   const entries: CheckpointEntry[] = [];

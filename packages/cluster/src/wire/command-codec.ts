@@ -50,6 +50,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
  * replica.
  *
  * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if it is for another shard
+ * @internal
  */
 export function assertAddressed(command: Command, shard: number): void {
   const isAddressed =

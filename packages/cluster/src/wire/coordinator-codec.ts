@@ -21,6 +21,7 @@ import { decodeSent, encode, itself, malformed, once, rising } from "./fields.ts
 import { outcome } from "./outcome-codec.ts";
 import { transaction, transactionId } from "./transaction-codec.ts";
 
+/** @internal */
 export type CoordinatorRequest =
   | {
       readonly kind: "commit";
@@ -38,6 +39,7 @@ export type CoordinatorRequest =
 /**
  * Equal requests give equal bytes. @throws RangeError for keys or column names that are not well-formed
  * strings
+ * @internal
  */
 export function encodeCoordinatorRequest(asked: CoordinatorRequest): Uint8Array {
   return encode(request, asked);
@@ -49,11 +51,13 @@ export function encodeCoordinatorRequest(asked: CoordinatorRequest): Uint8Array 
  *
  * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no request that this version knows, or
  *   home is no participant; nothing else
+ * @internal
  */
 export function decodeCoordinatorRequest(bytes: Uint8Array): CoordinatorRequest {
   return decodeSent("a coordinator's request", request, bytes);
 }
 
+/** @internal */
 export function encodeCommitResult(value: CommitResult): Uint8Array {
   return encode(result, value);
 }
@@ -61,6 +65,7 @@ export function encodeCommitResult(value: CommitResult): Uint8Array {
 /**
  * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no result that this version knows; nothing
  *   else
+ * @internal
  */
 export function decodeCommitResult(bytes: Uint8Array): CommitResult {
   return decodeSent("a coordinator's answer", result, bytes);

@@ -56,11 +56,12 @@ export const keyLayout: Codec<KeyLayout> = checked(
   },
 );
 
+/** @internal */
 export function encodeKeyLayout({ delimiter, shardCount, shifts }: KeyLayout): Uint8Array {
   return encode(keyLayout, { delimiter, shardCount, shifts });
 }
 
-/** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
+/** @throws ClusterError `KHONSU_REQUEST_MALFORMED` @internal */
 export function decodeKeyLayout(bytes: Uint8Array): KeyLayout {
   return decodeSent("a layout of keys", keyLayout, bytes);
 }

@@ -44,6 +44,7 @@ export function isForeign(type: DataType): boolean {
  * The schema, unless it comes from another copy of apache-arrow: then an equal one of this copy.
  *
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that this version of apache-arrow does not have
+ * @internal
  */
 export function ownSchema(schema: Schema): Schema {
   return schema.fields.some(({ type }) => isForeign(type)) ? adoptSchema(schema) : schema;

@@ -18,6 +18,7 @@ import { adoptBatch } from "./retype.ts";
  *
  * @throws KhonsuError `KHONSU_INVALID_BATCH` if it is neither a batch nor a table, has no columns, two
  *   columns of one name, or columns that do not hold as many rows as the batch
+ * @internal
  */
 export function toRecordBatch(input: RecordBatch | Table): RecordBatch {
   if (isChecked(input)) return input as RecordBatch;

@@ -7,7 +7,7 @@ import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type
 import { KhonsuError } from "../errors.ts";
 import { childTypes, type Layout, layoutOf, strideOf } from "./layout.ts";
 
-/** @throws KhonsuError `KHONSU_INVALID_BATCH` */
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` @internal */
 export function checkRows(batch: RecordBatch): void {
   const { fields } = batch.schema;
   for (let i = 0; i < fields.length; i++) {

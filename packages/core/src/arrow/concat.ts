@@ -35,6 +35,7 @@ export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
 /**
  * As `concatBatches`, but a dictionary gets wider indices if its used values need them (AV-24). The batches
  * may differ in their index types.
+ * @internal
  */
 export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
   const [first] = batches;
@@ -49,6 +50,7 @@ export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
  * get wider indices if they need them.
  *
  * @param batches the sources that the ranges count; each has rows
+ * @internal
  */
 export function gatherRows(
   model: Model,
@@ -67,6 +69,7 @@ export function gatherRows(
  *
  * @param options `keepsOrdered`: whether ordered dictionaries keep all values. A part that is appended to one
  *   with all values does not need them.
+ * @internal
  */
 export function withUsedValues(batch: RecordBatch, { keepsOrdered = true } = {}): RecordBatch {
   if (!hasDictionaries(batch.schema)) return batch;
@@ -75,12 +78,12 @@ export function withUsedValues(batch: RecordBatch, { keepsOrdered = true } = {})
   return gatherRows(model, sources, wholeRanges([batch.data]), keepsOrdered ? "used" : "only-used");
 }
 
-/** The batch itself, unless it has widened dictionaries: then as `withUsedValues`. */
+/** The batch itself, unless it has widened dictionaries: then as `withUsedValues`. @internal */
 export function narrowed(batch: RecordBatch): RecordBatch {
   return declaredSchema(batch.schema) === batch.schema ? batch : withUsedValues(batch);
 }
 
-/** Whether all dictionary values of the batches, used or not, fit the index types of the schema. */
+/** Whether all dictionary values of the batches, used or not, fit the index types of the schema. @internal */
 export function doAllValuesFit(schema: Schema, batches: readonly RecordBatch[]): boolean {
   const types = schema.fields.map(({ type }) => type);
   const columns = types.map((_, i) => batches.map(({ data }) => data.children[i]!));

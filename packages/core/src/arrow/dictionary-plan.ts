@@ -20,6 +20,7 @@ import { dictionaryIdentities } from "./value-identity.ts";
 /**
  * Whether a dictionary that all sources share is kept, or copied into new buffers, or whether dictionaries
  * are always reduced to their used values: "used" exempts ordered ones, "only-used" does not.
+ * @internal
  */
 export type DictionaryPolicy = "keep" | "rebuild" | "used" | "only-used";
 

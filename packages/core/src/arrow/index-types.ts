@@ -14,11 +14,12 @@ const DECLARED_INDICES = "khonsu:declared_index_type";
 const SIGNED: readonly IndexType[] = [new Int8(), new Int16(), new Int32()];
 const UNSIGNED: readonly IndexType[] = [new Uint8(), new Uint16(), new Uint32()];
 
+/** @internal */
 export function hasDictionaries({ fields }: Pick<Schema, "fields">): boolean {
   return fields.some(({ type }) => someType(type, DataType.isDictionary));
 }
 
-/** The number of values that an index type can address. */
+/** The number of values that an index type can address. @internal */
 export function indexCapacity({ bitWidth, isSigned }: IndexType): number {
   return Math.min(2 ** (isSigned ? bitWidth - 1 : bitWidth), 2 ** 31 - 1);
 }
@@ -82,6 +83,7 @@ export function declaredSchema(schema: Schema): Schema {
 /**
  * The schema with index types that address any number of values. Rows for a value can be built in it before
  * their values are counted, and then be `narrowed`.
+ * @internal
  */
 export function widestSchema(schema: Schema): Schema {
   return withIndexTypes(schema, ({ type }) => indexTypeFor((type as Dictionary).indices, 2 ** 31 - 1));

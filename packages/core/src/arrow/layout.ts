@@ -15,6 +15,7 @@ import {
 } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 
+/** @internal */
 export type Layout =
   /** no buffers at all */
   | "null"
@@ -69,6 +70,7 @@ const LAYOUTS: ReadonlyMap<Type, Layout> = new Map<Type, Layout>([
  * The layout of a type.
  *
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that apache-arrow 21 does not have
+ * @internal
  */
 export function layoutOf(type: DataType): Layout {
   if (type.typeId === Type.Union)
@@ -83,12 +85,15 @@ export function layoutOf(type: DataType): Layout {
   return layout;
 }
 
-/** Whether the type's offsets are 64 bits wide. */
+/** Whether the type's offsets are 64 bits wide. @internal */
 export function hasLargeOffsets(type: DataType): boolean {
   return type.typeId === Type.LargeBinary || type.typeId === Type.LargeUtf8 || type.typeId === Type.LargeList;
 }
 
-/** The types of the children, in order; for a dictionary none, since its values hang beside the column. */
+/**
+ * The types of the children, in order; for a dictionary none, since its values hang beside the column.
+ * @internal
+ */
 export function childTypes(type: DataType): readonly DataType[] {
   if (type.typeId === Type.Dictionary) return [];
   return ((type.children ?? []) as { readonly type: DataType }[]).map((field) => field.type);

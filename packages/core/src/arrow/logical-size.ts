@@ -6,7 +6,7 @@ import { type Data, DataType, type RecordBatch, type Union } from "apache-arrow"
 import { layoutOf, strideOf } from "./layout.ts";
 import { dictionaryIdentities, type Identity } from "./value-identity.ts";
 
-/** Consecutive rows of a batch, and their logical size in bytes. */
+/** Consecutive rows of a batch, and their logical size in bytes. @internal */
 export interface SizedRange {
   readonly start: number;
   readonly length: number;
@@ -22,6 +22,7 @@ const REFERENCE_BYTES = 4;
 /**
  * Divides the rows into ranges of at most `bytesMax`, at least one. Only a single row may be larger. A
  * dictionary value counts once in each range that uses it.
+ * @internal
  */
 export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[] {
   if (batch.numRows === 0) return [{ start: 0, length: 0, bytes: 0 }];

@@ -4,7 +4,7 @@
  */
 import type { Data } from "apache-arrow";
 
-/** Rows `start` to `start + length` of the source at position `source`. Invariant: length > 0. */
+/** Rows `start` to `start + length` of the source at position `source`. Invariant: length > 0. @internal */
 export interface RowRange {
   readonly source: number;
   readonly start: number;
@@ -30,7 +30,7 @@ export function pushRange(ranges: RowRange[], source: number, start: number, len
   }
 }
 
-/** One range for each source, over all its rows. */
+/** One range for each source, over all its rows. @internal */
 export function wholeRanges(sources: readonly { readonly length: number }[]): readonly RowRange[] {
   const ranges: RowRange[] = [];
   for (const [source, { length }] of sources.entries()) pushRange(ranges, source, 0, length);

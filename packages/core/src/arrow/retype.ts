@@ -15,6 +15,7 @@ import { childTypes } from "./layout.ts";
  * schema.
  *
  * @param model has the schema that the result gets
+ * @internal
  */
 export function retypeBatch(batch: RecordBatch, model: Pick<RecordBatch, "schema">): RecordBatch {
   const { fields } = model.schema;

@@ -5,7 +5,10 @@
  */
 import type { DataType, Field, Schema } from "apache-arrow";
 
-/** True only if names, nullability, types in every detail, and metadata are the same, in the same order. */
+/**
+ * True only if names, nullability, types in every detail, and metadata are the same, in the same order.
+ * @internal
+ */
 export function sameSchema(a: Schema, b: Schema): boolean {
   return a === b || (sameFields(a.fields, b.fields) && sameMetadata(a.metadata, b.metadata));
 }

@@ -31,6 +31,7 @@ import { childTypes } from "./layout.ts";
  *
  * @param key the key of the value, for the message
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` naming the first field that does not fit and both types
+ * @internal
  */
 export function assertSchemaFits(committed: Schema, incoming: Schema, key: string): void {
   assertFits(committed, incoming, key, false);
@@ -39,6 +40,7 @@ export function assertSchemaFits(committed: Schema, incoming: Schema, key: strin
 /**
  * As `assertSchemaFits`, but dictionaries may have any index type (AV-24). For rows added to a value,
  * whose own index types depend on its rows.
+ * @internal
  */
 export function assertRowsFit(committed: Schema, incoming: Schema, key: string): void {
   assertFits(committed, incoming, key, true);
@@ -49,7 +51,7 @@ export function doesTypeFit(committed: DataType, incoming: DataType): boolean {
   return typeFits(committed, incoming, true);
 }
 
-/** Whether `assertRowsFit` holds. */
+/** Whether `assertRowsFit` holds. @internal */
 export function doRowsFit(committed: Schema, incoming: Schema): boolean {
   return committed === incoming || fieldsFit(committed.fields, incoming.fields, true, true);
 }

@@ -3,7 +3,7 @@ import { type Data, DataType, type Union, type Vector } from "apache-arrow";
 import { bytesKey, isKeyType, type KeyReader, type KeyValue, keyReader } from "./key-value.ts";
 import { layoutOf, strideOf } from "./layout.ts";
 
-/** A primitive that is equal for equal values of one type. */
+/** A primitive that is equal for equal values of one type. @internal */
 export type Identity = KeyValue | null;
 
 /** Reads the identity of a dictionary's value by its index. */
@@ -17,6 +17,7 @@ export function dictionaryIdentities(dictionary: Vector): KeyReader {
   };
 }
 
+/** @internal */
 export function identityReader(data: Data): KeyReader {
   const { type } = data;
   if (DataType.isDictionary(type)) {

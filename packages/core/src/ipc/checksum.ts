@@ -11,7 +11,7 @@ const PRIME_3 = 0xc2b2ae3d | 0;
 const PRIME_4 = 0x27d4eb2f | 0;
 const PRIME_5 = 0x165667b1 | 0;
 
-/** The xxHash32 of the bytes, as an unsigned number. */
+/** The xxHash32 of the bytes, as an unsigned number. @internal */
 export function xxHash32(bytes: Uint8Array, seed = 0): number {
   const { length } = bytes;
   const view = new DataView(bytes.buffer, bytes.byteOffset, length);

@@ -5,7 +5,7 @@ import type { RecordBatch } from "apache-arrow";
 import { bytesOf, flatBatch, padded, writeFlatBatch } from "./flat-batch.ts";
 import { flatSchemaOf } from "./flat-schema.ts";
 
-/** The bytes of a message in pieces, which may be views of the batch's buffers. */
+/** The bytes of a message in pieces, which may be views of the batch's buffers. @internal */
 export interface EncodedBatch {
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
@@ -15,7 +15,7 @@ const PADDING = new Uint8Array(8);
 /** Up to this size one copied piece is cheaper than views of the buffers. */
 const COPIED_BYTES_MAX = 4096;
 
-/** The message of `batch`; undefined if apache-arrow has to write it. */
+/** The message of `batch`; undefined if apache-arrow has to write it. @internal */
 export function encodeFlatBatch(batch: RecordBatch): EncodedBatch | undefined {
   const flat = flatSchemaOf(batch.schema);
   const parts = flat && flatBatch(batch, flat);

@@ -18,6 +18,7 @@ const FILE_MAGIC = new TextEncoder().encode("ARROW1");
  *
  * @throws KhonsuError `KHONSU_INVALID_BATCH` for anything but a whole stream or file with a schema of at
  *   least one column; `KHONSU_UNSUPPORTED_TYPE`
+ * @internal
  */
 export function decodeForeign(bytes: Uint8Array): RecordBatch {
   try {

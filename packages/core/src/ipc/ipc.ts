@@ -28,6 +28,7 @@ const TRAILER_BYTES = 16;
  *   stored
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if Arrow IPC cannot hold them; `cause` is the error of
  *   apache-arrow
+ * @internal
  */
 export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
   const flat = writeFlatStream(batches, TRAILER_BYTES);
@@ -66,6 +67,7 @@ function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
  *
  * @returns at least one batch, all of one schema
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the bytes are damaged, cut short, or something else
+ * @internal
  */
 export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
   const stream = unseal(bytes);
@@ -93,6 +95,7 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
  * The batches of an Arrow IPC stream. They may be views of its bytes.
  *
  * @param stream has a checksum elsewhere, which the caller has compared
+ * @internal
  */
 export function decodeStream(stream: Uint8Array): RecordBatch[] {
   const flat = readFlatStream(stream);

@@ -5,10 +5,10 @@
 
 const CONTINUATION = 0xffff_ffff;
 
-/** The size of a prefix with its marker, and so of the end-of-stream marker. */
+/** The size of a prefix with its marker, and so of the end-of-stream marker. @internal */
 export const PREFIX_BYTES = 8;
 
-/** The size of the prefix at `at`. Its last 4 bytes are the length. */
+/** The size of the prefix at `at`. Its last 4 bytes are the length. @internal */
 export function prefixBytesAt(bytes: Uint8Array, at = 0): 4 | 8 {
   return wordAt(bytes, at) === CONTINUATION ? PREFIX_BYTES : 4;
 }

@@ -7,6 +7,7 @@ import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { nameFields } from "./read-stream.ts";
 import type { StreamMessage } from "./stream-message.ts";
 
+/** @internal */
 export interface MessageBatches {
   readonly schema: Schema;
   /** The batches that have rows. They may be views of the messages. */
@@ -17,6 +18,7 @@ export interface MessageBatches {
  * Reads the schema, which is the first message, and then the batches as they are asked for.
  *
  * @throws KhonsuError for data that the store cannot hold; Error that says what is wrong
+ * @internal
  */
 export async function readMessages(messages: AsyncIterable<StreamMessage>): Promise<MessageBatches> {
   const reader = await RecordBatchReader.from(framed(messages));
@@ -26,7 +28,7 @@ export async function readMessages(messages: AsyncIterable<StreamMessage>): Prom
   return { schema: reader.schema, batches: checked(reader as AsyncIterable<RecordBatch>) };
 }
 
-/** A batch without rows that has all buffers. apache-arrow makes one without buffers. */
+/** A batch without rows that has all buffers. apache-arrow makes one without buffers. @internal */
 export function emptyBatch(schema: Schema): RecordBatch {
   return toRecordBatch(batchForIpc(new RecordBatch(schema, undefined)));
 }

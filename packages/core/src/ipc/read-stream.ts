@@ -16,6 +16,7 @@ export function readBatchesOf(bytes: Uint8Array): RecordBatch[] {
  * it as "null".
  *
  * @param schema of a reader, before its first batch
+ * @internal
  */
 export function nameFields(schema: Schema): void {
   // Without a schema there is nothing to name; the caller finds that there are no batches.

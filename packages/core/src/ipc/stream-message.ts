@@ -15,6 +15,7 @@ import {
   verifyVersion,
 } from "./verify-stream.ts";
 
+/** @internal */
 export interface StreamMessage {
   readonly metadata: Uint8Array;
   readonly body: Uint8Array;
@@ -23,7 +24,7 @@ export interface StreamMessage {
 /** @returns the `length` bytes that `bytes` were compressed from */
 export type Decompress = (codec: "lz4" | "zstd", bytes: Uint8Array, length: number) => Uint8Array;
 
-/** Where the messages of a file are. */
+/** Where the messages of a file are. @internal */
 export interface FileFooter {
   /** The metadata of a schema message. */
   readonly schema: Uint8Array;
@@ -37,7 +38,7 @@ const NOT_COMPRESSED = -1n;
 const LENGTH_BYTES = 8;
 const BODY_BYTES_MAX = 2 ** 31 - 1;
 
-/** How long the body behind the metadata is. @throws FlatBufferError */
+/** How long the body behind the metadata is. @throws FlatBufferError @internal */
 export function bodyBytesOf(metadata: Uint8Array): number {
   const buffer = new FlatBuffer(metadata);
   return buffer.int64(buffer.root(), 3);
@@ -47,6 +48,7 @@ export function bodyBytesOf(metadata: Uint8Array): number {
  * The message with its buffers as they were before they were compressed.
  *
  * @throws FlatBufferError that says what is wrong with it; what `decompress` throws
+ * @internal
  */
 export function openMessage(
   metadata: Uint8Array,
@@ -129,7 +131,7 @@ function padded(length: number): number {
   return Math.ceil(length / 8) * 8;
 }
 
-/** @throws FlatBufferError that says what is wrong */
+/** @throws FlatBufferError that says what is wrong @internal */
 export function readFooter(footer: Uint8Array): FileFooter {
   const buffer = new FlatBuffer(footer);
   const root = buffer.root();

@@ -18,7 +18,7 @@ export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, T
   watchConnection?(listener: (connected: boolean) => void): () => void;
 }
 
-/** Implements `TransactHost.waitForChange`. */
+/** Implements `TransactHost.waitForChange`. @internal */
 export async function awaitChange<S extends ScopedState>(
   host: Pick<LiveHost<S, unknown>, "watchReads">,
   state: S,

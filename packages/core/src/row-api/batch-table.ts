@@ -25,7 +25,10 @@ import { type FoundRow, upsertsOf } from "./row-changes.ts";
 import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
 import { rowTypeOf, type TableHead } from "./table-head.ts";
 
-/** What a store supplies for one table in one transaction. Reads include the transaction's writes. */
+/**
+ * What a store supplies for one table in one transaction. Reads include the transaction's writes.
+ * @internal
+ */
 export interface BatchAccess {
   readonly defaultKey: string | undefined;
   isWritten(): boolean;
@@ -40,16 +43,17 @@ export interface BatchAccess {
 /** For more values than this, one read of the whole table costs less than a read for each. */
 const LOOKUPS_MAX = 1000;
 
-/** The primary key as an index. */
+/** The primary key as an index. @internal */
 export function keyIndexOf(keyColumn: string): IndexDefinition {
   return { name: "", on: columnsOfKey(keyColumn), unique: true };
 }
 
-/** Undefined for a transaction that is not one of this project's stores. */
+/** Undefined for a transaction that is not one of this project's stores. @internal */
 export function batchTableOf(tx: TransactionContext, key: string): BatchTable | undefined {
   return (tx as { batchTable?(key: string): BatchTable }).batchTable?.(key);
 }
 
+/** @internal */
 export class BatchTable {
   readonly #tx: Pick<TransactionContext, "append" | "upsert" | "write">;
   readonly #name: string;

@@ -77,7 +77,7 @@ function locate<R extends object>(
   return value;
 }
 
-/** The row with this key in a value, as a plain object that the caller may change. */
+/** The row with this key in a value, as a plain object that the caller may change. @internal */
 export function rowOf<R extends object>(
   value: StoredValue | undefined,
   table: string,

@@ -127,7 +127,7 @@ export function updateOf<R extends object>(
   return writeOfColumns(type, batchOfColumns(schema, columns), key);
 }
 
-/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have a value for the key column. */
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have a value for the key column. @internal */
 export function checkKeyUnchanged(keyColumn: string, changes: object): void {
   if ((changes as KeptRow)[keyColumn] === undefined) return;
   throw new KhonsuError(

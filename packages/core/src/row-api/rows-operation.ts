@@ -17,13 +17,13 @@ import { type StoredValue, tableOver } from "../table/stored-value.ts";
 import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 
-/** The newest commits that a write may replace under read committed. */
+/** The newest commits that a write may replace under read committed. @internal */
 export interface Baselines {
   readonly row: CommitTimestamp;
   readonly any: CommitTimestamp;
 }
 
-/** The change of one row by a transaction. */
+/** The change of one row by a transaction. @internal */
 export class RowChange implements RowWrite {
   readonly key: KeyValue | null;
   readonly row: RowWrite["row"];
@@ -71,6 +71,7 @@ interface View {
 /** From this many changes on, they are found by a map and no longer by a search. */
 const SEARCHED_MAX = 8;
 
+/** @internal */
 export class RowsOperation {
   readonly kind = "rows";
   readonly #table: string;

@@ -6,10 +6,12 @@ import type { KeyValue } from "../arrow/key-value.ts";
 
 const SEPARATOR = "\u001f";
 
+/** @internal */
 export function keyNameOf(columns: readonly string[]): string {
   return columns.join(SEPARATOR);
 }
 
+/** @internal */
 export function columnsOfKey(keyName: string): string[] {
   return keyName.split(SEPARATOR);
 }

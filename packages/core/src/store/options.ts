@@ -74,6 +74,7 @@ export interface LeakReport {
 const LEVELS: readonly unknown[] = ["read-committed", "repeatable-read", "serializable"];
 const RESOLUTIONS: readonly unknown[] = ["fail", "ignore", "replace", "append"];
 
+/** @internal */
 export function checkIsolation(level: unknown): asserts level is IsolationLevel {
   if (!LEVELS.includes(level)) throw invalidOption("isolation", LEVELS.join(", "), level);
 }
@@ -90,13 +91,13 @@ export function checkCount(name: string, value: number): number {
   return value;
 }
 
-/** @throws KhonsuError `KHONSU_INVALID_OPTION` if a write has both expectations. */
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` if a write has both expectations. @internal */
 export function checkExpectation({ ifVersion, ifAbsent }: WriteOptions): void {
   if (ifVersion === undefined || ifAbsent !== true) return;
   throw new KhonsuError("KHONSU_INVALID_OPTION", "ifVersion and ifAbsent exclude each other");
 }
 
-/** Which keys a scan goes through, and how. */
+/** Which keys a scan goes through, and how. @internal */
 export interface ScanPlan {
   readonly range: KeyRange;
   readonly isReverse: boolean;
@@ -105,6 +106,7 @@ export interface ScanPlan {
 
 const SCAN_OPTIONS: readonly string[] = ["key", "prefix", "from", "to", "reverse", "limit"];
 
+/** @internal */
 export function scanPlan(options: ScanOptions): ScanPlan {
   const range = toRange(options);
   warnOfUnknownOptions("scan", options, SCAN_OPTIONS);
@@ -113,16 +115,17 @@ export function scanPlan(options: ScanOptions): ScanPlan {
   return { range, isReverse: reverse, limit };
 }
 
+/** @internal */
 export type UpsertPolicy = ConflictPolicy & { readonly keyColumn: string };
 
-/** The policy of an upsert, which needs a key column. */
+/** The policy of an upsert, which needs a key column. @internal */
 export function upsertPolicy(base: ConflictPolicy, options: MergeOptions | undefined): UpsertPolicy {
   const policy = mergePolicy(base, options);
   if (policy.keyColumn !== undefined) return policy as UpsertPolicy;
   throw new KhonsuError("KHONSU_INVALID_OPTION", "An upsert needs a key column");
 }
 
-/** The policy for changes of single rows. */
+/** The policy for changes of single rows. @internal */
 export function rowPolicy(
   base: ConflictPolicy,
   options: Pick<MergeOptions, "onConflict"> | undefined,
@@ -135,7 +138,7 @@ export function rowPolicy(
   );
 }
 
-/** `base` with the values that `options` give. */
+/** `base` with the values that `options` give. @internal */
 export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefined): ConflictPolicy {
   if (options === undefined || (options.onConflict === undefined && options.keyColumn === undefined))
     return base;
@@ -150,6 +153,7 @@ export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefi
   return { onConflict, keyColumn: keyColumn ?? undefined, isKeyColumnRequired: keyColumn !== null };
 }
 
+/** @internal */
 export const DEFAULT_POLICY: ConflictPolicy = {
   onConflict: "fail",
   keyColumn: "id",

@@ -2,12 +2,13 @@
 import { KhonsuError } from "../errors.ts";
 import { comparePrefixes, orderedText, type SortValue } from "./sort-value.ts";
 
-/** The position before or after all entries that start with some values. */
+/** The position before or after all entries that start with some values. @internal */
 export interface Bound {
   readonly values: readonly SortValue[];
   readonly isAfter: boolean;
 }
 
+/** @internal */
 export interface IndexRange {
   /** The name of a secondary index, or "" for the primary key. */
   readonly index: string;
@@ -15,13 +16,16 @@ export interface IndexRange {
   readonly high: Bound;
 }
 
+/** @internal */
 export interface IndexQuery extends IndexRange {
   readonly isReverse: boolean;
   /** The largest number of rows. It may be infinite. */
   readonly limit: number;
 }
 
+/** @internal */
 export const FIRST: Bound = { values: [], isAfter: false };
+/** @internal */
 export const LAST: Bound = { values: [], isAfter: true };
 
 export function compareBounds(a: Bound, b: Bound): number {
@@ -41,7 +45,10 @@ export function isInRange(entry: readonly SortValue[], { low, high }: IndexRange
   return !isBefore(entry, low) && isBefore(entry, high);
 }
 
-/** The part of the range that a page has read. It ends at the last row only if the page is full (TB-8). */
+/**
+ * The part of the range that a page has read. It ends at the last row only if the page is full (TB-8).
+ * @internal
+ */
 export function rangeRead(query: IndexQuery, last: readonly SortValue[] | undefined): IndexRange {
   const { index, low, high, isReverse } = query;
   if (last === undefined) return { index, low, high };
@@ -90,12 +97,13 @@ export function decodeCursor(index: string, cursor: string, length: number): Sor
   throw new KhonsuError("KHONSU_INVALID_RANGE", "Cannot continue: after is not a cursor of this index");
 }
 
+/** @internal */
 export function encodeQuery({ index, low, high, isReverse, limit }: IndexQuery): string {
   const bounds = [low, high].map(({ values, isAfter }) => [isAfter, toJson(values)]);
   return JSON.stringify([index, ...bounds, isReverse, Number.isFinite(limit) ? limit : null]);
 }
 
-/** @throws KhonsuError `KHONSU_INVALID_RANGE` if the text is not a result of `encodeQuery` */
+/** @throws KhonsuError `KHONSU_INVALID_RANGE` if the text is not a result of `encodeQuery` @internal */
 export function decodeQuery(text: string): IndexQuery {
   try {
     const [index, low, high, isReverse, limit] = JSON.parse(text);

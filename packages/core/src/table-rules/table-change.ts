@@ -24,7 +24,7 @@ export interface AlterOptions {
   readonly dropIndexes?: readonly string[] | undefined;
 }
 
-/** Creates the table, or adds the columns and indexes that it lacks. */
+/** Creates the table, or adds the columns and indexes that it lacks. @internal */
 export interface Define {
   readonly kind: "define";
   readonly schema: Schema;
@@ -34,6 +34,7 @@ export interface Define {
   readonly reusesNames?: boolean | undefined;
 }
 
+/** @internal */
 export interface Alter {
   readonly kind: "alter";
   readonly rename: readonly (readonly [string, string])[];
@@ -41,6 +42,7 @@ export interface Alter {
   readonly dropIndexes: readonly string[];
 }
 
+/** @internal */
 export type TableChange = Define | Alter;
 
 /** What `defineTable` takes in place of a row type, for programs that learn the columns at run time. */
@@ -53,11 +55,12 @@ export interface TableOptions {
   readonly reuseNames?: boolean | undefined;
 }
 
-/** The parts of a row type that define a table. */
+/** The parts of a row type that define a table. @internal */
 export type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & {
   readonly keyColumns: readonly string[];
 };
 
+/** @internal */
 export function defineOf(type: DefiningType | TableOptions): Define {
   const indexes = Object.entries(type.indexes ?? {}).map(([name, index]) => {
     refuseUnknownOptions(`the index ${JSON.stringify(name)}`, index, ["on", "unique"]);
@@ -72,6 +75,7 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   return { kind: "define", schema, key: [...key], indexes, reusesNames: type.reuseNames === true };
 }
 
+/** @internal */
 export function alterOf(options: AlterOptions): Alter {
   refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes"]);
   const { rename = {}, drop = [], dropIndexes = [] } = options;
@@ -88,6 +92,7 @@ export function alterOf(options: AlterOptions): Alter {
  *
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`,
  *   `KHONSU_INVALID_OPTION`
+ * @internal
  */
 export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
   return change.kind === "define" ? define(base, change, key) : alter(base, change, key);

@@ -9,6 +9,7 @@ import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
 
+/** @internal */
 export interface TableSummary {
   readonly key: string;
   readonly rows: number;
@@ -18,6 +19,7 @@ export interface TableSummary {
   readonly definition: TableDefinition | undefined;
 }
 
+/** @internal */
 export interface ListOptions {
   readonly prefix?: string | undefined;
   /** In place of `prefix`: this key alone. */
@@ -26,11 +28,13 @@ export interface ListOptions {
   readonly bytesMin?: number | undefined;
 }
 
+/** @internal */
 export function selectionOf({ key, prefix }: ListOptions): ScanOptions {
   if (key !== undefined) return { from: key, to: `${key}\u0000` };
   return prefix === undefined ? {} : { prefix };
 }
 
+/** @internal */
 export interface TableTransfer {
   /** Replaces the rows and the definition (TB-2). Without a definition the table becomes undeclared. */
   replaceTable(
@@ -43,7 +47,7 @@ export interface TableTransfer {
   listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
 }
 
-/** The transactions of all stores have these methods, which are not part of their public types. */
+/** The transactions of all stores have these methods, which are not part of their public types. @internal */
 export function transferOf(tx: TransactionContext): TableTransfer {
   return tx as TransactionContext & TableTransfer;
 }
@@ -58,7 +62,7 @@ export interface LoadOptions extends WriteOptions {
   readonly definition?: TableDefinition | undefined;
 }
 
-/** @throws as the method that `mode` names */
+/** @throws as the method that `mode` names @internal */
 export function loadRows(
   tx: TransactionContext,
   key: string,
@@ -96,6 +100,7 @@ export interface UploadingStore {
  * Uploads the rows if the store can, and gathers them in memory otherwise.
  *
  * @param batches at least one, all with the same columns
+ * @internal
  */
 export async function stageRows(
   store: UploadingStore,
@@ -115,7 +120,7 @@ export async function stageRows(
   };
 }
 
-/** The batches, or one without rows if there is none. */
+/** The batches, or one without rows if there is none. @internal */
 export async function* orEmpty(
   batches: AsyncIterable<RecordBatch>,
   schema: Schema,

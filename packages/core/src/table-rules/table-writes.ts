@@ -22,7 +22,7 @@ import { keysIn } from "../table/rows-by-key.ts";
 import { appendRows, type StoredValue, tableOver, toBatch } from "../table/stored-value.ts";
 import { conformBatch, type Replaced } from "./conform.ts";
 
-/** Undefined unless the value is a declared table. */
+/** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
   return value instanceof Rows ? value.declaration : undefined;
 }
@@ -31,6 +31,7 @@ export function definitionOf(value: StoredValue | undefined): TableDefinition | 
  * The rows of a batch as a declared table.
  *
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_KEY_COLUMN_MISSING`
+ * @internal
  */
 export function declaredTable(rows: StoredValue, definition: TableDefinition, key: string): Rows {
   if (definitionOf(rows) === definition) return (rows as Rows).verify(key);
@@ -42,6 +43,7 @@ export function declaredTable(rows: StoredValue, definition: TableDefinition, ke
  *
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_OPTION` if the rows lack one of its
  * columns
+ * @internal
  */
 export function withDefinition(rows: StoredValue, definition: TableDefinition, key: string): Rows {
   for (const { name, on, unique } of definition.indexes) checkedIndex(rows.schema, name, { on, unique });
@@ -52,6 +54,7 @@ export function withDefinition(rows: StoredValue, definition: TableDefinition, k
  * The result of `write`: the new rows, under the definition of `base` if it has one.
  *
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_CONSTRAINT_VIOLATED`
+ * @internal
  */
 export function replaceRows(base: StoredValue | undefined, rows: StoredValue, key: string): StoredValue {
   const definition = definitionOf(base);
@@ -60,7 +63,7 @@ export function replaceRows(base: StoredValue | undefined, rows: StoredValue, ke
   return declaredTable(conformWhole(base!.schema, toBatch(rows), key), definition, key);
 }
 
-/** The rows with exactly the columns of a declared table, to replace all its rows. */
+/** The rows with exactly the columns of a declared table, to replace all its rows. @internal */
 export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string): RecordBatch {
   const schema = declaredSchema(tableSchema);
   const fitting = conformBatch(schema, rows, key, { isPartial: true });
@@ -72,6 +75,7 @@ export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string
  *
  * @param keyColumn undefined to append
  * @throws KhonsuError as `appendRows`; `KHONSU_CONSTRAINT_VIOLATED`
+ * @internal
  */
 export function mergeRows(
   base: StoredValue | undefined,
@@ -95,6 +99,7 @@ export function mergeRows(
  *
  * @param isNew tells the rows that keep no values
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`
+ * @internal
  */
 export function conformRows(
   base: StoredValue,
@@ -141,7 +146,10 @@ export function conformWrites<W extends RowWrite>(
   return { writes: conformed, schema: batch.schema };
 }
 
-/** The rows of writes that are not deletions, in order. They are plain objects, or rows of batches. */
+/**
+ * The rows of writes that are not deletions, in order. They are plain objects, or rows of batches.
+ * @internal
+ */
 export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): RecordBatch {
   const plain = (part: readonly RowWrite[]) =>
     batchOfColumns(
@@ -165,7 +173,10 @@ export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): Reco
   return parts.length === 0 ? plain([]) : concatWidening(parts);
 }
 
-/** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a declared table is written by another key than its own */
+/**
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a declared table is written by another key than its own
+ * @internal
+ */
 export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string, key: string): void {
   if (base instanceof Rows && base.keyColumn !== keyColumn && base.declaration !== undefined) {
     throw keyMismatch(key, base.declaration.key, columnsOfKey(keyColumn));

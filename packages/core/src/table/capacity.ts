@@ -63,6 +63,7 @@ function placesOfType(type: DataType): Place[] {
  * The amounts that a chunk adds, or one of its rows.
  *
  * @param previous the chunk before this one, whose dictionaries are counted already
+ * @internal
  */
 export function loadOf(chunk: RecordBatch, previous?: RecordBatch, row?: number): Load {
   // A batch without rows may have no buffers.
@@ -112,7 +113,7 @@ export function roomBeside(schema: Schema, load: Load): number {
   return room;
 }
 
-/** Whether no place is beyond its limit. */
+/** Whether no place is beyond its limit. @internal */
 export function fits(schema: Schema, load: Load): boolean {
   return roomBeside(schema, load) >= 0;
 }
@@ -124,6 +125,7 @@ export function fitsOffsets(schema: Schema, load: Load): boolean {
   );
 }
 
+/** @internal */
 export function addLoads(a: Load, b: Load): Load {
   return a.length === 0 ? a : a.map((amount, i) => amount + b[i]!);
 }

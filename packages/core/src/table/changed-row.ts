@@ -17,5 +17,5 @@ export class ChangedRow {
   }
 }
 
-/** Marks a deleted row. */
+/** Marks a deleted row. @internal */
 export const DELETED = new ChangedRow(null, {}, -1);

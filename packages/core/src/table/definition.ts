@@ -20,7 +20,7 @@ export interface TableDefinition {
 const FORMAT = 1;
 const texts = new WeakMap<TableDefinition, string>();
 
-/** The definition as text, for storages, logs and backups. Equal definitions give equal text. */
+/** The definition as text, for storages, logs and backups. Equal definitions give equal text. @internal */
 export function encodeDefinition(definition: TableDefinition): string {
   let text = texts.get(definition);
   if (text === undefined) {
@@ -34,6 +34,7 @@ export function encodeDefinition(definition: TableDefinition): string {
 
 /**
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`; `KHONSU_STORAGE_FORMAT` for a definition of a later release
+ * @internal
  */
 export function decodeDefinition(text: string): TableDefinition {
   const { format, key, indexes, retiredColumns, retiredIndexes } = parseObject(text);
@@ -75,6 +76,7 @@ export const PRIMARY_KEY = "primary key";
 /**
  * @param index `PRIMARY_KEY` or the name of an index
  * @param value the duplicate as text; undefined for a null in the key
+ * @internal
  */
 export function constraintViolated(table: string, index: string, value: string | undefined): KhonsuError {
   const what = index === PRIMARY_KEY ? `the ${index}` : `the unique index ${JSON.stringify(index)}`;

@@ -2,6 +2,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ChangedRow } from "./changed-row.ts";
 
+/** @internal */
 export interface RowWrite {
   /** Null for a row without a key, which is always added. */
   readonly key: KeyValue | null;

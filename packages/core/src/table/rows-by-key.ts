@@ -13,7 +13,10 @@ import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
 import { type StoredValue, tableOver } from "./stored-value.ts";
 
-/** The column by which rows of the value were changed last; undefined if the value was written whole. */
+/**
+ * The column by which rows of the value were changed last; undefined if the value was written whole.
+ * @internal
+ */
 export function keyColumnOf(value: StoredValue): string | undefined {
   return value instanceof Rows ? value.keyColumn : undefined;
 }
@@ -23,6 +26,7 @@ export function keyColumnOf(value: StoredValue): string | undefined {
  *
  * @param key the key of the table, for messages
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
+ * @internal
  */
 export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyValue | null)[] {
   const incoming = new IncomingRows(rows, keyColumnIndex(rows.schema, keyColumn, key));
@@ -36,6 +40,7 @@ export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyV
  *
  * @param keys a batch with the key column, or keys as `keysIn` gives them
  * @throws KhonsuError as `keysIn`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows of the value have one key
+ * @internal
  */
 export function findRows(
   value: StoredValue,
@@ -56,6 +61,7 @@ export function findRows(
  * The value without the rows that have one of the keys.
  *
  * @throws KhonsuError as `findRows`
+ * @internal
  */
 export function deleteRows(
   value: StoredValue,

@@ -18,23 +18,24 @@ import { assertUnique, Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
 
-/** All rows in one batch; combined at the first call and remembered. */
+/** All rows in one batch; combined at the first call and remembered. @internal */
 export function toBatch(value: StoredValue): RecordBatch {
   return value instanceof ChunkedValue || value instanceof Rows ? value.toBatch() : value;
 }
 
-/** All rows as a table. Only what was changed by key since the last time is copied. */
+/** All rows as a table. Only what was changed by key since the last time is copied. @internal */
 export function toTable(value: StoredValue): Table {
   const chunks = chunksOf(value);
   return new Table(hasDictionaries(value.schema) ? chunks[0]!.schema : value.schema, [...chunks]);
 }
 
-/** The chunks in order, at least one. */
+/** The chunks in order, at least one. @internal */
 export function chunksOf(value: StoredValue): readonly RecordBatch[] {
   if (value instanceof Rows) return value.batches();
   return value instanceof ChunkedValue ? value.chunks() : [value];
 }
 
+/** @internal */
 export function rowCount(value: StoredValue): number {
   return value.numRows;
 }
@@ -56,6 +57,7 @@ export function rowCount(value: StoredValue): number {
  *   one key
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the value would no longer fit into one batch, or if the
  *   key column's type has no equality (lists, structs, maps, unions)
+ * @internal
  */
 export function appendRows(
   value: StoredValue | undefined,
@@ -82,6 +84,7 @@ export function appendRows(
  * read or remembered before.
  *
  * @throws KhonsuError as `appendRows`
+ * @internal
  */
 export function mergeToBatch(
   value: StoredValue,
@@ -109,6 +112,7 @@ export function mergeToBatch(
  * columns. The answer depends on the rows alone, not on how the value holds them.
  *
  * @param added is called only if the columns have limits
+ * @internal
  */
 export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch[]): boolean {
   const bound = value instanceof ChunkedValue || value instanceof Rows ? value.load : loadOf(value);
@@ -130,7 +134,7 @@ function keyColumns(value: StoredValue, rows: RecordBatch, keyColumn: string, ke
   return column;
 }
 
-/** The rows of `chunks`, at least one, as one value. */
+/** The rows of `chunks`, at least one, as one value. @internal */
 export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
   if (chunks.length === 1) return chunks[0]!;
   const [first, ...rest] = chunks;
@@ -169,6 +173,7 @@ export function noteSteps(base: StoredValue | undefined, values: readonly Stored
 
 /**
  * The rows of `value` after those of `base` if `value` came from `base` by adding rows; otherwise undefined.
+ * @internal
  */
 export function chunksAddedTo(base: StoredValue, value: StoredValue): readonly RecordBatch[] | undefined {
   if (value instanceof Rows) return value.addedTo(tableOver(base, value.column));

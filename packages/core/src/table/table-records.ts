@@ -20,20 +20,21 @@ import { Contents, nextNumber } from "./table-contents.ts";
 import { tableLoad } from "./table-load.ts";
 import { PLACES_MAX, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
-/** Rows at neighbouring places. */
+/** Rows at neighbouring places. @internal */
 export interface TableSegment {
   /** The place of the first row. */
   readonly first: number;
   readonly rows: RecordBatch;
 }
 
-/** A row that was changed after its segment or chunk was written. */
+/** A row that was changed after its segment or chunk was written. @internal */
 export interface TableRow {
   readonly place: number;
   /** A batch of one row; undefined if the row was deleted. */
   readonly row: RecordBatch | undefined;
 }
 
+/** @internal */
 export interface TableRecords {
   readonly keyColumn: string;
   /** As `RowTable.definition`. */
@@ -53,6 +54,7 @@ export interface TableRecords {
  *
  * @param key the key of the table, for messages
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if a place has no record; `KHONSU_KEY_COLUMN_MISSING`
+ * @internal
  */
 export function tableOf(records: TableRecords, key: string): Rows {
   const { segments, places, chunkPlaces } = records;

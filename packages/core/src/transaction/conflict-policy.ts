@@ -5,7 +5,7 @@ import type { ConflictResolver } from "./resolver.ts";
 
 export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
 
-/** How conflicts of a write are resolved. */
+/** How conflicts of a write are resolved. @internal */
 export interface ConflictPolicy {
   readonly onConflict: ConflictResolution;
   /** The column by which `append` finds the rows to replace; undefined: all rows are added. */

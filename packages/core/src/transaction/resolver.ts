@@ -22,7 +22,7 @@ export interface WriteConflict {
  */
 export type ConflictResolver = (conflict: WriteConflict) => RecordBatch | Table | "drop" | "abort";
 
-/** The class of the error that a failed resolver raises. */
+/** The class of the error that a failed resolver raises. @internal */
 export type ErrorClass = new (
   code: "KHONSU_RESOLVER_FAILED",
   message: string,
@@ -36,7 +36,7 @@ export function isResolverRunning(): boolean {
   return isRunning;
 }
 
-/** @throws `KHONSU_RESOLVER_FAILED` if the resolver throws or returns an invalid result. */
+/** @throws `KHONSU_RESOLVER_FAILED` if the resolver throws or returns an invalid result. @internal */
 export function callResolver(
   resolver: ConflictResolver,
   conflict: WriteConflict,

@@ -36,7 +36,7 @@ export interface Scope {
   readonly start: Savepoint;
 }
 
-/** `retry` throws this to leave the body. `transact` catches it. */
+/** `retry` throws this to leave the body. `transact` catches it. @internal */
 export const RETRY = new KhonsuError(
   "KHONSU_RETRY_OUTSIDE_TRANSACT",
   "This transaction waits for a change to what it has read; let this error pass",

@@ -6,10 +6,10 @@ import { KhonsuError } from "../errors.ts";
 import { isPromise } from "./promise.ts";
 import { RETRY, type ScopedState } from "./scoped-state.ts";
 
-/** Makes the handle of a scope. */
+/** Makes the handle of a scope. @internal */
 export type HandleOf<T> = (scope: number) => T;
 
-/** Runs `body` as a nested transaction of `scope`. */
+/** Runs `body` as a nested transaction of `scope`. @internal */
 export function runNested<T, R>(
   state: ScopedState,
   scope: number,
@@ -19,7 +19,7 @@ export function runNested<T, R>(
   return inScope(state, scope, handleOf, body, rethrow);
 }
 
-/** Runs `first`. If it calls `retry`, its writes are undone and `second` runs. */
+/** Runs `first`. If it calls `retry`, its writes are undone and `second` runs. @internal */
 export function runOrElse<T, R>(
   state: ScopedState,
   scope: number,
@@ -38,6 +38,7 @@ export function runOrElse<T, R>(
  * Leaves the body. `transact` runs it again once a key or range that it has read changes.
  *
  * @throws RETRY; KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun by hand.
+ * @internal
  */
 export function requestRetry(state: ScopedState, scope: number): never {
   state.checkUsable(scope);

@@ -71,6 +71,7 @@ class CommitFailure {
  * @param body must have no effects but those on the transaction, because it may run more than once.
  * @throws what the body throws; KhonsuError `KHONSU_RETRIES_EXHAUSTED`, `KHONSU_TIMEOUT`, `KHONSU_ABORTED`;
  *   errors of the host's `commit` that are no conflicts.
+ * @internal
  */
 export function transact<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,

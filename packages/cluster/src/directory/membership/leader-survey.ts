@@ -23,6 +23,7 @@ const EVERY_MS = 1000;
 /** The most shards of a round. */
 const SHARDS_MAX = 64;
 
+/** @internal */
 export class LeaderSurvey {
   readonly #options: LeaderSurveyOptions;
   readonly #timer: BackgroundTimer;

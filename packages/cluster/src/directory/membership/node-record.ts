@@ -21,6 +21,7 @@ export interface RecordStore {
   save(text: string): Promise<void>;
 }
 
+/** @internal */
 export interface OpenedReplica {
   readonly group: number;
   readonly incarnation: number;
@@ -30,6 +31,7 @@ export interface OpenedReplica {
   readonly isOpened: boolean;
 }
 
+/** @internal */
 export interface NodeRecord {
   readonly node: number;
   /** 1 to 64 characters, drawn at random when the record is made. */
@@ -94,7 +96,7 @@ export function decodeRecord(text: string): NodeRecord {
   }
 }
 
-/** The record of a running node. Changes are saved one after another, in order. */
+/** The record of a running node. Changes are saved one after another, in order. @internal */
 export class NodeRecordKeeper {
   readonly #store: RecordStore;
   #record: NodeRecord;

@@ -46,6 +46,7 @@ export function startedAgain(before: Starts | undefined, mark: number, wallClock
  * - `same`: the process that was seen.
  * - `later`: a later start on the same disk, as far as the marks tell, or the first that is seen.
  * - `stale`: a copy of the disk.
+ * @internal
  */
 export function relationOf(
   { count, marks }: Starts,

@@ -16,6 +16,7 @@ export interface ValueSummary {
 const KEPT_BYTES_MIN = 2 ** 16;
 const kept = new WeakMap<ShardValue, ValueSummary>();
 
+/** @internal */
 export function summaryOf(value: ShardValue): ValueSummary {
   const summary = kept.get(value) ?? summarize(value);
   if (summary.bytes >= KEPT_BYTES_MIN) kept.set(value, summary);

@@ -32,7 +32,7 @@ function mapOperation(operation: Operation, replace: (payload: Uint8Array) => Ui
   }
 }
 
-/** The size of the uploads that the transaction refers to. */
+/** The size of the uploads that the transaction refers to. @internal */
 export function uploadedBytes({ uploads = [] }: ShardTransaction): number {
   return uploads.reduce((sum, { bytes }) => sum + bytes, 0);
 }
