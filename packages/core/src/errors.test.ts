@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { isKhonsuError, KhonsuError } from "./errors.ts";
 
-test("an error carries its code, whether a retry helps, its conflicts and its cause", () => {
+test("an error carries its code, retryable flag, conflicts and cause", () => {
   const cause = new Error("disk gone");
   const error = new KhonsuError("KHONSU_WRITE_CONFLICT", "Cannot commit", {
     retryable: true,
@@ -18,7 +18,7 @@ test("an error carries its code, whether a retry helps, its conflicts and its ca
   expect(error.conflicts).toEqual([{ kind: "write-write", key: "a" }]);
 });
 
-test("an error is recognised by its code, also when it comes from another copy of the package", () => {
+test("an error is recognised by its code, even when it comes from another copy of the package", () => {
   const foreign = Object.assign(new Error("x"), { code: "KHONSU_TIMEOUT" });
   expect(isKhonsuError(foreign)).toBe(true);
   expect(isKhonsuError(foreign, "KHONSU_TIMEOUT")).toBe(true);

@@ -1,5 +1,5 @@
 /**
- * The base class of operating errors. Each error has a stable code, and tells whether a retry can succeed.
+ * The base class of operating errors. Each error has a stable code, and reports whether a retry can succeed.
  * Compare `code` rather than the class, because two copies of a package have two classes. `docs/errors.md`
  * lists the codes. This module has no imports, so `@khonsu/core/errors` does not load Arrow.
  */
@@ -46,11 +46,11 @@ export type ErrorCode =
   | "KHONSU_STORAGE_FORMAT"
   | "KHONSU_STORAGE_LOCKED";
 
-/** How a key caused a conflict. */
+/** The kind of conflict on a key. */
 export type ConflictKind =
   /** another transaction committed a version of the key that this one writes */
   | "write-write"
-  /** a key that was read is part of a dangerous structure */
+  /** a key that was read is part of a dangerous structure (see serializable snapshot isolation) */
   | "read-write"
   /** a range that was scanned, or an absent key that was read, is part of a dangerous structure */
   | "phantom"
@@ -66,7 +66,7 @@ export interface ConflictDetail {
 }
 
 export interface KhonsuErrorOptions {
-  /** Whether running the transaction again, from its beginning, can succeed. Default: false. */
+  /** Whether retrying the whole transaction can succeed. Default: false. */
   readonly retryable?: boolean;
   readonly cause?: unknown;
   /** The keys that conflicted. Default: none. */
@@ -77,7 +77,7 @@ export interface KhonsuErrorOptions {
 export class KhonsuError<Code extends AnyErrorCode = ErrorCode> extends Error {
   override readonly name: string = "KhonsuError";
   readonly code: Code;
-  /** Whether running the transaction again, from its beginning, can succeed. */
+  /** Whether retrying the whole transaction can succeed. */
   readonly retryable: boolean;
   /** Which keys conflicted and how; empty for an error that is not a conflict. */
   readonly conflicts: readonly ConflictDetail[];
@@ -107,7 +107,7 @@ export function codeOf(error: unknown): AnyErrorCode | undefined {
   return error.code.startsWith("KHONSU_") ? (error.code as AnyErrorCode) : undefined;
 }
 
-/** The message of an error, or the text of any other thrown value. */
+/** The message of an error, or the string form of any other thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -35,9 +35,11 @@ export type KeySelection =
       readonly prefix?: undefined;
     };
 
-/** @throws KhonsuError `KHONSU_INVALID_RANGE` if the selection contradicts itself or a bound is no string. */
+/**
+ * @throws KhonsuError `KHONSU_INVALID_RANGE` if the selection contradicts itself or a bound is not a string.
+ */
 export function toRange(selection: KeySelection): KeyRange {
-  // Text or an array has none of the properties, and would select every key.
+  // A string or an array has none of the properties, and would select every key.
   if (typeof selection !== "object" || selection === null || !isRecord(selection)) {
     throw invalidRange("expected an object such as { prefix }, { key } or { from, to }", selection);
   }

@@ -1,7 +1,6 @@
 /**
- * The entry point `@khonsu/core/transactions`, for implementing another kind of store. It exports what the
- * transactions of an embedded store and those of a cluster share: the retry loop, scopes, and the checks of
- * options.
+ * The entry point `@khonsu/core/transactions`, for implementing another kind of store. It exports the code
+ * that embedded and cluster transactions share: the retry loop, scopes, and option validation.
  */
 
 export { awaitChange, type LiveHost } from "./live/live-host.ts";

@@ -1,7 +1,7 @@
 /** Reports misspelled options. Methods that ignored them in a release only warn, for compatibility. */
 import { KhonsuError } from "./errors.ts";
 
-/** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with known options alone */
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options */
 export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
   const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
   const unknown = isObject ? Object.keys(options).find((name) => !known.includes(name)) : undefined;
@@ -14,7 +14,7 @@ const warned = new Set<string>();
 /** Option names may come from a program's input, so the set is bounded. */
 const WARNINGS_MAX = 100;
 
-/** Warns once for each method and option. */
+/** Warns once per method and option. */
 export function warnOfUnknownOptions(method: string, options: object, known: readonly string[]): void {
   for (const name in options) {
     if (known.includes(name) || warned.size >= WARNINGS_MAX) continue;

@@ -1,7 +1,7 @@
 /**
- * The Arrow data of the store: checking, combining and encoding record batches. Start at `stored-value.ts`,
- * which says what the value of a key is. `rows.ts` holds a table whose rows are changed by key. `ipc.ts`
- * encodes a value as bytes.
+ * The Arrow data of the store: validating, combining and encoding record batches. Start at `stored-value.ts`,
+ * which defines the value of a key. `rows.ts` holds a table whose rows are changed by key. `ipc.ts` encodes a
+ * value as bytes.
  *
  * The exports are for storages and transports, as `@khonsu/core/values`.
  */

@@ -1,4 +1,4 @@
-/** Tests that a value can tell which rows were appended since an older version of it. */
+/** Tests that a value reports which rows were appended since an older version of it. */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { appendRows, chunksAddedTo, fromChunks, toBatch } from "../src/table/stored-value.ts";
@@ -7,7 +7,7 @@ const rows = (...ids: number[]): RecordBatch => tableFromArrays({ id: Int32Array
 const ids = (batches: readonly RecordBatch[] | undefined) =>
   batches?.flatMap((batch) => [...(batch.getChild("id") ?? [])]);
 
-test("what was appended is told apart from what was there", () => {
+test("appended rows are distinguished from existing rows", () => {
   const base = rows(1, 2);
   const value = appendRows(appendRows(base, rows(3), undefined, "k"), rows(4, 5), undefined, "k");
   expect(ids(chunksAddedTo(base, value))).toEqual([3, 4, 5]);
@@ -15,7 +15,7 @@ test("what was appended is told apart from what was there", () => {
   expect(chunksAddedTo(value, base)).toBeUndefined();
 });
 
-test("appended rows are found also when chunks were merged, or combined, meanwhile", () => {
+test("appended rows are found even if chunks were merged or combined in between", () => {
   const base = appendRows(rows(0), rows(1), undefined, "k");
   let value = base;
   for (let id = 2; id < 200; id++) value = appendRows(value, rows(id), undefined, "k");

@@ -16,14 +16,14 @@ interface Anomaly {
   readonly name: string;
   readonly what: string;
   readonly permittedAt: readonly IsolationLevel[];
-  /** x is 10 and y is 20 at the beginning. Whether it happened. */
+  /** Returns whether the anomaly occurred. Initially x is 10 and y is 20. */
   readonly happens: (begin: Begin) => Promise<boolean>;
 }
 
 const value = (tx: Transaction, key: string): number | undefined => valueIn(tx.read(key));
 const keys = (tx: Transaction, prefix: string): string => [...tx.scan({ prefix })].map(([key]) => key).join();
 
-/** Whether the commit succeeded. A refusal is one that a retry can help. */
+/** Whether the commit succeeded. A rejection must be retryable. */
 async function commits(tx: Transaction): Promise<boolean> {
   try {
     await tx.commit();
@@ -300,7 +300,7 @@ test.each(CASES)("$name ($what) $verdict under $level", async ({ happens, level,
   });
 });
 
-test("the table in the documentation is what these tests show", () => {
+test("the table in the documentation matches the results of these tests", () => {
   const header = `| anomaly | what | ${LEVELS.map((level) => `\`${level}\``).join(" | ")} |`;
   const lines = ANOMALIES.map(({ name, what, permittedAt }) => {
     const cells = LEVELS.map((level) => (permittedAt.includes(level) ? "happens" : "prevented"));

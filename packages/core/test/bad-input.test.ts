@@ -18,10 +18,10 @@ import { rows, valueIn } from "./batches.ts";
 import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 
-/** Does what is wrong; the error is thrown, or rejects what is returned. */
+/** Triggers the error, which is either thrown or rejects the returned promise. */
 type Provocation = (db: Khonsu, runtime: VirtualRuntime) => unknown;
 
-/** For input of the wrong type, which TypeScript would refuse. */
+/** For input of the wrong type, which TypeScript would reject. */
 function wrong<T>(value: unknown): T {
   return value as T;
 }
@@ -38,7 +38,7 @@ const withoutKey = tableFromArrays({ value: Int32Array.of(1) }).batches[0]!;
 const sameKeyTwice = tableFromArrays({ id: Int32Array.of(1, 1), value: Int32Array.of(1, 2) }).batches[0]!;
 const keyIsAStruct = tableFromArrays({ id: [{ a: 1 }], value: [1] }).batches[0]!;
 
-/** A batch that says it has `length` rows, over columns that it is given as they are. */
+/** A batch that claims `length` rows, over the given columns, unmodified. */
 function batchOver(fields: Field[], lengths: number[], length: number): RecordBatch {
   const children = lengths.map((each) => makeData({ type: new Int32(), data: new Int32Array(each) }));
   const data = makeData({ type: new Struct(fields), length, nullCount: 0, children });
@@ -84,7 +84,7 @@ const BAD_BATCHES: Record<string, () => unknown> = {
     const data = batch.data.clone(batch.data.type, 0, 3, 0, undefined, [id!, value!.slice(0, 1)]);
     return Object.create(batch, { data: { value: data } });
   },
-  "two columns of one name": () => batchOver([INT("a"), INT("a")], [1, 1], 1),
+  "two columns with the same name": () => batchOver([INT("a"), INT("a")], [1, 1], 1),
 };
 
 const TAKING: Record<string, (tx: Transaction, batch: RecordBatch) => void> = {
@@ -93,7 +93,7 @@ const TAKING: Record<string, (tx: Transaction, batch: RecordBatch) => void> = {
   upsert: (tx, batch) => tx.upsert("k", batch),
 };
 
-/** What cannot be done any more with a transaction that has ended. */
+/** The operations that fail on a transaction that has ended. */
 const AFTER_END: Record<string, (tx: Transaction) => unknown> = {
   ...Object.fromEntries(
     Object.entries(KEYED).map(([name, run]) => [name, (tx: Transaction) => run(tx, "a")]),
@@ -114,7 +114,7 @@ const AFTER_END: Record<string, (tx: Transaction) => unknown> = {
   commit: (tx) => tx.commit(),
 };
 
-/** Two transactions change the same key; the second one's commit. */
+/** Two transactions change the same key. Returns the second one's commit. */
 async function conflict(db: Khonsu, onConflict: OpenOptions["onConflict"] = "fail"): Promise<unknown> {
   const tx = db.begin({ onConflict });
   tx.write("a", rows(2));
@@ -166,7 +166,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
   },
   KHONSU_SERIALIZATION_FAILURE: { "write skew": writeSkew },
   KHONSU_VERSION_MISMATCH: {
-    "ifAbsent on a key that is there": manual((tx) => tx.write("a", rows(1), { ifAbsent: true })),
+    "ifAbsent on a key that exists": manual((tx) => tx.write("a", rows(1), { ifAbsent: true })),
     "ifVersion on another version": manual((tx) => tx.write("a", rows(1), { ifVersion: wrong(99) })),
     "ifVersion on an absent key": manual((tx) => tx.delete("none", { ifVersion: wrong(1) })),
     "ifAbsent, and another inserts": async (db) => {
@@ -271,7 +271,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
     },
   },
   KHONSU_CONSTRAINT_VIOLATED: {
-    "an insert of a key that is taken": (db) =>
+    "an insert of a key that exists": (db) =>
       db.transact((tx) => {
         const table = tx.table("t", rowType({ id: new Int32() }, { key: "id" }));
         for (const id of [1, 1]) table.insert({ id });
@@ -386,7 +386,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
       tx.nested((inner) => inner.rollbackTo("s"));
     }),
   },
-  KHONSU_RETRY_OUTSIDE_TRANSACT: { "begun by hand": manual((tx) => tx.retry()) },
+  KHONSU_RETRY_OUTSIDE_TRANSACT: { "begun manually": manual((tx) => tx.retry()) },
   KHONSU_RETRY_WITHOUT_READS: { "nothing read": (db) => db.transact((tx) => tx.check(false)) },
   KHONSU_RESOLVER_FAILED: {
     "it throws": (db) =>
@@ -423,7 +423,7 @@ const PROVOCATIONS: Record<ErrorCode, Record<string, Provocation>> = {
     },
   },
   KHONSU_WATCH_TOO_OLD: {
-    "from before what is kept": async () => {
+    "from before the retained history": async () => {
       const db = await Khonsu.open({ watchHistoryCommits: 1 });
       for (const value of [1, 2]) await db.transact((tx) => tx.write("a", rows(value)));
       db.watch({ fromTimestamp: BEFORE_ANY });
@@ -465,7 +465,7 @@ async function removed(db: Khonsu, key: string): Promise<void> {
   await db.transact((tx) => tx.delete(key));
 }
 
-/** The store still does what it should, and holds nothing that it should not. */
+/** Checks that the store still works and has leaked nothing. */
 async function expectUnharmed(db: Khonsu): Promise<void> {
   await db.transact((tx) => {
     tx.write("a", rows(7));
@@ -511,7 +511,7 @@ test.each(CASES)("$code: $what", async ({ code, provoke }) => {
   await db.close();
 });
 
-test("an error thrown in a body is told as it is, and nothing of the body remains", async () => {
+test("an error thrown in a body is rethrown unchanged, and the body's writes are discarded", async () => {
   const db = await Khonsu.open();
   await db.transact((tx) => tx.write("b", rows(1)));
   const error = new Error("from the body");

@@ -1,6 +1,6 @@
 /**
  * Tests transactions that wait: `retry`, `check` and `orElse` (Harris et al. 2005), and every event that
- * wakes a waiting transaction or ends its wait.
+ * wakes a parked transaction or ends its wait.
  */
 import { expect, test } from "vitest";
 import { check, Khonsu, orElse, type Transaction, type TransactOptions } from "../src/index.ts";
@@ -11,7 +11,7 @@ import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 const put = (db: Khonsu, key: string, value = 1) => db.transact((tx) => tx.write(key, rows(value)));
 const remove = (db: Khonsu, key: string) => db.transact((tx) => tx.delete(key));
 
-/** A body that waits until `isReady`, and how often it has run. */
+/** A body that waits until `isReady`, and its run count. */
 function waiting<R>(db: Khonsu, isReady: (tx: Transaction) => R | undefined, options?: TransactOptions) {
   const state = { runs: 0, isDone: false };
   const done = db.transact((tx) => {
@@ -83,13 +83,13 @@ const WAITS: readonly Wait[] = [
     change: (db) => remove(db, "b"),
   },
   {
-    what: "the first of a range, whatever comes behind it",
+    what: "the first key of a range, regardless of later keys",
     until: (tx) => ([...tx.scan({ limit: 1 })][0]![0] === "0" ? true : undefined),
     unrelated: (db) => remove(db, "b"),
     change: (db) => put(db, "0"),
   },
   {
-    what: "the last of a range, whatever comes before it",
+    what: "the last key of a range, regardless of earlier keys",
     until: (tx) => ([...tx.scan({ limit: 1, reverse: true })][0]![0] === "z" ? true : undefined),
     unrelated: (db) => remove(db, "a"),
     change: (db) => put(db, "z"),
@@ -111,7 +111,7 @@ test.each(CASES)("waits for $what, and not for other changes ($mode)", async (wa
   await using db = await Khonsu.open();
   await put(db, "a");
   await put(db, "b");
-  // What waits does not count as a conflict: no retries are needed.
+  // Waiting does not count as a conflict, so no retries are needed.
   const { state, done } = waiting(db, wait.until, { ...wait.options, maxRetries: 0 });
   await settle();
   expect(db.stats().parkedTransactions).toBe(1);
@@ -139,7 +139,7 @@ test("one insert wakes the waiter for the key and the waiter for its range", asy
   ]);
 });
 
-test("one change wakes all that wait for a key, apart from one that has given up", async () => {
+test("one change wakes all waiters for a key, except one that has given up", async () => {
   await using db = await Khonsu.open();
   const giveUp = new AbortController();
   const [first, second, aborted] = [undefined, undefined, giveUp.signal].map((signal) =>
@@ -171,22 +171,19 @@ test("a commit between the last read and the wait is not missed", async () => {
   expect(await done).toBe(2);
 });
 
-test.each(["left", "right"])(
-  "an orElse of which both branches retry is woken by the %s one",
-  async (side) => {
-    await using db = await Khonsu.open();
-    const either = orElse(
-      (tx: Transaction) => take(tx, "left"),
-      (tx: Transaction) => take(tx, "right"),
-    );
-    const done = db.transact(either);
-    await settle();
-    expect(db.stats().parkedTransactions).toBe(1);
-    await put(db, side, 7);
-    expect(await done).toBe(7);
-    expectNothingKept(db, 0);
-  },
-);
+test.each(["left", "right"])("an orElse whose branches both retry is woken by the %s one", async (side) => {
+  await using db = await Khonsu.open();
+  const either = orElse(
+    (tx: Transaction) => take(tx, "left"),
+    (tx: Transaction) => take(tx, "right"),
+  );
+  const done = db.transact(either);
+  await settle();
+  expect(db.stats().parkedTransactions).toBe(1);
+  await put(db, side, 7);
+  expect(await done).toBe(7);
+  expectNothingKept(db, 0);
+});
 
 function take(tx: Transaction, key: string): number {
   const found = tx.read(key);
@@ -223,7 +220,7 @@ test("a branch that retries leaves no writes and no commit hooks, and its rollba
   expectNothingKept(db, 1);
 });
 
-test("a body that swallows the signal of its own retry waits nevertheless", async () => {
+test("a body that swallows the signal of its own retry still waits", async () => {
   await using db = await Khonsu.open();
   const done = db.transact((tx) => {
     try {
@@ -240,7 +237,7 @@ test("a body that swallows the signal of its own retry waits nevertheless", asyn
   expect(await db.transact((tx) => tx.has("half"))).toBe(false);
 });
 
-test("each of many that wait gets one of the items that come", async () => {
+test("each of many waiters gets one of the arriving items", async () => {
   await using db = await Khonsu.open();
   const takeFirst = (tx: Transaction) => {
     for (const [key, batch] of tx.scan({ prefix: "item/", limit: 1 })) {
@@ -265,7 +262,7 @@ const waitForNothing = (db: Khonsu, options?: TransactOptions) =>
     options,
   );
 
-test("a signal ends a wait, and nothing of it remains", async () => {
+test("a signal ends a wait, and releases its resources", async () => {
   await using db = await Khonsu.open();
   const abort = new AbortController();
   const { done } = waitForNothing(db, { signal: abort.signal });
@@ -278,7 +275,7 @@ test("a signal ends a wait, and nothing of it remains", async () => {
   expectNothingKept(db, 0);
 });
 
-test("a timeout ends a wait, and nothing of it remains", async () => {
+test("a timeout ends a wait, and releases its resources", async () => {
   const runtime = new VirtualRuntime();
   await using db = await Khonsu.open({ runtime });
   const { done } = waitForNothing(db, { timeout: 100 });
@@ -312,7 +309,7 @@ test("a storage failure ends a wait", async () => {
   await expect(done).rejects.toMatchObject({ code: "KHONSU_STORAGE_FAILED" });
 });
 
-test("a delete and a re-insert wake, though the key looks the same", async () => {
+test("a delete and a re-insert wake a waiter, although the key looks the same", async () => {
   await using db = await Khonsu.open();
   await put(db, "a", 1);
   const { state, done } = waiting(db, (tx) => (tx.version("a")! > 1 ? true : undefined));
@@ -325,7 +322,7 @@ test("a delete and a re-insert wake, though the key looks the same", async () =>
   expect(await done).toBe(true);
 });
 
-test("ensure, and writes that were resolved away, wake nobody", async () => {
+test("ensure, and writes dropped by conflict resolution, wake no waiter", async () => {
   await using db = await Khonsu.open();
   await put(db, "a");
   const { state } = waiting(db, (tx) => (valueIn(tx.read("a")) === 9 ? true : undefined));
@@ -335,7 +332,7 @@ test("ensure, and writes that were resolved away, wake nobody", async () => {
   expect(state.runs).toBe(1);
 });
 
-test("a read under read committed that no snapshot sees is found outdated when it is overwritten before the wait", async () => {
+test("a read under read committed that no snapshot sees is detected as stale when it is overwritten before the wait", async () => {
   await using db = await Khonsu.open();
   let proceed = () => {};
   const gate = new Promise<void>((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * Tests that the store runs in a browser. Its bundle imports no module of Node, and runs with only the
- * globals that browsers have.
+ * Tests that the store runs in a browser. Its bundle imports no Node module, and runs with only the globals
+ * that browsers have.
  */
 import vm from "node:vm";
 import { build, type Metafile } from "esbuild";
@@ -35,7 +35,7 @@ const PROGRAM = `
   }
 `;
 
-/** What every browser has, and nothing else besides the language itself. */
+/** The globals that every browser has, in addition to those of the language. */
 const BROWSER_GLOBALS = [
   "AbortController",
   "AbortSignal",
@@ -67,7 +67,7 @@ async function bundle(): Promise<{ text: string; metafile: Metafile }> {
   return { text: outputFiles[0]!.text, metafile };
 }
 
-test("a bundle for browsers imports nothing of Node", async () => {
+test("a bundle for browsers imports no Node module", async () => {
   const { metafile } = await bundle();
   const imports = Object.values(metafile.inputs).flatMap((input) => input.imports);
   const outside = imports.filter(({ external, path }) => external === true && path !== "<runtime>");
@@ -75,7 +75,7 @@ test("a bundle for browsers imports nothing of Node", async () => {
   expect(imports.filter(({ path }) => path.startsWith("node:"))).toEqual([]);
 });
 
-test("the bundle runs where there is nothing but what browsers have", async () => {
+test("the bundle runs with only browser globals", async () => {
   const { text } = await bundle();
   const globals: Record<string, unknown> = {};
   for (const name of BROWSER_GLOBALS) globals[name] = globalThis[name];

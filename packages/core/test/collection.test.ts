@@ -1,5 +1,5 @@
 /**
- * Tests the removal of old versions. The store keeps exactly the versions that an open snapshot can see, and
+ * Tests MVCC garbage collection. The store keeps exactly the versions that an open snapshot can see, and
  * nothing of transactions that have ended.
  */
 import fc from "fast-check";
@@ -14,7 +14,7 @@ const KEYS = Array.from({ length: 30 }, (_, index) => `key/${String(index).padSt
 const contentsOf = (tx: Transaction) =>
   Object.fromEntries([...tx.scan()].map(([key, batch]) => [key, valueIn(batch)]));
 
-test("one open snapshot bounds what is kept to what it sees, however much is committed", async () => {
+test("an open snapshot retains only the versions that it sees, however many commits follow", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => {
     for (const [index, key] of KEYS.entries()) tx.write(key, rows(index));
@@ -34,7 +34,7 @@ test("one open snapshot bounds what is kept to what it sees, however much is com
   expect(db.stats().versions).toBe(live);
 });
 
-test("commits without a snapshot leave one version a key, and nothing for keys that came and went", async () => {
+test("commits without a snapshot leave one version per key, and none for deleted keys", async () => {
   await using db = await Khonsu.open();
   for (let round = 0; round < 1000; round++) {
     await db.transact((tx) => {
@@ -47,7 +47,7 @@ test("commits without a snapshot leave one version a key, and nothing for keys t
   }
 });
 
-test("a long transaction that may write keeps traces of others only as long as it is open", async () => {
+test("a long transaction that may write retains tracking data of other transactions only as long as it is open", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => tx.write("a", rows(1)));
   const long = db.begin();
@@ -100,7 +100,7 @@ const event: fc.Arbitrary<Event> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("close" as const), which: fc.nat(20) }) },
 );
 
-test("every snapshot reads what it read first, whatever is collected around it", async () => {
+test("every snapshot has repeatable reads, whatever is garbage collected around it", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(event, { maxLength: 120, size: "max" }), async (events) => {
       const db = await Khonsu.open({ detectLeaks: false });

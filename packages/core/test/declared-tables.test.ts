@@ -1,4 +1,4 @@
-/** What the transaction suite cannot test of declared tables: types, storages and index builds. */
+/** Tests of declared tables that the transaction suite cannot cover: types, storages and index builds. */
 import { Int32, Int64, IntervalDayTime, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, expectTypeOf, test } from "vitest";
 import {
@@ -61,7 +61,7 @@ test("TB-10: an interval cannot be indexed", () => {
   expect(() => rowType(columns, { key: "id", indexes: { bySpan: { on: ["span"] } } })).toThrow(/span/);
 });
 
-test("TB-1: a storage that keeps no definitions makes defineTable fail by name", async () => {
+test("TB-1: defineTable fails with a specific error on a storage without definitions", async () => {
   const storage = Object.defineProperty(new MemoryStorage(), "takesDefinitions", { value: false });
   await using db = await Khonsu.open({ storage });
   await expect(db.transact((tx) => tx.defineTable("t", Indexed))).rejects.toThrow(/takesDefinitions/);

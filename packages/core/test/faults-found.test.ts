@@ -1,9 +1,9 @@
-/** Regression tests. Each one repeats the schedule of a fault that other tests found in the store. */
+/** Regression tests. Each one repeats the schedule of a bug that other tests found in the store. */
 import { expect, test, vi } from "vitest";
 import { BEFORE_ANY, type CommitTimestamp, Khonsu, type KhonsuError, systemRuntime } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
 
-test("a key that was read as absent and then written by the same transaction is there", async () => {
+test("a key that was read as absent and then written by the same transaction exists", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => {
     expect(tx.read("a")).toBeUndefined();
@@ -13,7 +13,7 @@ test("a key that was read as absent and then written by the same transaction is 
   expect(db.stats()).toMatchObject({ keys: 1, versions: 1 });
 });
 
-test("a deleted key that only its writer still relies on is there after it was written again", async () => {
+test("a deleted key that only its writer still relies on exists after it was written again", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => tx.write("a", rows(1)));
   const writer = db.begin();
@@ -118,7 +118,7 @@ test("a transaction whose rollback hook throws when it would wait is not left wa
   expect(db.stats()).toMatchObject({ parkedTransactions: 0, keys: 0, openTransactions: 0 });
 });
 
-test("an abort in the moment in which a deferrable transaction begins leaves nothing open", async () => {
+test("an abort just as a deferrable transaction begins leaves nothing open", async () => {
   for (let turns = 0; turns < 30; turns++) {
     await using db = await Khonsu.open();
     const writer = db.begin();
@@ -138,14 +138,14 @@ test("an abort in the moment in which a deferrable transaction begins leaves not
   }
 });
 
-test("a watch from a commit to come begins after it", async () => {
+test("a watch from a future commit begins after it", async () => {
   await using db = await Khonsu.open();
   const changes = db.watch({ fromTimestamp: 2 as CommitTimestamp });
   for (const value of [1, 2, 3]) await db.transact((tx) => tx.write("a", rows(value)));
   expect((await changes.next()).value?.timestamp).toBe(3);
 });
 
-test("a watch that overflows with the past is forgotten", async () => {
+test("a watch that overflows with past commits is released", async () => {
   await using db = await Khonsu.open();
   for (const value of [1, 2, 3]) await db.transact((tx) => tx.write("a", rows(value)));
   const changes = db.watch({ fromTimestamp: BEFORE_ANY, bufferCommits: 1 });
@@ -154,7 +154,7 @@ test("a watch that overflows with the past is forgotten", async () => {
   expect(db.stats().watchers).toBe(0);
 });
 
-test("a watch that has ended lets go of its signal", async () => {
+test("a watch that has ended releases its signal", async () => {
   await using db = await Khonsu.open();
   const { signal } = new AbortController();
   const listening = vi.spyOn(signal, "addEventListener");
@@ -202,7 +202,7 @@ test("nothing commits, and nothing of the transaction changes, while a conflict 
   expect(db.stats()).toMatchObject({ openTransactions: 0, trackedTransactions: 0 });
 });
 
-test("a timer longer than the platform's longest does not go off at once", () => {
+test("a timer beyond the platform's maximum delay does not fire immediately", () => {
   vi.useFakeTimers();
   try {
     let runs = 0;
@@ -258,7 +258,7 @@ test("under read committed, a scan of one's own write that is then undone does n
   await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
 });
 
-test("under read committed, a scan that pauses sees what was committed meanwhile in what it has yet to read", async () => {
+test("under read committed, a paused scan sees concurrent commits in the part that it has not read yet", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => {
     for (const key of ["a", "c"]) tx.write(key, rows(1));
@@ -277,7 +277,7 @@ test("under read committed, a scan that pauses sees what was committed meanwhile
   expect(seen).toEqual(["a=1", "b=2", "c=3"]);
 });
 
-test("wrong options are refused before the storage is touched", async () => {
+test("invalid options are rejected before the storage is touched", async () => {
   const load = vi.fn(() => BEFORE_ANY);
   const opened = Khonsu.open({ storage: { write() {}, load }, watchHistoryCommits: -1 });
   await expect(opened).rejects.toMatchObject({ code: "KHONSU_INVALID_OPTION" });

@@ -7,13 +7,10 @@ import { expect } from "vitest";
 
 const DOCS = new URL("../../../docs/", import.meta.url);
 
-/**
- * Whether expected output is to be written again rather than compared: set KHONSU_REWRITE=1, and review the
- * difference.
- */
+/** Whether expected output is rewritten rather than compared: set KHONSU_REWRITE=1, and review the diff. */
 export const isRewriting = process.env.KHONSU_REWRITE === "1";
 
-/** Compares what stands between the two marks of `name` in a page with `content`. */
+/** Compares the text between the two markers of `name` in a page with `content`. */
 export function expectSection(page: string, name: string, content: string): void {
   const url = new URL(page, DOCS);
   const text = readFileSync(url, "utf8");

@@ -17,7 +17,7 @@ import { settle } from "./virtual-runtime.ts";
 
 const put = (db: Khonsu, key: string, value: number) => db.transact((tx) => tx.write(key, rows(value)));
 
-/** What has settled so far, and how. */
+/** The outcomes of the promises that have settled so far. */
 function outcomes(promises: readonly Promise<unknown>[]): string[] {
   const seen = promises.map(() => "waits");
   for (const [index, promise] of promises.entries()) {
@@ -33,7 +33,7 @@ function outcomes(promises: readonly Promise<unknown>[]): string[] {
   return seen;
 }
 
-test("commits of one turn go out together, those of a write in progress gather for the next", async () => {
+test("commits of one turn are written together, and commits during a write form the next group", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const seen = outcomes([put(db, "a", 1), put(db, "b", 2)]);
@@ -57,7 +57,7 @@ test("commits of one turn go out together, those of a write in progress gather f
   expect(db.stats().durable).toBe(5);
 });
 
-test("a commit is visible to others before it is durable, and theirs waits for it", async () => {
+test("a commit is visible to others before it is durable, and their commits wait for it", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const writer = put(db, "a", 1);
@@ -77,7 +77,7 @@ test("a commit is visible to others before it is durable, and theirs waits for i
   await Promise.all([writer, ...bodies]);
 });
 
-test("a read-only commit does not wait for what came after its snapshot", async () => {
+test("a read-only commit does not wait for commits after its snapshot", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const reader = db.begin({ readOnly: true });
@@ -120,7 +120,7 @@ test("commit hooks run once the commit is durable", async () => {
   expect(ran).toEqual([1, "committed"]);
 });
 
-test("a failed write refuses all that wait, and the store serves nothing any more", async () => {
+test("a failed write rejects all waiting commits, and the store stops serving", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const durable = put(db, "a", 1);
@@ -179,7 +179,7 @@ function describe(mutation: Mutation): string {
   return `${mutation.kind} ${mutation.key} ${mutation.chunks.flatMap((chunk) => valuesIn(chunk)).join("+")}`;
 }
 
-test("a storage gets what each commit changed, and only rows that were added where only those were", async () => {
+test("a storage gets each commit's changes, and only the new rows after an append", async () => {
   const commits: string[][] = [];
   const write = (group: readonly CommitRecord[]) => {
     for (const { mutations } of group) commits.push(mutations.map(describe));
@@ -216,7 +216,7 @@ async function contentsOf(storage: Storage): Promise<Record<string, readonly num
   return Object.fromEntries(contents);
 }
 
-test("a store that is opened again has what it had, its timestamps continue, and versions are kept", async () => {
+test("a reopened store has the same data and versions, and its timestamps continue", async () => {
   const storage = new MemoryStorage();
   const db = await Khonsu.open({ storage });
   await put(db, "a", 1);
@@ -261,7 +261,7 @@ const FAILURES = [1, 2, 3, 4, 5, 6, 7, 8].flatMap((failsAt) =>
 );
 
 test.each(FAILURES)(
-  "write $failsAt fails and keeps $keeps: what was acknowledged is there, in order",
+  "write $failsAt fails and keeps $keeps: acknowledged commits survive, in order",
   async ({ failsAt, keeps }) => {
     const storage = new FailingStorage(failsAt, keeps);
     const db = await Khonsu.open({ storage });
@@ -283,7 +283,7 @@ test.each(FAILURES)(
     const contents = await contentsOf(storage.inner);
     const { newest, ...rest } = contents;
     const present = Object.values(rest).map(([value]) => value!);
-    // A prefix of all commits, each of them whole.
+    // A prefix of all commits, each of them complete.
     expect(present).toEqual(attempted.slice(0, present.length));
     expect(newest).toEqual(present.length === 0 ? undefined : [present.length - 1]);
     expect(present.length).toBeGreaterThanOrEqual(acknowledged.length);

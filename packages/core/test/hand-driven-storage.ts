@@ -8,7 +8,7 @@ interface Write {
 }
 
 export class ManualStorage implements Storage {
-  /** Every group that was handed over, as timestamps. */
+  /** Every group that was passed to `write`, as timestamps. */
   readonly groups: number[][] = [];
   #pending: Write | undefined = undefined;
   isClosed = false;
@@ -27,7 +27,7 @@ export class ManualStorage implements Storage {
     });
   }
 
-  /** Ends the write in progress; what was handed over is on disk. */
+  /** Completes the write in progress, which makes its group durable. */
   complete(): void {
     this.#take().resolve();
   }

@@ -15,12 +15,12 @@ const ALL: readonly IsolationLevel[] = ["read-committed", "repeatable-read", "se
 test.each([
   { name: "serializable only", levels: ["serializable"] as const },
   { name: "all levels mixed", levels: ALL },
-])("$name: every value read, every commit and what is kept are as the model says", async ({ levels }) => {
+])("$name: all reads, commits and retained versions match the model", async ({ levels }) => {
   const totals: Totals = { transactions: 0, committed: 0, serializationFailures: 0, conflicts: 0 };
   await fc.assert(
     fc.asyncProperty(histories(levels, 150), (commands) => HistoryRunner.run(commands, totals)),
     { numRuns: RUNS },
   );
-  // The histories are worth something: all ends occur.
+  // Check that the histories are useful: every outcome occurs.
   for (const count of Object.values(totals)) expect(count).toBeGreaterThan(RUNS / 10);
 });

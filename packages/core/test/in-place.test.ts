@@ -1,5 +1,5 @@
 /**
- * Rows are changed in place, and nothing that a caller was given may change afterwards (RW-16 to RW-18). The
+ * Rows are changed in place, and no result returned to a caller may change afterwards (RW-16 to RW-18). The
  * properties keep every kind of result, continue to write, and read the results at the end.
  */
 import { Bool, Float64, Int32, Int64, type RecordBatch, Utf8 } from "apache-arrow";
@@ -47,7 +47,7 @@ const show = (row: object | undefined) =>
 const shown = (rows: Iterable<object | undefined>) => Array.from(rows, show).join("\n");
 const rowsOf = (batches: readonly RecordBatch[]) => batches.flatMap((batch) => Item.rows(batch));
 
-/** Results that were handed out, each with the rows that it must still have. */
+/** Results that were returned, each with the rows that it must still have. */
 class Kept {
   readonly #checks: (() => void)[] = [];
 
@@ -177,7 +177,7 @@ test("batches, snapshots, watch events and a storage's tables keep their rows", 
   );
 });
 
-test("a whole read copies the changed column and reuses the others", async () => {
+test("a full read copies the changed column and reuses the others", async () => {
   await using db = await Khonsu.open();
   const given = Item.toBatch(Array.from({ length: 10_000 }, (_, id) => item(id)));
   await db.transact((tx) => tx.write("t", given));

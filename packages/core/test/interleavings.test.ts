@@ -28,7 +28,7 @@ interface Space {
   readonly initial: Initial;
   readonly programs: readonly Program[];
   readonly transactions: number;
-  /** How many steps, the commit included, are taken at once, from the first on. */
+  /** The number of steps, including the commit, in each atomic block, in order. */
   readonly blocks: readonly number[];
 }
 
@@ -100,7 +100,7 @@ interface Case {
   readonly initial: Initial;
 }
 
-/** One in so many schedules is run. */
+/** One in this many schedules is run. */
 const STEP = howMany(101, 1);
 
 function* casesOf(space: Space): Generator<Case> {
@@ -129,7 +129,7 @@ const onStore = (
 const onModel = (each: Case, rule: Rule) =>
   runOnModel(each.programs, each.schedule, each.initial, KEYS, rule);
 
-/** What differs in commits, in what those that committed read, or in what remains. */
+/** The difference in the commit outcomes, the reads of committed transactions, or the final state. */
 function difference(actual: Execution, expected: Execution): string | undefined {
   for (const [index, transaction] of actual.transactions.entries()) {
     const other = expected.transactions[index]!;
@@ -142,7 +142,7 @@ function difference(actual: Execution, expected: Execution): string | undefined 
   return isSameContents(actual.final, expected.final) ? undefined : "something else remains";
 }
 
-/** Strictly serializable: also in the order of those that did not overlap. */
+/** Strictly serializable: the order must also respect real time for transactions that did not overlap. */
 function violation({ transactions, final }: Execution, initial: Initial): string | undefined {
   return isSerializable(transactions, initial, final, true) ? undefined : "no serial order explains it";
 }
@@ -202,8 +202,8 @@ class Tally {
 
 const everySchedule = new Tally();
 /**
- * Of the schedules in which no two transactions change the same key: there rules differ in what they make of
- * reads.
+ * Counts the schedules in which no two transactions change the same key, where rules differ only in how they
+ * treat reads.
  */
 const withoutWriteConflicts = new Tally();
 let spacesRun = 0;
@@ -218,7 +218,7 @@ function mayConflictOnWrites(programs: readonly Program[]): boolean {
   );
 }
 
-// Refusals are counted and not reported, and recording their stacks would take an eighth of the time.
+// Rejections are counted and not reported, and recording their stack traces would take an eighth of the time.
 const { stackTraceLimit } = Error;
 beforeAll(() => {
   Error.stackTraceLimit = 0;
@@ -263,7 +263,7 @@ test.each(SPACES)("every interleaving: $name", async (space) => {
   spacesRun++;
 });
 
-test.runIf(isLong)("how many transactions each rule refuses, and how many of them needlessly", () => {
+test.runIf(isLong)("how many transactions each rule rejects, and how many of them needlessly", () => {
   expect(spacesRun, "run the whole file").toBe(SPACES.length);
   const content = [
     `Over all ${everySchedule.schedules} schedules of two or three transactions. Blind writes of one key by two transactions are`,

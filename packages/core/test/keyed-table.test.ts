@@ -1,4 +1,4 @@
-/** Tests `tx.table`: single rows of a table, their conflicts, and what is refused. */
+/** Tests `tx.table`: single rows of a table, their conflicts, and invalid input. */
 import { Int16, Int32, Int64, Utf8 } from "apache-arrow";
 import { expect, expectTypeOf, test } from "vitest";
 import { isKhonsuError, Khonsu, KhonsuError, optional, rowType } from "../src/index.ts";
@@ -45,7 +45,7 @@ test("rows are read, added, changed and deleted by key, and a transaction sees i
   expect(await db.transact((tx) => tx.readTable("flights")!.numRows)).toBe(3);
 });
 
-test("the rows that are read are the caller's own", async () => {
+test("returned rows are copies that the caller owns", async () => {
   await using db = await airport(1);
   await db.transact((tx) => {
     const flights = tx.table("flights", Flight);
@@ -69,7 +69,7 @@ test("types follow from the columns", () => {
   expect(code(isNullable)).toBe("KHONSU_INVALID_BATCH");
 });
 
-test("what does not fit is refused, and nothing has changed", async () => {
+test("rows that do not fit are rejected, and the table is unchanged", async () => {
   await using db = await airport(1);
   await db.transact((tx) => {
     const flights = tx.table("flights", Flight);
@@ -119,7 +119,7 @@ test("transactions that change different rows commit, and one of two that change
   expect(db.stats()).toMatchObject({ keys: 1, trackedRows: 0 });
 });
 
-test("a row that changes beside a read of the whole table is noticed, also after another change", async () => {
+test("a row change concurrent with a full table read is detected, even after another change", async () => {
   await using db = await airport(1, 2);
   const [sum, other] = [db.begin(), db.begin()];
   const total = [...sum.table("flights", Flight).rows()].reduce((minutes, { delay }) => minutes + delay, 1);
@@ -147,7 +147,7 @@ test("a conflict is resolved row by row", async () => {
   expect(await race("append")).toEqual([[2, 2], []]);
 });
 
-test("rows go into a table that was replaced meanwhile, or are dropped, or abort", async () => {
+test("rows for a concurrently replaced table are applied, dropped, or abort the transaction", async () => {
   const outcomes = new Map<string, unknown>();
   for (const onConflict of ["replace", "ignore", "fail"] as const) {
     await using db = await airport(1, 2);
@@ -206,7 +206,7 @@ test("savepoints and nested transactions undo changes of rows", async () => {
   expect((await all(db)).map(({ delay }) => delay)).toEqual([1, 0, 3]);
 });
 
-test("changes of rows and of the whole table follow each other in one transaction", async () => {
+test("row changes and whole-table writes apply in order within one transaction", async () => {
   await using db = await airport(1, 2);
   await db.transact((tx) => {
     const flights = tx.table("flights", Flight);
@@ -229,7 +229,7 @@ test("changes of rows and of the whole table follow each other in one transactio
   expect(await db.transact((tx) => tx.has("nowhere"))).toBe(false);
 });
 
-test("who finds rows by another column writes the whole table", async () => {
+test("a change by a different key column writes the whole table", async () => {
   await using db = await airport(1, 2);
   await db.transact((tx) => tx.table("flights", Flight).update(1, { gate: "B7" }));
   const Gate = rowType({ id: new Int32(), delay: new Int16(), gate: new Utf8() }, { key: "gate" });
@@ -241,7 +241,7 @@ test("who finds rows by another column writes the whole table", async () => {
   expect((await all(db)).map(({ delay }) => delay)).toEqual([5, 0]);
 });
 
-test("a watch tells which rows a commit has changed", async () => {
+test("a watch reports which rows a commit has changed", async () => {
   await using db = await airport(1, 2, 3);
   const watch = db.watch({ key: "flights" });
   await db.transact((tx) => {
@@ -261,7 +261,7 @@ test("a watch tells which rows a commit has changed", async () => {
   await watch.return();
 });
 
-test("keys and rows may have any character: none is taken for the name of a row", async () => {
+test("keys and rows may have any character: none is mistaken for the name of a row", async () => {
   await using db = await Khonsu.open();
   const Name = rowType({ name: new Utf8(), age: new Int32() }, { key: "name" });
   await db.transact((tx) => tx.table("🐀", Name).upsert({ name: "🀀", age: 1 }));
@@ -273,7 +273,7 @@ test("keys and rows may have any character: none is taken for the name of a row"
   expect(found).toEqual([["🐀", 3]]);
 });
 
-test("a deletion of an absent row is no change, and still has its place in the serial order", async () => {
+test("deleting an absent row changes nothing, but is still part of the serial order", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => {
     tx.table("flights", Flight).upsert(flight(2));
@@ -294,7 +294,7 @@ test("a deletion of an absent row is no change, and still has its place in the s
   expect(isAdded && isBefore && deleting.status === "committed").toBe(false);
 });
 
-test("a full disk takes no more rows, and rows can be deleted", async () => {
+test("a full disk rejects new rows but allows deletes", async () => {
   let isFull = false;
   const refusal = () => (isFull ? new KhonsuError("KHONSU_STORAGE_FULL", "full") : undefined);
   await using db = await Khonsu.open({ storage: { write: () => {}, refusal } });
@@ -344,7 +344,7 @@ test.each(["absent", "written whole", "changed by key"])(
   },
 );
 
-test("a nested transaction that fails takes back its rows among many", async () => {
+test("a nested transaction that fails undoes its rows among many", async () => {
   await using db = await airport(1);
   await db.transact(async (tx) => {
     const flights = tx.table("flights", Flight);
@@ -362,7 +362,7 @@ test("a nested transaction that fails takes back its rows among many", async () 
   expect(await all(db)).toHaveLength(19);
 });
 
-test("more rows than a call takes arguments commit beside an open transaction", async () => {
+test("more rows than the maximum argument count commit while another transaction is open", async () => {
   await using db = await airport(1);
   using _reader = db.begin();
   await db.transact((tx) => {

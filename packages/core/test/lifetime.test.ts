@@ -1,6 +1,6 @@
 /**
  * Tests every way in which a transaction ends, with its hooks, errors, signals, timeouts and retries. Nothing
- * of the transaction may remain afterwards, even if the caller forgets its handle.
+ * of the transaction may remain afterwards, even if the caller leaks its handle.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -38,7 +38,7 @@ const ENDINGS: readonly Ending[] = [
 ];
 
 test.each(ENDINGS)(
-  "a body that $what between two awaits is rolled back, and goes no further",
+  "a body that $what between two awaits is rolled back, and does not continue",
   async ({ code, end }) => {
     const runtime = new VirtualRuntime();
     await using db = await Khonsu.open({ runtime });
@@ -103,7 +103,7 @@ test("a transaction that leaves its scope uncommitted is rolled back", async () 
   expectNothingOpen(db);
 });
 
-test("a rollback in a finally leaves the outcome of the commit, and its error, as they are", async () => {
+test("a rollback in a finally does not change the commit's outcome or error", async () => {
   const storage = new ManualStorage();
   await using db = await Khonsu.open({ storage });
   const commitOf = async (tx: Transaction) => {
@@ -139,7 +139,7 @@ test("a rollback in a finally leaves the outcome of the commit, and its error, a
   await expect(unsettled).rejects.toMatchObject({ code: "KHONSU_STORAGE_FAILED" });
 });
 
-test("hooks run in order, each once, and those of what was undone do not run on commit", async () => {
+test("hooks run in order, each once, and hooks of undone scopes do not run on commit", async () => {
   await using db = await Khonsu.open();
   const ran: string[] = [];
   const hooks = (tx: Transaction, name: string) => {
@@ -185,7 +185,7 @@ test("every attempt that conflicts runs its own rollback hooks", async () => {
   expectNothingOpen(db);
 });
 
-test("all hooks run though one throws, and the commit stands", async () => {
+test("all hooks run even if one throws, and the commit stands", async () => {
   await using db = await Khonsu.open();
   const ran: string[] = [];
   const failing = db.transact((tx) => {
@@ -204,7 +204,7 @@ test("all hooks run though one throws, and the commit stands", async () => {
   expect(await db.transact((tx) => tx.has("a"))).toBe(true);
 });
 
-test("attempts back off: eight retries at once, then after a random time below a limit that doubles up to 50 ms", async () => {
+test("attempts back off: eight retries immediately, then after a random time below a limit that doubles up to 50 ms", async () => {
   const runtime = new VirtualRuntime();
   const delays: number[] = [];
   const { schedule } = VirtualRuntime.prototype;
@@ -253,7 +253,7 @@ test("a signal ends the wait between two attempts", async () => {
   expectNothingOpen(db);
 });
 
-test("ids are unique over stores, and a committed transaction knows its timestamp", async () => {
+test("ids are unique across stores, and a committed transaction knows its timestamp", async () => {
   const ids = new Set<string>();
   for (let store = 0; store < 3; store++) {
     await using db = await Khonsu.open();
@@ -271,7 +271,7 @@ test("ids are unique over stores, and a committed transaction knows its timestam
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
-/** The garbage collector, and then what it has to tell. */
+/** Runs the garbage collector, and then its finalizers. */
 async function collect(until: () => boolean): Promise<void> {
   for (let attempts = 0; attempts < 200 && !until(); attempts++) {
     collectGarbage();
@@ -279,7 +279,7 @@ async function collect(until: () => boolean): Promise<void> {
   }
 }
 
-test("a transaction that was forgotten is reported once, with where it began, and rolled back", async () => {
+test("a leaked transaction is reported once, with its stack trace, and rolled back", async () => {
   const leaks: LeakReport[] = [];
   await using db = await Khonsu.open({ onLeak: (leak) => leaks.push(leak), detectLeaks: true });
   let rolledBack = 0;
@@ -298,7 +298,7 @@ test("a transaction that was forgotten is reported once, with where it began, an
   expectNothingOpen(db);
 });
 
-test("a forgotten transaction whose rollback hook throws is reported", async () => {
+test("a leaked transaction whose rollback hook throws is reported", async () => {
   const leaks: LeakReport[] = [];
   await using db = await Khonsu.open({ onLeak: (leak) => leaks.push(leak), detectLeaks: true });
   (() => {

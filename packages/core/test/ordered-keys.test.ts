@@ -33,7 +33,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   }),
 );
 
-test("cursors give the next key that is there, in both directions, whatever comes and goes", () => {
+test("cursors return the next existing key in both directions, while keys are added and removed", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
       const keys = new OrderedKeys<number>();
@@ -95,7 +95,7 @@ function following(
 }
 
 test.each([false, true])(
-  "a scan that pauses sees its snapshot, whatever commits meanwhile (reverse: %s)",
+  "a scan that pauses sees its snapshot, regardless of concurrent commits (reverse: %s)",
   async (reverse) => {
     await using db = await Khonsu.open();
     const keys = Array.from({ length: 1500 }, (_, index) => name(index * 3));
@@ -117,7 +117,7 @@ test.each([false, true])(
     }
     const expected = keys.map((key, index): [string, number] => [key, index]);
     expect(seen).toEqual(reverse ? expected.reverse() : expected);
-    // It has read what others changed, and they have nothing against it: it comes first.
+    // It read keys that others changed, but there is no cycle: it is serialized first.
     await reader.commit();
     const { keys: kept, versions } = db.stats();
     expect(versions).toBe(kept);

@@ -18,7 +18,10 @@ async function openAccounts(): Promise<Khonsu> {
 
 const value = (tx: Transaction, key: string) => valueIn(tx.read(key));
 
-/** The pivot of a dangerous structure: it has read x, which somebody has overwritten, and will write y. */
+/**
+ * The pivot of a dangerous structure: it has read x, which another transaction has overwritten, and will
+ * write y.
+ */
 async function beginPivot(db: Khonsu): Promise<Transaction> {
   const pivot = db.begin();
   value(pivot, "x");
@@ -41,7 +44,7 @@ test("without a writer in progress, nothing is tracked, and writers that come la
   expect(db.stats()).toMatchObject({ keys: 2, versions: 2, trackedRanges: 0 });
 });
 
-test("with a writer in progress, a reader that would complete a cycle is refused", async () => {
+test("with a writer in progress, a reader that would complete a cycle is rejected", async () => {
   const db = await openAccounts();
   const pivot = await beginPivot(db);
   const reader = db.begin({ readOnly: true });
@@ -55,7 +58,7 @@ test("with a writer in progress, a reader that would complete a cycle is refused
   expect(db.stats()).toMatchObject({ openTransactions: 0, trackedTransactions: 0, versions: 2 });
 });
 
-test("a reader is not refused for what committed after its snapshot, though writers are in progress", async () => {
+test("a reader is not rejected for commits after its snapshot, even if writers are in progress", async () => {
   const db = await openAccounts();
   const inProgress = db.begin();
   const reader = db.begin({ readOnly: true });
@@ -89,7 +92,7 @@ test("a reader whose snapshot turned out safe leaves no trace for later writers"
   expect(db.stats()).toMatchObject({ openTransactions: 0, versions: 2 });
 });
 
-test("a deferrable transaction waits for the writers of its moment, not for later ones", async () => {
+test("a deferrable transaction waits for the writers that were open at its start, not for later ones", async () => {
   const db = await openAccounts();
   const writer = db.begin();
   writer.write("x", rows(5));
@@ -107,7 +110,7 @@ test("a deferrable transaction waits for the writers of its moment, not for late
   later.write("y", rows(6));
   await writer.commit();
   await reading;
-  // Its snapshot is of the moment in which it asked.
+  // Its snapshot is from the time of its request.
   expect(seen).toEqual([1, 1]);
   await later.commit();
 });
@@ -138,7 +141,7 @@ test("a deferrable transaction waits for the pivot that began last, though anoth
   expect(await reading).toEqual([2, 2]);
 });
 
-test("a deferrable transaction begun by hand is not tracked and its commit does not fail", async () => {
+test("a deferrable transaction begun manually is not tracked and its commit does not fail", async () => {
   const db = await openAccounts();
   const writer = db.begin();
   const begun = db.beginDeferrable();
@@ -167,8 +170,8 @@ test("closing the store ends the wait for a safe snapshot", async () => {
   expect(db.stats()).toMatchObject({ openTransactions: 0, oldestSnapshotAge: 0 });
 });
 
-test("whatever writers do, deferrable readers see what a serial order explains, and never fail", async () => {
-  // Fekete, O'Neil and O'Neil (2004), with a reader that asks at every moment of the two writers.
+test("deferrable readers see a serializable state and never fail, whatever writers do", async () => {
+  // Fekete, O'Neil and O'Neil (2004), with a reader that begins at every step of the two writers.
   for (let moment = 0; moment < 6; moment++) {
     const db = await openAccounts();
     const readings: Promise<(number | undefined)[]>[] = [];
@@ -191,7 +194,8 @@ test("whatever writers do, deferrable readers see what a serial order explains, 
     ask(4);
     await withdraw.commit();
     ask(5);
-    // Not the deposit without the withdrawal, which charged a penalty since it had not seen the deposit.
+    // The reader must not see the deposit without the withdrawal, which charged a penalty since it had not
+    // seen the deposit.
     expect(["1,1", "-10,1", "-10,21"]).toContain(String(await readings[0]));
     await settle();
     expect(db.stats()).toMatchObject({ openTransactions: 0, oldestSnapshotAge: 0, versions: 2 });

@@ -1,7 +1,8 @@
 /**
  * Checks random schedules of transactions on the rows of a table. A brute-force search finds a serial order
- * for those that committed. Under repeatable read a transaction must be refused exactly if somebody has
- * changed one of its rows since it began. The rules are RW-1 to RW-11 in docs/internals/spec/isolation.md.
+ * for those that committed. Under repeatable read a transaction must be rejected if and only if another
+ * transaction has changed one of its rows since it began. The rules are RW-1 to RW-11 in
+ * docs/internals/spec/isolation.md.
  */
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -23,7 +24,7 @@ import {
   TABLE,
 } from "./schedules/rows.ts";
 
-/** Strictly serializable: also in the order of those that did not overlap. */
+/** Strictly serializable: the order must also respect real time for transactions that did not overlap. */
 function isSerializable({ clients, initial, final }: RowRun): boolean {
   const extend = (left: readonly RowClient[], state: State): boolean => {
     if (left.length === 0) return state.other === final.other && show(state.table) === show(final.table);
@@ -39,7 +40,7 @@ function isSerializable({ clients, initial, final }: RowRun): boolean {
   );
 }
 
-/** What may remain when the transaction runs on `before`; nothing if it would read something else. */
+/** The possible final states when the transaction runs on `before`; none if its reads would differ. */
 function outcomes({ ops, seen, ignored }: RowClient, before: State): State[] {
   let state = before;
   let reads = 0;
@@ -80,7 +81,7 @@ test.each(["fail", "replace", "ignore"] as const)(
 );
 
 /**
- * Names of what a transaction writes. Who writes the whole table writes all its rows.
+ * The names that a transaction writes. A write of the whole table writes all its rows.
  *
  * @param countsDeletions whether a row is written by a deletion, which may have found no committed row
  */
@@ -98,7 +99,7 @@ function written({ ops, hasNames }: RowClient, countsDeletions: boolean): Set<st
   return names;
 }
 
-/** Whether a transaction that committed meanwhile has written something that `client` writes. */
+/** Whether a transaction that committed concurrently has written something that `client` writes. */
 function meetsWrites({ clients }: RowRun, client: RowClient, countsDeletions: boolean): boolean {
   const own = written(client, countsDeletions);
   return clients.some(
@@ -110,7 +111,7 @@ function meetsWrites({ clients }: RowRun, client: RowClient, countsDeletions: bo
   );
 }
 
-test("under repeatable read a transaction is refused exactly if one of its rows was changed", async () => {
+test("under repeatable read a transaction is rejected if and only if one of its rows was changed", async () => {
   const random = new Random(8);
   for (let run = 0; run < howMany(1000, 40_000); run++) {
     const result = await runRows(random, { isolation: "repeatable-read" }, 2 + random.below(3));

@@ -9,16 +9,13 @@ import { runSmallBank } from "./smallbank/workload.ts";
 const WORKLOAD = { rounds: howMany(1000, 3000), concurrency: 4, customers: 2 };
 const SEEDS = [1, 2, 3].slice(0, howMany(1, 3));
 
-test.each(SEEDS)(
-  "under repeatable read, rounds happen that no serial order explains (seed %i)",
-  async (seed) => {
-    const { committed, violations } = await runSmallBank({ ...WORKLOAD, isolation: "repeatable-read", seed });
-    expect(committed).toBeGreaterThan(WORKLOAD.rounds);
-    expect(violations.length).toBeGreaterThan(0);
-  },
-);
+test.each(SEEDS)("under repeatable read, some rounds are not serializable (seed %i)", async (seed) => {
+  const { committed, violations } = await runSmallBank({ ...WORKLOAD, isolation: "repeatable-read", seed });
+  expect(committed).toBeGreaterThan(WORKLOAD.rounds);
+  expect(violations.length).toBeGreaterThan(0);
+});
 
-test.each(SEEDS)("under serializable, a serial order explains every round (seed %i)", async (seed) => {
+test.each(SEEDS)("under serializable, every round is serializable (seed %i)", async (seed) => {
   const { committed, refused, violations } = await runSmallBank({
     ...WORKLOAD,
     isolation: "serializable",

@@ -1,4 +1,4 @@
-/** Tests what a storage that takes single rows gets, and that a store opens on what it kept. */
+/** Tests the mutations that a storage with row-level support receives, and that a store reopens from them. */
 import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
@@ -20,8 +20,8 @@ const upsert = (db: Khonsu, ...changed: Item[]) =>
 const all = (db: Khonsu) => db.transact((tx) => items.rows(tx.read("t")!));
 
 /**
- * Keeps a table as records: what was written whole, and each changed row. It writes a chunk in place of its
- * rows from the third one on.
+ * Keeps a table as records: whole writes, and each changed row. From a chunk's third changed row on, it
+ * writes the chunk instead.
  */
 class RecordStorage implements Storage {
   readonly takesRows = true;
@@ -78,7 +78,7 @@ function rowAt(table: RowTable, place: number) {
   return { place, row: table.has(place) ? table.rowsAt([place]) : undefined };
 }
 
-test("a storage that takes rows gets those that a commit has changed, and gives them back", async () => {
+test("a storage with row-level support receives the changed rows and returns them on load", async () => {
   const storage = new RecordStorage();
   let db = await Khonsu.open({ storage });
   await db.transact((tx) => tx.write("t", rows(1, 2, 3)));
@@ -105,7 +105,7 @@ test("a storage that takes rows gets those that a commit has changed, and gives 
   );
 });
 
-test("another key column gives rows other places, so the storage gets the whole table", async () => {
+test("another key column changes the row ids, so the storage gets the whole table", async () => {
   const storage = new RecordStorage();
   await using db = await Khonsu.open({ storage });
   await db.transact((tx) => tx.write("t", rows(1, 2, 3)));
@@ -122,7 +122,7 @@ function recordsOf(storage: RecordStorage): TableRecords {
   return { keyColumn, chunkPlaces, places, segments: [], chunks: [table.chunk(0)!], rows: [] };
 }
 
-test("rows that are changed and appended in one transaction go out without the rest of the table", async () => {
+test("rows that are changed and appended in one transaction are written without the rest of the table", async () => {
   const storage = new RecordStorage();
   await using db = await Khonsu.open({ storage });
   await db.transact((tx) => tx.write("t", rows(1, 2, 3)));

@@ -33,7 +33,7 @@ export class VirtualRuntime implements Runtime {
   }
 }
 
-/** Lets everything run that waits for nothing but its turn. */
+/** Lets pending microtasks run. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 50; turn++) await Promise.resolve();
 }

@@ -28,7 +28,7 @@ const SELECTIONS: { options: WatchOptions; events: string[] }[] = [
   { options: { from: "a/2", to: "c" }, events: ["1: put b/1 2", "2: put a/2 3+4"] },
 ];
 
-test.each(SELECTIONS)("shows the keys that are watched: $options", async ({ options, events }) => {
+test.each(SELECTIONS)("delivers the watched keys: $options", async ({ options, events }) => {
   await using db = await Khonsu.open();
   const watch = db.watch(options);
   await db.transact((tx) => {
@@ -47,7 +47,7 @@ test.each(SELECTIONS)("shows the keys that are watched: $options", async ({ opti
   expect(await rest).toEqual({ done: true, value: undefined });
 });
 
-test("consumers that wait are served in order, each watch for itself", async () => {
+test("consumers that wait are served in order, independently for each watch", async () => {
   await using db = await Khonsu.open();
   const [first, second] = [db.watch(), db.watch()];
   const early = [first.next(), first.next()];
@@ -74,7 +74,7 @@ test("a watch continues after the commit that was seen last, without a gap and w
   expect(db.stats().watchers).toBe(0);
 });
 
-test("only the commits that are kept can be watched from", async () => {
+test("a watch can only start from a retained commit", async () => {
   await using db = await Khonsu.open({ watchHistoryCommits: 3 });
   for (let value = 1; value <= 10; value++) await put(db, "a", value);
   const tooOld = expect.objectContaining({ code: "KHONSU_WATCH_TOO_OLD" });
@@ -86,7 +86,7 @@ test("only the commits that are kept can be watched from", async () => {
   ]);
 });
 
-test("a store that keeps no commits shows those to come", async () => {
+test("a store that retains no commits delivers future ones", async () => {
   await using db = await Khonsu.open({ watchHistoryCommits: 0 });
   await put(db, "a", 1);
   const watch = db.watch({ fromTimestamp: 1 as CommitTimestamp });
@@ -94,7 +94,7 @@ test("a store that keeps no commits shows those to come", async () => {
   expect(await take(watch, 1)).toEqual(["2: put a 2"]);
 });
 
-test("a commit is shown once it is durable, not before", async () => {
+test("a commit is delivered once it is durable, not before", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const watch = db.watch();
@@ -109,7 +109,7 @@ test("a commit is shown once it is durable, not before", async () => {
   expect(shown).toEqual(["1: put a 1"]);
 });
 
-test("what was visible and not durable when a watch began with a timestamp is shown once", async () => {
+test("a commit that was visible but not durable when a watch began from a timestamp is delivered once", async () => {
   const storage = new ManualStorage();
   const db = await Khonsu.open({ storage });
   const first = put(db, "a", 1);
@@ -125,7 +125,7 @@ test("what was visible and not durable when a watch began with a timestamp is sh
   expect(await take(watch, 1)).toEqual(["2: put a 2"]);
 });
 
-test("a consumer that falls behind gets what was buffered, then an error, and is let go", async () => {
+test("a consumer that falls behind gets the buffered events, then an error, and is released", async () => {
   await using db = await Khonsu.open();
   const watch = db.watch({ bufferCommits: 2 });
   for (const value of [1, 2, 3, 4]) await put(db, "a", value);
@@ -146,7 +146,7 @@ test("commits that touch nothing watched do not fill the buffer", async () => {
   expect(await take(watch, 1)).toEqual(["11: put a 1"]);
 });
 
-test("a signal ends a watch after what was buffered", async () => {
+test("a signal ends a watch after the buffered events", async () => {
   await using db = await Khonsu.open();
   const abort = new AbortController();
   const watch = db.watch({ signal: abort.signal });
@@ -180,7 +180,7 @@ test("a storage failure ends a watch with an error", async () => {
   await expect(next).rejects.toMatchObject({ code: "KHONSU_STORAGE_FAILED" });
 });
 
-test("writes that were resolved away, and ensured keys, do not show", async () => {
+test("writes dropped by conflict resolution, and ensured keys, are not delivered", async () => {
   await using db = await Khonsu.open({ onConflict: "ignore" });
   await put(db, "a", 1);
   const watch = db.watch();

@@ -1,4 +1,4 @@
-/** The client's side of DoAction, on a connection of the caller. */
+/** The client side of DoAction, on a connection that the caller provides. */
 import type { ClientHttp2Session, IncomingHttpHeaders } from "node:http2";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
@@ -15,7 +15,7 @@ export interface ActionCall {
 const RESULT_BYTES_MAX = 2 ** 31;
 
 /**
- * The results of an action, which the server sends as fast as they are taken.
+ * The results of an action, which the server sends as fast as they are consumed.
  *
  * @throws ConnectError with the server's status; any other error if the call ended without one
  */

@@ -1,31 +1,31 @@
 /**
- * Errors of the Flight service. Each has a stable `code` to compare, and the status that gRPC knows it by.
- * `docs/errors.md` says what to do about each.
+ * Errors of the Flight service. Each has a stable `code` to compare, and a gRPC status. `docs/errors.md` says
+ * what to do about each.
  */
 
 import { Code } from "@connectrpc/connect";
 import { KhonsuError } from "@khonsu/core/errors";
 
 export type FlightErrorCode =
-  /** The request is no Flight message, or says something that cannot be. */
+  /** The request is not a Flight message, or is invalid. */
   | "KHONSU_FLIGHT_INVALID"
   /** There is no such flight, ticket, statement or transaction. */
   | "KHONSU_FLIGHT_UNKNOWN"
-  /** The server does not offer this. */
+  /** The server does not support the request. */
   | "KHONSU_FLIGHT_UNSUPPORTED"
-  /** A message, or what a stream has to hold together, is larger than the limit. */
+  /** A message, or the data that a stream must hold in memory, exceeds the limit. */
   | "KHONSU_FRAME_TOO_LARGE"
   /** Too many calls are in progress. */
   | "KHONSU_OVERLOADED"
-  /** The client has not shown who it is. */
+  /** The client has not authenticated. */
   | "KHONSU_UNAUTHENTICATED"
-  /** The client may only read. */
+  /** The client has read-only access. */
   | "KHONSU_PERMISSION_DENIED"
   /** The call was cancelled, by the client or by the end of the connection. */
   | "KHONSU_ABORTED"
-  /** The call took longer than the client allows. */
+  /** The call exceeded the client's deadline. */
   | "KHONSU_TIMEOUT"
-  /** The server stops. */
+  /** The server is shutting down. */
   | "KHONSU_TRANSPORT_CLOSED";
 
 const STATUS: Readonly<Record<FlightErrorCode, Code>> = {

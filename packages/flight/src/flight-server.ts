@@ -1,7 +1,7 @@
 /**
- * Puts the Flight service together, for any HTTP/2 server of Node. Start here to read the package: a call
- * comes in as a stream (`grpc/`), `service/` has the methods of Flight, `sql/` has Flight SQL, and `arrow/`
- * turns batches into messages and back.
+ * Assembles the Flight service for any Node HTTP/2 server. Start here to read the package: a call comes in as
+ * a stream (`grpc/`), `service/` has the Flight methods, `sql/` has Flight SQL, and `arrow/` turns batches
+ * into messages and back.
  */
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Code } from "@connectrpc/connect";
@@ -20,44 +20,49 @@ import { SqlFlights } from "./sql/sql-flights.ts";
 import type { SqlDatabase } from "./sql-database.ts";
 
 export interface FlightServerOptions {
-  /** Whose flights are served. Default: none. */
+  /** The source whose flights are served. Default: none. */
   readonly source?: FlightSource | undefined;
-  /** What Flight SQL runs on, or how to open it for the first statement. Default: there is no Flight SQL. */
+  /**
+   * The database for Flight SQL, or a function that opens it at the first statement. Default: Flight SQL is
+   * disabled.
+   */
   readonly sql?: SqlDatabase | (() => Promise<SqlDatabase>) | undefined;
-  /** The name and version that clients of Flight SQL are told. Default: the name of this package, and 0.0. */
+  /**
+   * The name and version that are reported to Flight SQL clients. Default: the name of this package, and 0.0.
+   */
   readonly product?: Product | undefined;
-  /** The most that the rows of an ingest, or the parameters of a statement, take together. Default 1 GiB. */
+  /** The maximum total size of the rows of an ingest, or of the parameters of a statement. Default 1 GiB. */
   readonly ingestBytesMax?: number | undefined;
-  /** The same for the parameters alone. Default: `ingestBytesMax`. */
+  /** A separate limit for parameters. Default: `ingestBytesMax`. */
   readonly parameterBytesMax?: number | undefined;
-  /** The most calls at a time, of all clients. Further ones are refused. Default 1024. */
+  /** The maximum number of concurrent calls across all clients. Further calls are rejected. Default 1024. */
   readonly callsMax?: number | undefined;
   /**
-   * Receives each connection of a client of Flight SQL, with a function that tells whether the client has a
-   * transaction or a result in use. For servers that close idle connections. Default: no call.
+   * Called for each Flight SQL connection, with a function that returns whether the client has an active
+   * transaction or result. For servers that close idle connections. Default: none.
    */
   readonly onConnection?: OnConnection | undefined;
-  /** Decides who may call. Default: everybody. */
+  /** Authenticates clients. Default: all clients are accepted. */
   readonly authenticate?: Authenticate | undefined;
-  /** Decides which of the admitted clients may change data. Default: all. */
+  /** Decides which authenticated clients may change data. Default: all. */
   readonly mayWrite?: MayWrite | undefined;
   /**
-   * The most bytes that all open calls together may have received, for a source that keeps the rows of a
-   * write in memory. A call that is alone may receive more. Default: no limit.
+   * The maximum number of bytes that all open calls together may have received, for a source that keeps the
+   * rows of a write in memory. A single open call may exceed it. Default: no limit.
    */
   readonly receivedBytesMax?: number | undefined;
-  /** The largest message of a client, in bytes; each batch is one. Default 64 MiB. */
+  /** The maximum size of a client's message, in bytes. Each batch is one message. Default 64 MiB. */
   readonly messageBytesMax?: number | undefined;
   /**
-   * Larger batches are sent in several messages. Default 2 MiB; many clients refuse messages above 4 MiB
-   * unless told otherwise.
+   * Larger batches are sent in several messages. Default 2 MiB; many clients reject messages above 4 MiB by
+   * default.
    */
   readonly batchBytesMax?: number | undefined;
-  /** Decompresses the buffers of clients that compress them. Default: they are refused. */
+  /** Decompresses the buffers of clients that compress them. Default: they are rejected. */
   readonly decompress?: Decompress | undefined;
   /** The gRPC status of an error of the source or the database. Default: `InvalidArgument`. */
   readonly statusOf?: ((error: Error) => Code | undefined) | undefined;
-  /** Receives errors that clients are not told, for a log. Default: no call. */
+  /** Receives errors that are hidden from clients, for logging. Default: none. */
   readonly onFailure?: ((what: string, error: unknown) => void) | undefined;
 }
 
@@ -65,7 +70,7 @@ export interface FlightServer {
   /** The paths of all calls, such as `/arrow.flight.protocol.FlightService/DoGet`. */
   readonly paths: readonly string[];
   /**
-   * Serves a gRPC call of Flight. Returns false for any other request, which the caller then serves.
+   * Serves a Flight gRPC call. Returns false for any other request, which the caller then serves.
    *
    * @param shutdown is aborted when the server stops, which ends open calls
    */
@@ -127,11 +132,12 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
       const account = received.open();
       const call = new GrpcCall(request, response, { shutdown, onBytes: account.add });
       const fail = (error: unknown) => {
-        // An error after the call was cancelled follows from that, unless it is about a commit.
+        // An error after the call was cancelled is a consequence of the cancellation, unless it concerns a
+        // commit.
         const isCaused = call.signal.aborted && codeOf(error) !== "KHONSU_IN_DOUBT";
         call.end(toStatus(isCaused ? call.signal.reason : error, path, { statusOf, onFailure }));
       };
-      // gRPC has the server end a call at its deadline, also if the source ignores the signal.
+      // gRPC requires the server to end a call at its deadline, even if the source ignores the signal.
       call.signal.addEventListener("abort", () => {
         if (codeOf(call.signal.reason) === "KHONSU_TIMEOUT") setImmediate(fail);
       });
@@ -144,5 +150,5 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
 }
 
 const refuseCompressed: Decompress = (codec) => {
-  throw unsupported(`its buffers are compressed with ${codec}; send them as they are`);
+  throw unsupported(`its buffers are compressed with ${codec}; send them uncompressed`);
 };

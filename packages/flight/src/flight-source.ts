@@ -1,4 +1,6 @@
-/** What the Flight service asks of a source of Arrow batches. Everybody can write one. */
+/**
+ * The interface that the Flight service requires of a source of Arrow batches. Applications can implement it.
+ */
 import type { Http2ServerRequest } from "node:http2";
 import type { RecordBatch, Schema } from "apache-arrow";
 
@@ -11,7 +13,10 @@ export type Descriptor =
 export interface Flight {
   readonly descriptor: Descriptor;
   readonly schema: Schema;
-  /** What `read` gets for the rows. Several tickets can be fetched at a time, from several machines. */
+  /**
+   * The tickets that `read` receives for the rows. Several tickets can be fetched concurrently, from several
+   * machines.
+   */
   readonly tickets: readonly Uint8Array[];
   /** Whether the rows are in the order of the tickets. Default: true. */
   readonly isOrdered?: boolean | undefined;
@@ -21,13 +26,13 @@ export interface Flight {
   readonly bytes?: number | undefined;
 }
 
-/** Rows on their way, in batches of one schema. */
+/** A stream of rows, in batches of one schema. */
 export interface Rows {
   readonly schema: Schema;
   readonly batches: AsyncIterable<RecordBatch> | Iterable<RecordBatch>;
 }
 
-/** Rows of a client. `batches` throws if the client goes before it has sent all of them. */
+/** Rows that a client sends. `batches` throws if the client disconnects before it has sent all of them. */
 export interface SentRows extends Rows {
   readonly batches: AsyncIterable<RecordBatch>;
   /**
@@ -38,9 +43,11 @@ export interface SentRows extends Rows {
 }
 
 export interface FlightCall {
-  /** Aborted when the call ends, the client cancels or goes, its deadline passes, or the server stops. */
+  /**
+   * Aborted when the call ends, the client cancels or disconnects, its deadline passes, or the server stops.
+   */
   readonly signal: AbortSignal;
-  /** With the client's headers, and its socket. */
+  /** Provides the client's headers and its socket. */
   readonly request: Http2ServerRequest;
   /**
    * Checks the client's credentials again, and that it may write. An action that changes data calls it before
@@ -51,7 +58,7 @@ export interface FlightCall {
   authorizeWrite?(): Promise<void>;
 }
 
-/** A request for something that is no flight, such as `compact`. */
+/** A request that is not about a flight, such as `compact`. */
 export interface FlightAction {
   readonly type: string;
   readonly description: string;
@@ -60,22 +67,22 @@ export interface FlightAction {
 }
 
 /**
- * Methods throw a `FlightError`, or any error with a `code` in capitals. Other errors are not shown to
- * clients. What a source does not have is refused as `KHONSU_FLIGHT_UNSUPPORTED`.
+ * Methods throw a `FlightError`, or any error with an uppercase `code`. Other errors are not shown to
+ * clients. A method that a source does not implement fails with `KHONSU_FLIGHT_UNSUPPORTED`.
  */
 export interface FlightSource {
   /** @throws FlightError `KHONSU_FLIGHT_UNKNOWN` */
   find(descriptor: Descriptor, call: FlightCall): Promise<Flight>;
-  /** The rows of a ticket. The next batch is asked for when the client has room for it. */
+  /** The rows of a ticket. The next batch is requested when the client has room for it. */
   read(ticket: Uint8Array, call: FlightCall): Promise<Rows>;
-  /** @param criteria of the client; empty for all flights */
+  /** @param criteria the client's criteria; empty for all flights */
   list?(criteria: Uint8Array, call: FlightCall): AsyncIterable<Flight> | Iterable<Flight>;
   /**
-   * Stores rows. It must not store any before `batches` has ended by itself. Resolves to metadata for the
-   * client, if there is some.
+   * Stores rows. It must not store any before `batches` has completed normally. Resolves to metadata for the
+   * client, if there is any.
    */
   write?(descriptor: Descriptor, rows: SentRows, call: FlightCall): Promise<Uint8Array | undefined>;
-  /** Answers rows with rows, while they come. */
+  /** Responds to a stream of rows with a stream of rows, as they arrive. */
   exchange?(descriptor: Descriptor, rows: SentRows, call: FlightCall): Promise<Rows>;
   readonly actions?: readonly FlightAction[];
 }

@@ -1,8 +1,8 @@
 /**
  * `@khonsu/flight`: Arrow Flight and Flight SQL for Node. Start at `flight-server.ts`. `flight-source.ts` and
- * `sql-database.ts` are what a server asks of the program that has the data.
+ * `sql-database.ts` define the interfaces that the application implements.
  */
-/** The status codes of gRPC, for `statusOf`. */
+/** The gRPC status codes, for `statusOf`. */
 export { Code } from "@connectrpc/connect";
 export { type ActionCall, callAction } from "./call-action.ts";
 export { FlightError, type FlightErrorCode } from "./flight-error.ts";

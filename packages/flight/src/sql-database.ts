@@ -1,17 +1,17 @@
 /**
- * What the Flight SQL service asks of a database. `@khonsu/sql` has one over Khonsu's tables; anybody can put
- * another behind the service.
+ * The interface that the Flight SQL service requires of a database. `@khonsu/sql` implements it over Khonsu's
+ * tables, and applications can provide their own.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 
 export interface SqlDatabase {
-  /** A session for one connection. `isolation` is that of its transactions. */
+  /** A session for one connection. `isolation` is the isolation level of its transactions. */
   openSession(options?: { readonly isolation?: string | undefined }): SqlSession;
 }
 
-/** With what a statement runs. */
+/** The context in which a statement runs. */
 export interface SqlCall {
-  /** Without one, the statement is a transaction of its own. */
+  /** Without one, the statement runs in its own transaction. */
   readonly transaction?: SqlTransaction | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -20,32 +20,32 @@ export interface SqlSession {
   prepare(text: string, call?: SqlCall): Promise<SqlStatement>;
   /** The transaction takes its snapshot at its first statement, so that an idle one holds nothing. */
   begin(): Promise<SqlTransaction>;
-  /** Stores the rows of a stream once all of them have come. Resolves to their number. */
+  /** Stores the rows of a stream once all of them have arrived. Resolves to the row count. */
   ingest(
     target: IngestTarget,
     schema: Schema,
     batches: AsyncIterable<RecordBatch>,
     call?: SqlCall,
   ): Promise<number>;
-  /** All tables, with `columns` only if asked for. */
+  /** All tables, with `columns` only if requested. */
   tables(call?: SqlCall & { readonly columns?: boolean }): Promise<readonly SqlTable[]>;
   close(): Promise<void>;
 }
 
 export interface SqlTransaction {
   /**
-   * Rejects if the commit is bound to fail. It is called after each change: clients written in Go cannot go
-   * on with their connection after a commit that fails, and can after a statement that does.
+   * Rejects if the commit is bound to fail. It is called after each change: Go clients lose their connection
+   * after a failed commit, but not after a failed statement.
    */
   validate?(): Promise<void>;
   commit(): Promise<void>;
   rollback(): Promise<void>;
 }
 
-/** A prepared statement. It can run many times, and in other transactions than the one that prepared it. */
+/** A prepared statement. It can run many times, and in transactions other than the one that prepared it. */
 export interface SqlStatement {
   readonly kind: "query" | "change";
-  /** True for a change that `run` also takes, since it has RETURNING. */
+  /** True for a change that `run` also accepts, since it has RETURNING. */
   readonly hasRows?: boolean | undefined;
   /** The columns of the result. Their types may depend on those of the parameters. A change has none. */
   readonly schema: Schema;
@@ -60,7 +60,7 @@ export interface SqlStatement {
   close(): Promise<void>;
 }
 
-/** The rows of a query, which are made as fast as they are taken. */
+/** The rows of a query, which are produced on demand. */
 export interface SqlRows extends AsyncIterable<RecordBatch> {
   readonly schema: Schema;
   /** Ends the query. Iterating to the end, or leaving the loop, does so too. */

@@ -32,7 +32,7 @@ test("a name and a password are exchanged for a token, without a message", async
 });
 
 test.each([{}, header("Bearer wrong"), header("Basic cmVhZGVyOndyb25n")])(
-  "a client with %j is refused",
+  "a client with %j is rejected",
   async (options) => {
     const { client } = served;
     for (const responses of [

@@ -1,4 +1,4 @@
-/** Turns tables into FlightData and back, by the bytes of apache-arrow's own streams. */
+/** Turns tables into FlightData and back, using the bytes of apache-arrow's own streams. */
 import { create } from "@bufbuild/protobuf";
 import { Message, type Table, tableFromIPC, tableToIPC } from "apache-arrow";
 import {

@@ -1,4 +1,4 @@
-/** The methods of Flight, called over gRPC by a client that is not ours. */
+/** The Flight methods, called over gRPC by an independent client. */
 import { createRequire } from "node:module";
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -50,7 +50,7 @@ async function codeOf(work: AsyncIterable<unknown> | Promise<unknown>): Promise<
   throw new Error("It was not refused");
 }
 
-test("rows come back as they were written, in messages of limited size", async () => {
+test("rows round-trip, in messages of limited size", async () => {
   const table = numbers(3000);
   await put("numbers", table);
   const messages = await all(served.client.doGet({ ticket: Buffer.from("numbers") }));
@@ -68,7 +68,7 @@ test("a dictionary is sent again when it changes", async () => {
   expect(toTable(messages).getChild("kind")!.toArray()).toEqual(["a", "b", "b"]);
 });
 
-test("tables of another copy of apache-arrow are served as others are", async () => {
+test("tables of another copy of apache-arrow are served like any other", async () => {
   const other: typeof import("apache-arrow") = createRequire(import.meta.url)("apache-arrow");
   const table = other.tableFromArrays({ id: Int32Array.of(1, 2), name: ["x", "y"] });
   expect(table.schema.fields[0]!.type).not.toBeInstanceOf(DataType);
@@ -97,7 +97,7 @@ test("a flight is listed, and found by its descriptor", async () => {
   expect((await served.client.pollFlightInfo(pathOf("a"))).info).toEqual(info);
 });
 
-test("an action runs, and an unknown one is refused by its name", async () => {
+test("an action runs, and an unknown one is rejected with its name", async () => {
   const [action] = await all(served.client.listActions({}));
   expect(action).toMatchObject({ type: "echo" });
   const results = await all(served.client.doAction({ type: "echo", body: Buffer.from("x") }));
@@ -106,7 +106,7 @@ test("an action runs, and an unknown one is refused by its name", async () => {
   expect(refused).toEqual([Code.Unimplemented, expect.stringMatching(/KHONSU_FLIGHT_UNSUPPORTED.*"reboot"/)]);
 });
 
-test("what is missing or empty is refused with a code", async () => {
+test("missing or empty input is rejected with a code", async () => {
   const { client } = served;
   const unknown = [Code.NotFound, expect.stringContaining("KHONSU_FLIGHT_UNKNOWN")];
   const invalid = [Code.InvalidArgument, expect.stringContaining("KHONSU_FLIGHT_INVALID")];
@@ -117,14 +117,14 @@ test("what is missing or empty is refused with a code", async () => {
   expect(await codeOf(client.doExchange(stream([])))).toEqual([Code.Unimplemented, expect.anything()]);
 });
 
-test("a long text of an error is cut to what clients can read", async () => {
+test("a long error message is truncated to a size that clients accept", async () => {
   const [code, text] = await codeOf(served.client.getFlightInfo(pathOf("\u00e4".repeat(50_000))));
   expect(code).toBe(Code.NotFound);
   expect(text).toMatch(/^KHONSU_FLIGHT_UNKNOWN: There is no table \u00e4+\.\.\.$/);
   expect(encodeURIComponent(text).length).toBeLessThan(2200);
 });
 
-test("a stream that is no Arrow data is refused, and stores nothing", async () => {
+test("a stream that is not Arrow data is rejected, and stores nothing", async () => {
   const whole = toFlightData(numbers(100), pathOf("torn"));
   const [schema, rows] = whole as [(typeof whole)[0], (typeof whole)[0]];
   const changed = (message: typeof schema, change: object) =>
@@ -144,7 +144,7 @@ test("a stream that is no Arrow data is refused, and stores nothing", async () =
   expect(source.tables.size).toBe(0);
 });
 
-test("a message above the limit is refused, also while the client still writes", async () => {
+test("a message above the limit is rejected, even while the client is still writing", async () => {
   const [schema, rows] = toFlightData(numbers(100_000), pathOf("large"));
   async function* endless() {
     yield schema!;
@@ -157,7 +157,7 @@ test("a message above the limit is refused, also while the client still writes",
   ]);
 });
 
-test("half a write is no write", async () => {
+test("a partial write stores nothing", async () => {
   const gone = new AbortController();
   const [schema, rows] = toFlightData(numbers(100), pathOf("half"));
   let ended: (error: unknown) => void;
@@ -183,7 +183,7 @@ test("half a write is no write", async () => {
   expect(await end).toBeInstanceOf(Error);
 });
 
-/** Batches without end, as many as are asked for. */
+/** An endless stream of batches, produced on demand. */
 class Endless implements Pick<FlightSource, "read"> {
   given = 0;
   readonly ended: Promise<void>;
@@ -212,7 +212,7 @@ class Endless implements Pick<FlightSource, "read"> {
   }
 }
 
-test("a reader that leaves ends the source's work, and a slow one holds little", async () => {
+test("a reader that disconnects stops the source, and a slow reader causes little buffering", async () => {
   const endless = new Endless();
   source.read = () => endless.read() as Promise<Table>;
   const gone = new AbortController();
@@ -220,7 +220,7 @@ test("a reader that leaves ends the source's work, and a slow one holds little",
     .doGet({ ticket: Buffer.from("x") }, { signal: gone.signal })
     [Symbol.asyncIterator]();
   await messages.next();
-  // Each answer shows that the server has had its turn since then.
+  // Each response shows that the server's event loop has run in the meantime.
   for (let i = 0; i < 20; i++) await all(served.client.listActions({}));
   // A batch has 1.2 MB. The server prepares 4 MiB, and each end of the connection buffers some more.
   expect(endless.given).toBeLessThan(12);
@@ -228,7 +228,7 @@ test("a reader that leaves ends the source's work, and a slow one holds little",
   await endless.ended;
 });
 
-test("the end of a call's time and of the server end its work", async () => {
+test("a call's deadline and the server's shutdown stop its work", async () => {
   for (const [how, code] of [
     ["late", Code.DeadlineExceeded],
     ["stop", Code.Unavailable],
@@ -244,7 +244,7 @@ test("the end of a call's time and of the server end its work", async () => {
   }
 });
 
-test("more calls than the limit are refused, until one ends", async () => {
+test("more calls than the limit are rejected, until one ends", async () => {
   const endless = new Endless();
   source.read = () => endless.read() as Promise<Table>;
   const leave = new AbortController();

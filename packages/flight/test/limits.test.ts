@@ -49,7 +49,7 @@ test.each([
   expect(outcome).toMatchObject({ code: Code.ResourceExhausted });
 });
 
-test("a write is refused while other calls hold the memory", async () => {
+test("a write is rejected while other calls hold the memory", async () => {
   const [entered, released] = [Promise.withResolvers<void>(), Promise.withResolvers<undefined>()];
   const source = sourceWith(async (_, { batches }) => {
     await all(batches);
@@ -72,7 +72,7 @@ test.each([
     "a dictionary of views",
     new Table({ c: vectorFromArray(texts, new Dictionary(new Utf8View(), new Int32())) }),
   ],
-])("%s is cut into messages within the limit", async (_, table) => {
+])("%s is split into messages within the limit", async (_, table) => {
   const source = new MemoryFlights();
   source.tables.set("a", table);
   const { client } = await serve({ source, batchBytesMax: 4096 });
@@ -81,7 +81,7 @@ test.each([
   expect([...toTable(messages).getChild("c")!]).toEqual(texts);
 });
 
-test("Java's client, which ignores deltas, gets a dictionary whole", async () => {
+test("Java's client, which ignores deltas, gets a dictionary in one message", async () => {
   const source = new MemoryFlights();
   source.tables.set("a", categories);
   const { client } = await serve({ source, batchBytesMax: 4096 });
@@ -99,7 +99,7 @@ test("the token of a handshake by message is accepted in auth-token-bin", async 
   expect(await list("other")).toMatchObject({ code: Code.Unauthenticated });
 });
 
-test("a download ends when its token is withdrawn", async () => {
+test("a download ends when its token is revoked", async () => {
   let isValid = true;
   const { schema, batches } = tableFromArrays({ n: [1] });
   function* withdrawing() {

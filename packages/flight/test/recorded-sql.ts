@@ -1,5 +1,5 @@
 /**
- * A database that records what it is asked. `select N` has the numbers below N, `select ?` those below a
+ * A database that records its calls. `select N` returns the numbers below N, `select ?` those below a
  * parameter, and any other statement is a change of one row for each row of parameters.
  */
 import { Field, Int32, type RecordBatch, Schema, type Table, tableFromArrays, Utf8 } from "apache-arrow";

@@ -22,7 +22,7 @@ export interface ServedFlight {
   readonly port: number;
   readonly client: Client<typeof FlightService>;
   readonly shutdown: AbortController;
-  /** Another client, and how to end its connection. */
+  /** Another client, with a function that closes its connection. */
   connect(): FlightConnection;
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** What tools ask about a database before they show it. */
+/** Tests the metadata that tools request before they display a database. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import * as pb from "../src/gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import { matcher } from "../src/sql/catalog/name-pattern.ts";
@@ -33,7 +33,7 @@ test("tables are found by patterns, with their columns if a client wants them", 
     expect(await find(nothing)).toEqual([]);
 });
 
-test("the schema of SqlInfo is the only one that ADBC survives", async () => {
+test("SqlInfo has exactly the schema that ADBC requires", async () => {
   const info = await client.ask(pb.CommandGetSqlInfoSchema, {});
   expect(types(info)).toEqual([
     "info_name: Uint32 not null",
@@ -55,7 +55,7 @@ test("the schema of SqlInfo is the only one that ADBC survives", async () => {
   expect(few.numRows).toBe(1);
 });
 
-test("schemas, keys, table types and types are told", async () => {
+test("schemas, keys, table types and types are reported", async () => {
   const rows = async (...[schema, message]: Parameters<SqlClient["ask"]>) =>
     (await client.ask(schema, message)).toArray().map((row) => Object.values(row.toJSON()));
   expect(await rows(pb.CommandGetCatalogsSchema, {})).toEqual([]);
@@ -75,7 +75,7 @@ test("schemas, keys, table types and types are told", async () => {
   expect(texts.toArray().map((row) => row.type_name)).toEqual(["VARCHAR"]);
 });
 
-test("the schema that GetSchema tells is the one of the rows", async () => {
+test("GetSchema returns the schema of the rows", async () => {
   const { info, ask } = { info: pb.CommandGetTablesSchema, ask: { includeSchema: true } };
   const flight = await client.info(info, ask);
   const { schema } = await served.client.getSchema(flight.flightDescriptor!);
@@ -93,6 +93,6 @@ test.each([
   ["a%b%c", "a-b-b-c", true],
   ["a%b%c", "a-c-b", false],
   ["%a".repeat(500), "a".repeat(499), false],
-])("the pattern %j fits %j: %j", (pattern, name, fits) => {
+])("the pattern %j matches %j: %j", (pattern, name, fits) => {
   expect(matcher(pattern)(name)).toBe(fits);
 });

@@ -1,4 +1,4 @@
-/** What clients of Flight SQL do, over gRPC. */
+/** A Flight SQL client for tests, over gRPC. */
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { AnySchema } from "@bufbuild/protobuf/wkt";
@@ -20,7 +20,7 @@ export class SqlClient {
   readonly flight: Client<typeof FlightService>;
   readonly #headers: Record<string, string>;
 
-  /** @param headers of each call; ADBC and others are told by their `user-agent` */
+  /** @param headers the headers of each call; ADBC and other clients are identified by their `user-agent` */
   constructor(flight: Client<typeof FlightService>, headers: Record<string, string> = {}) {
     this.flight = flight;
     this.#headers = headers;
@@ -34,7 +34,7 @@ export class SqlClient {
     return this.flight.getFlightInfo(commandOf(schema, message), this.options);
   }
 
-  /** The rows of all endpoints, which there may be none of. */
+  /** The rows of all endpoints, if there are any. */
   async rows({ endpoint }: FlightInfo): Promise<Table | undefined> {
     const messages: FlightData[] = [];
     for (const { ticket } of endpoint)
@@ -75,7 +75,7 @@ export class SqlClient {
     return results.map(({ body }) => body);
   }
 
-  /** Sends rows with a command, or none, and not their schema either. */
+  /** Sends a command with rows, or with neither rows nor a schema. */
   async put<D extends DescMessage, R extends DescMessage>(
     schema: D,
     message: MessageInitShape<D>,

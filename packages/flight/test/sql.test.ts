@@ -1,4 +1,4 @@
-/** Flight SQL, as its clients speak it, over a database that records what it is asked. */
+/** Tests Flight SQL as its clients use it, over a database that records its calls. */
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -14,7 +14,7 @@ import { oneColumn, SqlClient } from "./sql-client.ts";
 let database: RecordedSql;
 let served: ServedFlight;
 let client: SqlClient;
-/** For each connection, whether its client would lose something with it. */
+/** For each connection, whether its client would lose state if it closed. */
 let inUse: (() => boolean)[];
 let adbc: SqlClient;
 
@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(() => served.close());
 
-/** What the database did since the last look. */
+/** The database's calls since the last check. */
 const logged = () => database.log.splice(0);
 
 const refused = async (work: Promise<unknown>): Promise<readonly [Code, string]> => {
@@ -68,7 +68,7 @@ test("parameters are bound, and several rows of them are one change", async () =
     oneColumn(2),
     pb.DoPutPreparedStatementResultSchema,
   );
-  // JDBC continues with this handle, also if there is none.
+  // JDBC continues with this handle, even if it is absent.
   expect(bound).toMatchObject({ preparedStatementHandle });
   expect((await client.rows(await client.run(query)))?.numRows).toBe(2);
 
@@ -85,7 +85,7 @@ test("parameters are bound, and several rows of them are one change", async () =
   expect(await update(undefined)).toMatchObject({ recordCount: 1n });
 });
 
-test("statements run in the transaction that they name, one after the other", async () => {
+test("statements run in the transaction that they name, sequentially", async () => {
   const id = await client.begin();
   const run = (query: string) =>
     client.put(
@@ -118,7 +118,7 @@ test("ADBC runs a prepared statement in whatever transaction is open on its conn
   for (const id of [third, fourth]) await adbc.end(id, "ROLLBACK");
 });
 
-test("a connection is in use while a transaction has begun to work, or rows wait", async () => {
+test("a connection is in use while a transaction has run a statement, or rows are waiting to be fetched", async () => {
   const id = await client.begin();
   const states = [inUse[0]!()];
   const prepared = await client.prepare("select 1", id);
@@ -140,7 +140,7 @@ test("for other clients, a prepared statement ends with its transaction", async 
   expect(logged()).toContain("-: delete");
 });
 
-test("a conflict is told by the change, since clients in Go lose a connection whose commit fails", async () => {
+test("a conflict is reported by the statement, since Go clients lose a connection whose commit fails", async () => {
   const id = await client.begin();
   database.failing = "validate";
   const message = { query: "insert", transactionId: id };
@@ -151,7 +151,7 @@ test("a conflict is told by the change, since clients in Go lose a connection wh
   await client.end(id, "ROLLBACK");
 });
 
-test("rows are stored as the client says, and too many are refused", async () => {
+test("rows are stored with the client's options, and too many rows are rejected", async () => {
   const {
     TableDefinitionOptions_TableExistsOption: Present,
     TableDefinitionOptions_TableNotExistOption: Absent,
@@ -214,7 +214,7 @@ test("the isolation of a session is a header", async () => {
   expect(logged()[0]).toBe("session read-committed");
 });
 
-test("what a client holds ends with its connection, unless it costs nothing", async () => {
+test("a client's resources are released with its connection, except for cheap ones", async () => {
   const { client: other, disconnect } = served.connect();
   const gone = new SqlClient(other);
   const [idle, used] = [await gone.begin(), await gone.begin()];
@@ -222,9 +222,12 @@ test("what a client holds ends with its connection, unless it costs nothing", as
   await gone.run(prepared);
   expect(database.open).toBe(1);
   disconnect();
-  // Each answer shows that the server has had its turn since then.
+  // Each response shows that the server's event loop has run in the meantime.
   while (database.open > 0 || !database.log.includes("2: rollback")) await client.begin();
-  expect(await refused(client.run(prepared))).toEqual([Code.NotFound, expect.stringContaining("undid it")]);
+  expect(await refused(client.run(prepared))).toEqual([
+    Code.NotFound,
+    expect.stringContaining("rolled it back"),
+  ]);
   expect(await refused(client.end(used, "COMMIT"))).toEqual([Code.NotFound, expect.anything()]);
   await client.prepare("insert", idle);
   await client.end(idle, "COMMIT");

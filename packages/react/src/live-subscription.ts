@@ -1,10 +1,10 @@
-/** A live query as an external store of React. It runs only while React is subscribed. */
+/** A live query as a React external store. It runs only while React is subscribed. */
 import type { LiveStore } from "@khonsu/core";
 import { shareStructure } from "./share-structure.ts";
 
 /** The state of a live query. Check `status`, or `loading`, to narrow the type of `data`. */
 export type LiveState<R> = {
-  /** False while a cluster does not answer, so that `data` may be outdated. */
+  /** False while the cluster is not responding, in which case `data` may be stale. */
   readonly connected: boolean;
 } & (
   | {
@@ -14,7 +14,7 @@ export type LiveState<R> = {
       readonly error: undefined;
     }
   | { readonly status: "ready"; readonly loading: false; readonly data: R; readonly error: undefined }
-  /** The query has ended. `data` is its last result. Other `deps` start it again. */
+  /** The query has ended. `data` is its last result. A change of `deps` restarts it. */
   | { readonly status: "error"; readonly loading: false; readonly data: R | undefined; readonly error: Error }
 );
 
@@ -29,7 +29,7 @@ export const LOADING = Object.freeze({
 export interface SubscriptionOptions<R> {
   readonly interval: number | undefined;
   readonly keepPrevious: boolean;
-  /** The result for the former dependencies. */
+  /** The result for the previous dependencies. */
   readonly previous: R | undefined;
 }
 
@@ -54,7 +54,7 @@ export class LiveSubscription<T, R> {
 
   readonly getState = (): LiveState<R> => this.#state;
 
-  /** StrictMode subscribes, unsubscribes and subscribes again, so each call has a query of its own. */
+  /** StrictMode subscribes, unsubscribes and subscribes again, so each call has its own query. */
   readonly subscribe = (onChange: () => void): (() => void) => {
     const controller = new AbortController();
     const { signal } = controller;

@@ -4,7 +4,7 @@
  * identity when it moves. Instances of classes, such as Arrow batches, are compared by identity.
  */
 
-/** Deeper values are left as they are. This also ends the descent into a cycle. */
+/** Deeper values are left unchanged. This also ends the descent into a cycle. */
 const DEPTH_MAX = 32;
 
 type PlainObject = Record<PropertyKey, unknown>;
@@ -88,7 +88,7 @@ function groupByFingerprint(items: readonly unknown[]): Map<string, unknown[]> {
 const FINGERPRINT_DEPTH_MAX = 3;
 const FINGERPRINT_VALUES_MAX = 32;
 
-/** A text that is equal for equal values, and differs for most others. */
+/** A string that is equal for equal values, and differs for most others. */
 function fingerprintOf(value: unknown, depth: number): string {
   if (!isObject(value)) return String(value);
   if (value instanceof Date) return String(+value);

@@ -6,7 +6,7 @@ import { type LiveState, LiveSubscription, LOADING } from "./live-subscription.t
 export interface UseLiveOptions {
   /** The minimum time between two runs of the body, in milliseconds. Default: 0. */
   readonly interval?: number | undefined;
-  /** Whether `data` keeps the last result while the query loads for other `deps`. Default: false. */
+  /** Whether `data` keeps the last result while the query loads for new `deps`. Default: false. */
   readonly keepPrevious?: boolean | undefined;
 }
 
@@ -17,7 +17,7 @@ export interface UseLiveOptions {
  * On the server, and while `db` is undefined, the state is `loading` and nothing runs.
  *
  * @param db an embedded store, a cluster client or a session
- * @param deps the values of the component that `body` uses, as for `useEffect`
+ * @param deps the values of the component that `body` uses, as with `useEffect`
  * @example
  * ```tsx
  * const { data, error } = useLive(db, (tx) => tx.table("todos", Todo).page({ limit }), [limit]);
@@ -31,7 +31,7 @@ export function useLive<T, R>(
 ): LiveState<R> {
   const { interval, keepPrevious = false } = options;
   const rendered = useRef<{ readonly db: typeof db; readonly data: R | undefined }>(undefined);
-  // Rendering has no effect: the query starts when React subscribes.
+  // Rendering has no side effects: the query starts when React subscribes.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `deps` stand for `body`
   const subscription = useMemo(() => {
     const previous = rendered.current?.db === db ? rendered.current?.data : undefined;

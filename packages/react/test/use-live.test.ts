@@ -96,7 +96,7 @@ test("under StrictMode one query stays open, and none after unmounting", async (
 test.each([
   [false, "loading undefined"],
   [true, "loading 2"],
-])("other deps start another query; keepPrevious is %s", async (keepPrevious, between) => {
+])("changed deps start a new query; keepPrevious is %s", async (keepPrevious, between) => {
   root.render(h(List, { store: db, keepPrevious }));
   await shows("ready two four");
   root.render(h(List, { store: db, keepPrevious, from: 3 }));

@@ -15,7 +15,7 @@ import {
 import { expect, test } from "vitest";
 import { decodeBatches, encodeBatch, encodeSchema } from "./arrow-messages.ts";
 
-/** A batch of the columns that are not dictionary-encoded, which go another way. */
+/** A batch of the columns that are not dictionary-encoded, which take a different path. */
 function plainTypes(): RecordBatch {
   const { schema, data } = everyType();
   const chosen = schema.fields.map((field, index) => ({ field, child: data.children[index]! }));
@@ -28,7 +28,7 @@ function plainTypes(): RecordBatch {
   );
 }
 
-/** Of bits apache-arrow writes as many as a buffer has, and here it is as many as there are rows. */
+/** apache-arrow writes all bits of a buffer, and this encoder only as many as there are rows. */
 function hasBits({ data }: RecordBatch): boolean {
   return data.children.some((column) => column.nullCount > 0 || DataType.isBool(column.type));
 }
@@ -37,7 +37,7 @@ function rowsIn(stream: Uint8Array): string[] {
   return tableFromIPC(stream).toArray().map(String);
 }
 
-test("schema message and record batch messages are a stream as apache-arrow writes it, whatever came before", () => {
+test("schema and record batch messages form the same stream as apache-arrow's, regardless of earlier batches", () => {
   const nullable = (batch: RecordBatch) => batch.getChild("label")!.nullCount;
   const pairs = [
     [numbered(0, 3), numbered(7, 3)],
@@ -67,7 +67,7 @@ test("schema message and record batch messages are a stream as apache-arrow writ
   }
 });
 
-/** Each column without nulls as a batch of its own, and slices of it. */
+/** Each column without nulls as a separate batch, and slices of it. */
 function whole(): RecordBatch[] {
   const { schema, data } = plainTypes();
   return schema.fields.flatMap((field, index) => {
@@ -86,7 +86,7 @@ function withMetadata(value: string): RecordBatch {
   return new RecordBatch(schema, data, new Map([["note", value]]));
 }
 
-test("a batch without columns keeps its rows and takes no other's metadata", () => {
+test("a batch without columns keeps its rows and does not inherit another batch's metadata", () => {
   const schema = new Schema([] as Field[]);
   const lengths = [0, 1, 5].map((length) => {
     const batch = new RecordBatch(
@@ -98,7 +98,7 @@ test("a batch without columns keeps its rows and takes no other's metadata", () 
   expect(new Set(lengths).size).toBe(3);
 });
 
-test("a column without a name has none when it is read again", () => {
+test("a column with an empty name keeps it when it is read back", () => {
   const [batch] = tableFromArrays({ "": Int32Array.of(1, 2) }).batches;
   const message = Buffer.concat([...encodeBatch(batch!).pieces]);
   const [read] = decodeBatches(encodeSchema(batch!.schema), message, 1);

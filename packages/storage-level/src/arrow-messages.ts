@@ -66,7 +66,7 @@ export function encodeBatch(batch: RecordBatch): EncodedBatch {
   return encodeFlatBatch(batch) ?? measured(new MessageWriter().batch(batchForIpc(batch)).take());
 }
 
-/** A whole stream with this one batch, after its length in eight bytes. */
+/** A whole stream with this one batch, prefixed with its length in eight bytes. */
 export function encodeStream(batch: RecordBatch): EncodedBatch {
   const ready = batchForIpc(batch);
   const stream = new MessageWriter().schema(ready.schema).batch(ready).end(ready.schema).take();
@@ -98,7 +98,7 @@ export function decodeSingleBatches(schema: Uint8Array, contents: readonly Uint8
   return exactly(contents.length, batches);
 }
 
-/** The batches of `count` streams with their lengths before them. Views of `content`. */
+/** The batches of `count` length-prefixed streams. Views of `content`. */
 export function decodeStreams(content: Uint8Array, count: number): RecordBatch[] {
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const batches: RecordBatch[] = [];

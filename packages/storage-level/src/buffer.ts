@@ -1,2 +1,4 @@
-/** Node's own `Buffer`. Bundlers for browsers take the package of this name, which `level` needs anyway. */
+/**
+ * Node's own `Buffer`. Bundlers for browsers use the npm package of this name, which `level` needs anyway.
+ */
 export { Buffer } from "buffer";

@@ -1,6 +1,7 @@
 /**
- * Checksums of records. CRC-32 is native in Node, and finds every burst of up to 32 flipped bits. A record's
- * checksum covers its key as well as its value, so that it also finds a value under a wrong key (SF-2).
+ * Checksums of records. CRC-32 is native in Node, and detects every burst of up to 32 flipped bits. A
+ * record's checksum covers its key as well as its value, so that it also detects a value under the wrong key
+ * (SF-2).
  *
  * The head record has the sum of the digests of all records (SF-5). CRCs are linear, so two changes could
  * cancel each other in a sum of CRCs. The digest is therefore the CRC after the finalizer of MurmurHash3,
@@ -13,7 +14,7 @@ const crc32: (data: Uint8Array, seed?: number) => number =
   globalThis.process?.getBuiltinModule?.("node:zlib")?.crc32 ??
   ((data, seed) => portable.buf(data, seed) >>> 0);
 
-/** The CRC-32 of the key and of the value from byte 4 on. The first 4 bytes are the checksum. */
+/** The CRC-32 of the key and of the value starting at byte 4. The first 4 bytes are the checksum. */
 export function checksumOf(recordKey: Uint8Array, value: Uint8Array): number {
   return crc32(value.subarray(4), crc32(recordKey));
 }

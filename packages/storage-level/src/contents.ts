@@ -1,10 +1,10 @@
 /**
- * The directory of the database in memory: the segments of each key, and the totals of all records. It is
- * built at open. With it a write knows which records to put and which to delete, and reads nothing first. It
- * takes about 150 bytes for each key.
+ * The in-memory directory of the database: the segments of each key, and the totals of all records. It is
+ * built at open. With it a write knows which records to put and which to delete, without reading first. It
+ * takes about 150 bytes per key.
  *
- * The segments of a key have the numbers from 0 on, without a gap (SF-3). A put overwrites the first records
- * of a key, and an append adds a record after the last.
+ * The segments of a key are numbered from 0, without a gap (SF-3). A put overwrites the first records of a
+ * key, and an append adds a record after the last.
  */
 import type { CommitTimestamp } from "@khonsu/core";
 import { LargeMap } from "@khonsu/core/isolation";
@@ -21,14 +21,14 @@ import type { WriteBatch } from "./write-batch.ts";
 export type Segment = Counted;
 
 /**
- * An entry of the directory. It is changed in place, because new long-lived objects cost the garbage
- * collector most.
+ * An entry of the directory. It is changed in place, because new long-lived objects are the most expensive
+ * for the garbage collector.
  */
 type KeptSegment = { -readonly [name in keyof Segment]: Segment[name] };
 
 export class StoreContents {
   readonly #counter = new RecordCounter();
-  /** The keys whose rows were changed one by one. They may have segments too. */
+  /** The keys whose rows were changed individually. They may have segments too. */
   readonly tables = new TableDirectory(this.#counter);
   readonly #segments = new LargeMap<string, KeptSegment[]>();
 
@@ -69,7 +69,7 @@ export class StoreContents {
     this.#counter.count(segment);
   }
 
-  /** How many rows stand in the segments of `key`. */
+  /** The number of rows in the segments of `key`. */
   rowsInSegments(key: string): number {
     return this.segments(key).reduce((sum, { rows }) => sum + rows, 0);
   }

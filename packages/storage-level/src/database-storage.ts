@@ -50,7 +50,7 @@ export class DatabaseStorage implements Storage {
     this.#space = space;
   }
 
-  /** Checks the database, and makes an instance of the class on which it is called. */
+  /** Checks the database, and creates an instance of the class on which it is called. */
   protected static async create(
     level: LevelDatabase,
     options: OpenedStorageOptions,
@@ -85,7 +85,7 @@ export class DatabaseStorage implements Storage {
       this.#apply(commits, changes, batch);
       await this.#database.batch(batch.operations, { sync: this.#sync });
     } catch (error) {
-      const what = "Cannot write commits; the storage takes no more until it is opened again";
+      const what = "Cannot write commits; the storage accepts no more writes until it is reopened";
       this.#failure = isKhonsuError(error, "KHONSU_STORAGE_FULL") ? error : failed(what, error);
       throw this.#failure;
     }

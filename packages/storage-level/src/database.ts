@@ -1,6 +1,6 @@
 /**
- * The ordered key-value store under the storage. `LevelDatabase` asks for as little of `abstract-level` as
- * the storage uses, so that tests can pass a failing or an in-memory database.
+ * The ordered key-value store under the storage. `LevelDatabase` requires only the part of `abstract-level`
+ * that the storage uses, so that tests can pass a failing or an in-memory database.
  */
 import type { Operation } from "./write-batch.ts";
 
@@ -14,7 +14,7 @@ export interface LevelDatabase {
    * true.
    */
   readonly pristine?: boolean;
-  /** Whether it has a journal, which it needs to be complete. Default: false. */
+  /** Whether it has a journal, without which it is incomplete. Default: false. */
   readonly isJournaled?: boolean;
   batch(operations: Operation[], options: { readonly sync: boolean }): Promise<void>;
   getMany(keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]>;

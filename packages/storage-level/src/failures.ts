@@ -19,14 +19,14 @@ export function failed(what: string, cause: unknown): KhonsuError {
   return new KhonsuError("KHONSU_STORAGE_FAILED", `${what}: ${reason}`, { cause });
 }
 
-/** A key of the store for messages: quoted, and cut if it is very long. */
+/** Formats a key for messages: quoted, and truncated if it is very long. */
 export function quoted(key: string): string {
   return key.length <= 100
     ? JSON.stringify(key)
     : `${JSON.stringify(key.slice(0, 100))}... (${key.length} characters)`;
 }
 
-/** Turns an error of a read into a Khonsu error. */
+/** Converts a read error into a Khonsu error. */
 export function readFailure(error: unknown): KhonsuError {
   if (error instanceof KhonsuError) return error;
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;

@@ -1,6 +1,6 @@
 /**
  * The format record: the kind of the database, and the version of its layout (SF-1). It is the first record
- * in the order of keys. A database that has records but not this one is no database of Khonsu.
+ * in key order. A database that has records but not this one is not a Khonsu database.
  */
 import { Buffer } from "./buffer.ts";
 import { corrupt, unknownFormat } from "./failures.ts";
@@ -11,22 +11,22 @@ import type { WriteBatch } from "./write-batch.ts";
 /** The kind and version of a database. */
 export interface Format {
   readonly format: string;
-  /** The version of the layout. A reader refuses versions that it does not know. */
+  /** The version of the layout. A reader rejects versions that it does not know. */
   readonly version: number;
   /**
-   * Whether there is a journal, which may have commits that are not in LevelDB. Only where the version does
-   * not say it.
+   * Whether there is a journal, which may have commits that are not in LevelDB. Only set if the version does
+   * not imply it.
    */
   readonly journal?: boolean;
 }
 
 const NAME = "khonsu-store";
-/** The version of stores that have records of single rows. */
+/** The version of stores that have single-row records. */
 const TABLE_VERSION = 3;
 /** The version of stores whose table records may have a definition. */
 const DEFINITION_VERSION = 4;
 
-/** All layouts of a store. Versions 1 and 2 differ in their journal alone. */
+/** All layouts of a store. Versions 1 and 2 differ only in their journal. */
 const STORE_FORMATS = {
   plain: { format: NAME, version: 1 },
   journaled: { format: NAME, version: 2 },
@@ -38,7 +38,7 @@ const STORE_FORMATS = {
 
 export const STORE_FORMAT: Format = STORE_FORMATS.plain;
 
-/** The layout of a store. It is the oldest one that can hold the data, so that older programs read it. */
+/** The layout of a store. It is the oldest one that can hold the data, so that older releases can read it. */
 export function formatFor(store: {
   readonly isJournaled: boolean;
   readonly hasTables: boolean;
@@ -50,7 +50,7 @@ export function formatFor(store: {
   return store.isJournaled ? journaled : plain;
 }
 
-/** Whether the store may have records of single rows. */
+/** Whether the store may have single-row records. */
 export function hasTables(format: Format | undefined): boolean {
   return format?.version === TABLE_VERSION || hasDefinitions(format);
 }
@@ -96,7 +96,7 @@ export function isSame(one: Format, other: Format): boolean {
  */
 export function checkFormat(recordKey: Uint8Array, value: Uint8Array, ...known: readonly Format[]): Format {
   if (Buffer.compare(recordKey, FORMAT_KEY) !== 0) {
-    throw unknownFormat("it has records, but none that says that it is Khonsu's");
+    throw unknownFormat("it has records, but none that identifies it as Khonsu's");
   }
   const found = parse(value);
   const one = known.find((format) => isSame(format, found));
@@ -108,12 +108,12 @@ export function checkFormat(recordKey: Uint8Array, value: Uint8Array, ...known: 
 
 function parse(value: Uint8Array): Format {
   if (unseal(FORMAT_KEY, value) === undefined)
-    throw corrupt("the checksum of the format record does not hold");
+    throw corrupt("the checksum of the format record does not match");
   const parsed: unknown = JSON.parse(Buffer.from(value.subarray(SCHEMA_HEADER_BYTES)).toString("utf8"));
   if (typeof parsed === "object" && parsed !== null && "format" in parsed && "version" in parsed) {
     const isJournaled = "journal" in parsed && parsed.journal === true;
     const found = { format: String(parsed.format), version: Number(parsed.version) };
     return isJournaled ? { ...found, journal: true } : found;
   }
-  throw unknownFormat("its format record says neither format nor version");
+  throw unknownFormat("its format record has no format or version");
 }

@@ -11,9 +11,9 @@ export interface KeyChange {
   readonly kind: Mutation["kind"];
   /** The last commit of the group that has changed the key. */
   readonly timestamp: CommitTimestamp;
-  /** The new value, or the new rows; empty for a delete, and where only `table` counts. */
+  /** The new value, or the new rows; empty for a delete, and if only `table` matters. */
   readonly chunks: readonly RecordBatch[];
-  /** What was changed by key after the chunks were written. */
+  /** The changes by key that followed the chunks. */
   readonly table?: TableChange | undefined;
 }
 

@@ -12,7 +12,7 @@ const storeKey = fc.oneof(
 );
 const number = fc.oneof(fc.nat(3), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
 
-test("a key and a number come back from the key of their segment", () => {
+test("a key and a number round-trip through a segment key", () => {
   fc.assert(
     fc.property(storeKey, number, (key, n) => {
       expect(parseNumberedKey(segmentKey(key, n))).toEqual({ key, number: n });
@@ -20,7 +20,7 @@ test("a key and a number come back from the key of their segment", () => {
   );
 });
 
-test("segments stand in the order of UTF-8 keys, then of numbers: no key's segments among another's", () => {
+test("segments sort by UTF-8 key and then by number, so keys do not interleave", () => {
   fc.assert(
     fc.property(storeKey, number, storeKey, number, (key, n, otherKey, m) => {
       const byKey = Buffer.compare(Buffer.from(key), Buffer.from(otherKey));
@@ -30,12 +30,12 @@ test("segments stand in the order of UTF-8 keys, then of numbers: no key's segme
   );
 });
 
-test("what is no segment key is not taken for one", () => {
+test("other bytes are not mistaken for a segment key", () => {
   const bad = ["04", "0400010000", "0461000200000000", "0461000500010000000000", "04ff000100000000"];
   for (const hex of bad) expect(parseNumberedKey(Buffer.from(hex, "hex"))).toBeUndefined();
 });
 
-test("the number of a schema comes back from its key", () => {
+test("a schema number round-trips through its key", () => {
   expect(schemaIdOf(schemaKey(0xfffffffe))).toBe(0xfffffffe);
   expect(schemaIdOf(Uint8Array.of(3))).toBeUndefined();
 });

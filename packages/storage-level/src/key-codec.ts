@@ -1,8 +1,8 @@
 /**
  * Encodes and decodes the keys of records in LevelDB. The first byte is the kind of the record. A key of the
  * store is in UTF-8, with the byte 0 escaped as 00 FF, and ends with 00 01. So no key is a prefix of another
- * one. The segments of a key are next to each other and in order, and the keys are in the order of their code
- * points (SF-3).
+ * one. The segments of a key are adjacent and in order, and the keys are in the order of their code points
+ * (SF-3).
  */
 import { Buffer } from "./buffer.ts";
 

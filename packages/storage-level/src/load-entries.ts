@@ -1,6 +1,6 @@
 /**
- * Reads the values of all keys. A key whose rows were changed one by one is put together from its segments,
- * chunks and rows; each of these replaces what the former have at its places.
+ * Reads the values of all keys. A key whose rows were changed individually is rebuilt from its segments,
+ * chunks and rows; each of these overrides the preceding kinds for its row ids.
  */
 import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
 import { chunksOf, type TableChunk, type TableRow, type TableSegment, tableOf } from "@khonsu/core/values";

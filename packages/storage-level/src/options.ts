@@ -2,26 +2,27 @@
 import { KhonsuError, type LoadProgress } from "@khonsu/core";
 
 export interface LevelStorageOptions {
-  /** The directory of the database, or its name in a browser. It is created if there is none. */
+  /** The directory of the database, or its name in a browser. It is created if it does not exist. */
   readonly location: string;
   /**
-   * Whether a write resolves only once it is on the disk. Default: true. If not, a crash of the machine may
-   * undo the last commits, but each of them wholly. A crash of the process undoes none.
+   * Whether a write resolves only once it is on disk. Default: true. If not, a crash of the machine may undo
+   * the last commits, but never part of a commit. A crash of the process undoes none.
    */
   readonly sync?: boolean;
   /**
-   * How many bytes of the disk, or of a browser's quota, stay free, so that the store can still be opened and
-   * read. Commits that add data are refused then. Default: 64 MiB, and at most a quarter of the whole.
+   * How many bytes of the disk, or of a browser's quota, must stay free, so that the store can still be
+   * opened and read. Commits that add data are rejected when this reserve is reached. Default: 64 MiB, and at
+   * most a quarter of the total.
    */
   readonly reserveBytes?: number;
   /**
-   * What `open` does while another process or tab has the database open: "refuse" fails with
+   * The behavior of `open` while another process or tab has the database open: "refuse" fails with
    * `KHONSU_STORAGE_LOCKED`, and "wait" waits until the other one has closed it. Default: "refuse".
    */
   readonly ifLocked?: "refuse" | "wait";
   /** Ends the wait for the lock with `KHONSU_ABORTED`. */
   readonly signal?: AbortSignal;
-  /** Called from time to time during the check at open, and once at its end. */
+  /** Called periodically during the check at open, and once at its end. */
   readonly onProgress?: (progress: LoadProgress) => void;
 }
 
@@ -31,9 +32,11 @@ export interface OpenedStorageOptions extends Pick<LevelStorageOptions, "sync" |
   readonly space?: { refusal(): KhonsuError | undefined } | undefined;
 }
 
-/** What is left free for LevelDB: its two logs, the journal, and the tables that a compaction writes. */
+/**
+ * The space that is reserved for LevelDB: its two logs, the journal, and the tables that a compaction writes.
+ */
 export const RESERVE_BYTES = 64 * 2 ** 20;
-/** Of a small disk, at most this share is left free. */
+/** On a small disk, at most this fraction is reserved. */
 export const RESERVE_SHARE = 1 / 4;
 
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` */

@@ -1,4 +1,4 @@
-/** Writes records with rows, and keeps the totals and the references to schemas right. */
+/** Writes records with rows, and maintains the totals and the schema reference counts. */
 import type { CommitTimestamp } from "@khonsu/core";
 import { encodeSegment, SEGMENT_KIND, seal } from "./record.ts";
 import { SchemaTable } from "./schema-table.ts";
@@ -6,7 +6,7 @@ import type { Part } from "./segments/segment-part.ts";
 import { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
 
-/** What later writes need to know of a record. */
+/** The metadata of a record that later writes need. */
 export interface Counted {
   readonly rows: number;
   /** The size of the value of the record. */
@@ -23,7 +23,7 @@ export class RecordCounter {
   readonly totals = new Totals();
   readonly schemas = new SchemaTable(this.totals);
 
-  /** @param part undefined for a record that says that no row is there */
+  /** @param part undefined for a tombstone record */
   write(
     recordKey: Uint8Array,
     part: Part | undefined,

@@ -18,11 +18,11 @@ const TABLE_HEADER_BYTES = 16;
 
 /** How the batches of a segment are written. */
 export const SEGMENT_KIND = {
-  /** Nothing: no row is at this place any more. */
+  /** A tombstone: the row with this id was deleted. */
   none: 0,
   /** Record batch messages; the schema message is in the schema record. */
   messages: 1,
-  /** A whole Arrow stream for each batch, after its length. For schemas with dictionaries. */
+  /** A length-prefixed Arrow stream for each batch. For schemas with dictionaries. */
   streams: 2,
 } as const;
 
@@ -37,14 +37,14 @@ export interface SegmentHeader {
   readonly rows: number;
 }
 
-/** The record of a table: what its chunks and rows have in common. */
+/** The record of a table: the properties that its chunks and rows share. */
 export interface TableHeader {
   /** A commit that changed the table. Its other records may have later ones. */
   readonly timestamp: number;
-  /** The number of places in a chunk. */
+  /** The number of row ids per chunk. */
   readonly chunkPlaces: number;
   readonly keyColumn: string;
-  /** Of a declared table, from format 4 on. */
+  /** The definition of a declared table, since format 4. */
   readonly definition?: string | undefined;
 }
 
@@ -129,8 +129,7 @@ export function decodeTable(value: Uint8Array): TableHeader | undefined {
 }
 
 /**
- * The places of a chunk at which no row is, before the rows of its record: their number, and each in two
- * bytes.
+ * The unused row ids of a chunk, which precede the rows in its record: their count, then two bytes for each.
  */
 export function encodeMissing(missing: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(missingBytes(missing.length));
@@ -142,7 +141,7 @@ export function encodeMissing(missing: readonly number[]): Uint8Array {
   return bytes;
 }
 
-/** The places from `encodeMissing` at the beginning of `content`, and what follows them. */
+/** The row ids from `encodeMissing` at the beginning of `content`, and the remaining bytes. */
 export function decodeMissing(content: Uint8Array): { missing: number[]; rest: Uint8Array } {
   const view = viewOf(content);
   const count = view.getUint32(0, true);

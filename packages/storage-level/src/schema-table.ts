@@ -31,7 +31,7 @@ export class SchemaTable {
   /** Schemas that have lost their last reference since the last `sweep`. */
   readonly #unused = new Set<StoredSchema>();
   readonly #totals: Totals;
-  /** The schemas used last, the latest first. */
+  /** The most recently used schemas, newest first. */
   #recent: StoredSchema[] = [];
   #lastId = 0;
 

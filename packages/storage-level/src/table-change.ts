@@ -1,17 +1,17 @@
-/** What a group of commits has changed in a table whose rows are changed by key. */
+/** The changes that a group of commits has made to a table whose rows are changed by key. */
 import type { RowTable } from "@khonsu/core/values";
 
 /** The changes of a group of commits in one table. */
 export interface TableChange {
-  /** The places of replaced and deleted rows; undefined if the whole table is new. */
+  /** The ids of replaced and deleted rows; undefined if the whole table is new. */
   readonly changed: ReadonlySet<number> | undefined;
-  /** All rows from this place on are new. */
+  /** All rows with this id or a higher one are new. */
   readonly addedFrom: number;
   /** The table after the group. */
   readonly table: RowTable;
 }
 
-/** The changed places of each chunk, each place once. */
+/** The distinct ids of the changed rows of each chunk. */
 export function placesByChunk(
   changed: ReadonlySet<number>,
   addedFrom: number,

@@ -1,10 +1,10 @@
 /**
- * The directory of tables whose rows were changed by key. A change writes a record for each changed row, at
- * the place of the row. When too many rows of a chunk have records, the next change writes the chunk instead
+ * The directory of tables whose rows were changed by key. A change writes a record for each changed row,
+ * keyed by its row id. When too many rows of a chunk have records, the next change writes the chunk instead
  * and deletes them (SF-11). So a change of one row writes about as much as the row, and a table opens about
  * as quickly as one that was written whole.
  *
- * Rows that were never changed stand in the segments of the key. Once chunks have all of their places, the
+ * Rows that were never changed are stored in the key's segments. Once chunks cover all their row ids, the
  * segments are deleted.
  */
 import type { CommitTimestamp } from "@khonsu/core";
@@ -20,24 +20,24 @@ interface StoredTable extends TableHeader {
   /** The record of the table itself. */
   record: Counted;
   definition?: string | undefined;
-  /** By the numbers of the chunks. */
+  /** Keyed by chunk number. */
   readonly chunks: Map<number, Counted>;
-  /** The records of rows by their places, for each chunk that has some. */
+  /** The row records by row id, for each chunk that has any. */
   readonly rows: Map<number, Map<number, Counted>>;
 }
 
-/** A change of a table on its way to the disk. */
+/** A table change that is being written. */
 interface Write {
   readonly key: string;
   readonly stored: StoredTable;
   readonly table: RowTable;
   readonly timestamp: CommitTimestamp;
   readonly batch: WriteBatch;
-  /** How many rows stand in the segments of the key. */
+  /** The number of rows in the key's segments. */
   readonly inSegments: number;
 }
 
-/** A chunk is written when one row in so many has a record. */
+/** A chunk is written when one row in this many has a record. */
 const ROWS_A_RECORD = 32;
 const RECORDS_MIN = 16;
 
@@ -84,10 +84,10 @@ export class TableDirectory {
   }
 
   /**
-   * Writes what a group has changed in a table.
+   * Writes a group's changes to a table.
    *
-   * @param inSegments how many rows stand in the segments of the key
-   * @returns whether the segments are needed any longer
+   * @param inSegments the number of rows in the key's segments
+   * @returns whether the segments are still needed
    */
   change(
     key: string,
@@ -169,7 +169,7 @@ export class TableDirectory {
     }
   }
 
-  /** Writes a chunk in place of the records of its rows. */
+  /** Writes a chunk that replaces the records of its rows. */
   #writeChunk(write: Write, number: number): void {
     const { key, stored, table, timestamp, batch, inSegments } = write;
     this.#discardRows(key, stored, number, batch);
@@ -214,7 +214,7 @@ function recordsOf({ rows }: StoredTable, number: number): Map<number, Counted> 
   return records;
 }
 
-/** Whether chunks have all places of the rows in the segments, and the schema. */
+/** Whether chunks cover all row ids of the segments, and hold the schema. */
 function isCovered({ chunks, chunkPlaces }: StoredTable, inSegments: number): boolean {
   const needed = Math.max(1, Math.ceil(inSegments / chunkPlaces));
   if (chunks.size < needed) return false;

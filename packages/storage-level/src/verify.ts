@@ -1,7 +1,7 @@
 /**
  * Checks the whole database at open: the checksum of each record, that the segments of each key are complete,
  * and that all records agree with the totals of the last commit (SF-2 to SF-5). The storage returns no value
- * before the check has ended, so it never returns a damaged one. The check also builds the directory that
+ * before the check has finished, so it never returns a damaged one. The check also builds the directory that
  * later writes need.
  */
 
@@ -32,7 +32,7 @@ export interface Verified {
   readonly format: Format | undefined;
 }
 
-/** The number of bytes between two reports of progress. */
+/** The number of bytes between two progress reports. */
 const PROGRESS_BYTES = 2 ** 20;
 
 /** Reads the whole database. @throws KhonsuError `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FORMAT`. */
@@ -97,14 +97,14 @@ class Verification {
 
   #onHead(value: Uint8Array, checksum: number | undefined): void {
     const head = checksum === undefined ? undefined : decodeHead(value);
-    if (head === undefined) throw corrupt("the checksum of the head record does not hold");
+    if (head === undefined) throw corrupt("the checksum of the head record does not match");
     this.#head = head;
   }
 
   #onSchema(recordKey: Uint8Array, value: Uint8Array, checksum: number | undefined): void {
     const id = schemaIdOf(recordKey);
     if (id === undefined) throw corrupt("there is a schema record without a number");
-    if (checksum === undefined) throw corrupt(`the checksum of schema ${id} does not hold`);
+    if (checksum === undefined) throw corrupt(`the checksum of schema ${id} does not match`);
     this.#contents.schemas.restore(id, value.slice(SCHEMA_HEADER_BYTES), checksum, value.byteLength);
   }
 
@@ -113,10 +113,10 @@ class Verification {
     const place = `segment ${number} of key ${quoted(key)}`;
     const header = checksum === undefined ? undefined : decodeSegmentHeader(value);
     if (checksum === undefined || header === undefined)
-      throw corrupt(`the checksum of ${place} does not hold`);
+      throw corrupt(`the checksum of ${place} does not match`);
     const expected = this.#contents.segments(key).length;
     if (number !== expected)
-      throw corrupt(`segment ${expected} of key ${quoted(key)} is missing: ${number} is there`);
+      throw corrupt(`segment ${expected} of key ${quoted(key)} is missing: found ${number}`);
     this.#checkSchema(header, place);
     this.#contents.restore(key, {
       rows: header.rows,
@@ -130,7 +130,7 @@ class Verification {
     const { key } = numberedKeyOf(recordKey);
     const header = checksum === undefined ? undefined : decodeTable(value);
     if (checksum === undefined || header === undefined)
-      throw corrupt(`the checksum of table ${quoted(key)} does not hold`);
+      throw corrupt(`the checksum of table ${quoted(key)} does not match`);
     this.#contents.tables.restore(key, header, { rows: 0, bytes: value.byteLength, checksum, schema: 0 });
   }
 
@@ -140,7 +140,7 @@ class Verification {
     const place = `${isRow ? "row" : "chunk"} ${number} of table ${quoted(key)}`;
     const header = checksum === undefined ? undefined : decodeSegmentHeader(value);
     if (checksum === undefined || header === undefined)
-      throw corrupt(`the checksum of ${place} does not hold`);
+      throw corrupt(`the checksum of ${place} does not match`);
     this.#checkSchema(header, place);
     const record = { rows: header.rows, bytes: value.byteLength, checksum, schema: header.schema };
     const { tables } = this.#contents;
@@ -157,8 +157,8 @@ class Verification {
     const { records, bytes, digest } = this.#contents.totals;
     if (records === head.records && bytes === head.bytes && digest === head.digest) return;
     throw corrupt(
-      `its records do not add up to those of its last commit, ${head.timestamp}: ${records} with ${bytes} bytes are there, ` +
-        `${head.records} with ${head.bytes} bytes were; some are lost, or left over from an earlier commit`,
+      `its records do not add up to those of its last commit, ${head.timestamp}: ${records} with ${bytes} bytes are present, ` +
+        `${head.records} with ${head.bytes} bytes were expected; some are lost, or left over from an earlier commit`,
     );
   }
 }

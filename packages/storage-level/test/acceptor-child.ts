@@ -1,7 +1,7 @@
 /**
  * The process that `acceptor-crash.test.ts` kills while it writes to acceptor logs. Each write accepts and
- * decides one slot of a group. Every tenth write makes a checkpoint image current and trims the log. The
- * process prints "open", and then the group and slot of each acknowledged write.
+ * decides one slot of a group. Every tenth write makes a checkpoint current and trims the log. The process
+ * prints "open", and then the group and slot of each acknowledged write.
  */
 import { writeSync } from "node:fs";
 import type { AcceptorStorage, DurableRecord, Recovered, Slot, WriteId } from "@khonsu/paxos";

@@ -1,6 +1,6 @@
 /**
  * Kills a process with SIGKILL while it writes to the logs of several groups. Every acknowledged write must
- * be there afterwards, and no write may be there in part.
+ * survive, and no write may be partially applied.
  */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -17,7 +17,7 @@ const KILLS = howMany(2, 25);
 const SEED = process.env.KHONSU_SEED ?? "1";
 const LINES_MAX = 300;
 
-/** The last slot of each group, after a check that what is there belongs together. */
+/** The last slot of each group, after a check that the recovered state is consistent. */
 async function recoveredSlots(location: string): Promise<number[]> {
   const log = await LevelAcceptorLog.open(location);
   const slots: number[] = [];
@@ -28,10 +28,10 @@ async function recoveredSlots(location: string): Promise<number[]> {
     assert.deepEqual(
       entries.map(({ slot }) => slot),
       Array.from({ length: decided - trimmed }, (_, index) => trimmed + 1 + index),
-      "the slots from what is trimmed to what is decided, no more and no fewer",
+      "exactly the slots between the trimmed and the decided one",
     );
     assert.equal(promised.round, decided, "the promise that was written with the last slot");
-    assert((checkpoint === undefined) === (preface === undefined), "a checkpoint has its image");
+    assert((checkpoint === undefined) === (preface === undefined), "a checkpoint has its data");
     assert(
       checkpoint === undefined || checkpoint.slot === trimmed + 5,
       "the checkpoint that was written with the trim",
@@ -51,13 +51,13 @@ test(`${KILLS} kills lose no acknowledged write of any group (seed ${SEED})`, as
     const { lines, signal, complaint } = await runChild("acceptor-child.ts", location, (child, count) => {
       if (count === killAt) child.kill("SIGKILL");
     });
-    assert.equal(signal, "SIGKILL", `the child ended by itself: ${complaint}`);
+    assert.equal(signal, "SIGKILL", `the child exited unexpectedly: ${complaint}`);
     const found = await recoveredSlots(location);
     for (const line of lines.filter((one) => one !== "open")) {
       const [group, slot] = line.split(" ").map(Number);
       assert(
         found[group!]! >= slot!,
-        `kill ${kill} at line ${killAt}: ${line} was acknowledged, ${found[group!]} is there`,
+        `kill ${kill} at line ${killAt}: ${line} was acknowledged, found ${found[group!]}`,
       );
     }
     written += lines.length;

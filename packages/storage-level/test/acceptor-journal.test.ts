@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(root, { recursive: true, force: true }));
 
-/** Opens a log as a program does that knows no journal. */
+/** Opens a log like a release without journal support. */
 const openWithoutJournal = async (location: string) => LevelAcceptorLog.over(await openSynced(location));
 
 /** Checks that the log has all slots before `slot`, and accepts that one. */
@@ -41,7 +41,7 @@ async function accept(log: LevelAcceptorLog, slot: number) {
 }
 
 test.each([2, 3])(
-  "a log of version %i opens whole, and needs no journal after it was closed",
+  "a log of version %i opens without data loss, and needs no journal after it was closed",
   async (version) => {
     const location = await unpacked(`acceptor log ${version}`, root);
     await (await accept(await LevelAcceptorLog.open(location), 6)).close();
@@ -50,7 +50,7 @@ test.each([2, 3])(
   },
 );
 
-test("after a crash the log is refused without its journal, and is whole with it", async () => {
+test("after a crash the log is rejected without its journal, and is complete with it", async () => {
   const location = await unpacked("acceptor log 2", root);
   const log = await accept(await LevelAcceptorLog.open(location), 6);
   const crashed = join(root, "crashed");
@@ -68,19 +68,19 @@ test.each<[string, (location: string) => Promise<unknown>]>([
     async (at) => writeFile(join(at, "JOURNAL-1"), (await readFile(join(at, "JOURNAL-1"))).fill(7, 60, 64)),
   ],
   ["LevelDB's log is lost", (at) => rm(join(at, "000003.log"))],
-])("a log is refused each time if %s", async (_, damage) => {
+])("a log is rejected on every open if %s", async (_, damage) => {
   const location = await unpacked("acceptor log 3", root);
   await damage(location);
   await expect(LevelAcceptorLog.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
   await expect(LevelAcceptorLog.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
 });
 
-test("no acknowledged batch is lost or undone, whenever LevelDB stops taking batches", async () => {
+test("no acknowledged batch is lost or undone, whenever LevelDB stops accepting batches", async () => {
   const random = new Prng("journal");
   const disk = memoryDatabase();
   await (await LevelAcceptorLog.over(disk)).close();
   const keys = Array.from({ length: 20 }, (_, i) => Uint8Array.of(9, i));
-  // The sizes that the value of each key may have. A batch that was refused may have landed.
+  // The sizes that the value of each key may have. A batch that failed may still have been written.
   const possible = keys.map((): (number | undefined)[] => [undefined]);
   let [acknowledged, taken] = [0, 0];
   for (let run = 0; run < 30; run++) {
@@ -114,7 +114,7 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops taking bat
   expect(acknowledged).toBeGreaterThan(2 * taken);
 });
 
-test("a batch in progress is in LevelDB after the close, and a later one is refused", async () => {
+test("a batch in progress is in LevelDB after the close, and a later one is rejected", async () => {
   const disk = memoryDatabase();
   await (await LevelAcceptorLog.over(disk)).close();
   const database = await withJournal(root, disk);

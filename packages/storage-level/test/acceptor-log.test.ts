@@ -1,6 +1,6 @@
 /**
  * Tests the logs of several groups in one database: they share synced batches and stay separate otherwise.
- * Lost records must be found when the database is opened.
+ * Lost records must be detected when the database is opened.
  */
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
 import { recover, replicaId } from "@khonsu/paxos";
@@ -51,7 +51,7 @@ async function recordsOf(
   return records;
 }
 
-test("what 64 groups write in one turn goes out in one synced batch", async () => {
+test("the writes of 64 groups in one turn form one synced batch", async () => {
   const database = recordingDatabase();
   const syncs: number[] = [];
   const log = await LevelAcceptorLog.over(database, { onSync: (milliseconds) => syncs.push(milliseconds) });
@@ -64,7 +64,7 @@ test("what 64 groups write in one turn goes out in one synced batch", async () =
   expect(syncs).toEqual([expect.any(Number)]);
 });
 
-test("what comes while a batch is on its way goes out together with the next", async () => {
+test("writes that arrive while a batch is in progress form the next batch", async () => {
   const database = recordingDatabase();
   const log = await LevelAcceptorLog.over(database);
   const { storage } = await opened(log, "g");
@@ -77,11 +77,11 @@ test("what comes while a batch is on its way goes out together with the next", a
     storage.write(batchOf(promised(2))),
   ];
   await Promise.all([first, ...rest]);
-  // One record for what each group has, and the head.
+  // One record per group, and the head.
   expect(database.batches.slice(1).map((operations) => operations.length)).toEqual([2, 3]);
 });
 
-test("a write that is hurried leaves in the same call, but never beside another", async () => {
+test("an urgent write starts synchronously, but never while another is in progress", async () => {
   const database = recordingDatabase();
   const { storage } = await opened(await LevelAcceptorLog.over(database), "g");
   database.batches.length = 0;
@@ -95,7 +95,7 @@ test("a write that is hurried leaves in the same call, but never beside another"
   expect(database.batches).toHaveLength(2);
 });
 
-test("a barrier waits for what is before it and writes nothing", async () => {
+test("a barrier waits for earlier writes and writes nothing", async () => {
   const database = recordingDatabase();
   const log = await LevelAcceptorLog.over(database);
   const { storage } = await opened(log, "g");
@@ -109,7 +109,7 @@ test("a barrier waits for what is before it and writes nothing", async () => {
   expect(order).toEqual(["write", "barrier"]);
 });
 
-test("groups do not see each other, whatever their names", async () => {
+test("groups are isolated from each other for any names", async () => {
   const database = memoryDatabase();
   const log = await LevelAcceptorLog.over(database);
   const names = ["", "a", "a\u0000", "a\u0000\u0001", "ab", "\u{1f319}"];
@@ -124,7 +124,7 @@ test("groups do not see each other, whatever their names", async () => {
   }
 });
 
-test("trimming deletes the beginning of the stream, and what is recovered stays the same", async () => {
+test("trimming deletes the beginning of the stream, and does not change the recovered state", async () => {
   const database = memoryDatabase();
   let log = await LevelAcceptorLog.over(database);
   let { storage } = await opened(log, "g");
@@ -151,7 +151,7 @@ test("trimming deletes the beginning of the stream, and what is recovered stays 
   expect(reopened.recovered).toEqual(recover(all, () => checkpointDataAt(100, 50).image.slice(0, 8)));
 });
 
-test("a write that is lost, at the end or within, and one that is changed, are found out", async () => {
+test("a lost write, at the end or in the middle, and a modified write are detected", async () => {
   const database = memoryDatabase();
   const log = await LevelAcceptorLog.over(database);
   for (const group of ["g", "h"]) {
@@ -179,7 +179,7 @@ test("a write that is lost, at the end or within, and one that is changed, are f
   await (await LevelAcceptorLog.over(database)).close();
 });
 
-test("an image that a newer one replaces while it is written stops there, and the newer one is whole", async () => {
+test("a checkpoint stops being written when a newer one replaces it, and the newer one is complete", async () => {
   const log = await LevelAcceptorLog.over(memoryDatabase());
   const { storage } = await opened(log, "g");
   const { checkpoint, image } = checkpointDataAt(9, 5000);
@@ -196,7 +196,7 @@ test("an image that a newer one replaces while it is written stops there, and th
   expect((await opened(log, "g")).recovered.checkpoint).toEqual(checkpoint);
 });
 
-test("a group is removed with all that it has, and begins again", async () => {
+test("a group is removed with all its records, and can start again empty", async () => {
   const database = memoryDatabase();
   const log = await LevelAcceptorLog.over(database);
   for (const group of ["g", "h"]) {
@@ -213,7 +213,7 @@ test("a group is removed with all that it has, and begins again", async () => {
   expect((await opened(again, "h")).recovered.promised).toEqual(ballotOf(3));
 });
 
-test("a store is not taken for a log, nor a log for a store", async () => {
+test("a store is not mistaken for a log, nor a log for a store", async () => {
   const store = memoryDatabase();
   await (await LevelStorage.over(store)).close();
   await expect(LevelAcceptorLog.over(store)).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
@@ -222,7 +222,7 @@ test("a store is not taken for a log, nor a log for a store", async () => {
   await expect(LevelStorage.over(log)).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
 });
 
-test("a start reads the database once, and a group that is opened again or removed shows what is there then", async () => {
+test("startup reads the database once, and a reopened or removed group shows its current state", async () => {
   const database = memoryDatabase();
   const first = await LevelAcceptorLog.over(database);
   for (const group of ["g", "h"])
@@ -238,7 +238,7 @@ test("a start reads the database once, and a group that is opened again or remov
   expect((await opened(log, "h")).recovered.replica).toBeUndefined();
 });
 
-test("AL-3 a log is whole after a crash while an image replaces the remains of one at the same slot", async () => {
+test("AL-3 a log is intact after a crash while a checkpoint replaces a partial one at the same slot", async () => {
   const database = memoryDatabase();
   const { storage } = await opened(await LevelAcceptorLog.over(database), "g");
   await storage.saveImage(5 as Slot, Uint8Array.of(1));

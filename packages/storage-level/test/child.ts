@@ -16,12 +16,12 @@ export interface Ended {
   readonly lines: string[];
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** What it wrote as an error. */
+  /** Its stderr output. */
   readonly complaint: string;
 }
 
 /**
- * Runs the program `script` of this directory on the database at `location` until it has ended.
+ * Runs the program `script` of this directory on the database at `location` until it exits.
  *
  * @param onLine called after each line, and once before the first
  * @param fileBlocksMax a limit on the size of a file, in the blocks of `ulimit -f`; a write beyond it fails
@@ -65,7 +65,7 @@ export function acknowledged(lines: readonly string[], before: readonly number[]
   return steps;
 }
 
-/** Opens the store at `location` and checks what is there: the steps of each worker. */
+/** Opens the store at `location` and checks its contents. Returns the steps of each worker. */
 export async function auditAt(location: string): Promise<number[]> {
   const db = await Khonsu.open({ storage: await LevelStorage.open(location) });
   try {

@@ -13,7 +13,7 @@ import { audit, openAccounts, takeStep, WORKERS } from "./ledger.ts";
 const location = process.argv[2]!;
 const db = await Khonsu.open({ storage: await LevelStorage.open(location) });
 await openAccounts(db);
-// Each life of a store goes on in another way, as the seed says.
+// Each run of the store behaves differently, depending on the seed.
 const random = new Prng(`${process.env.KHONSU_SEED ?? "1"} ${await audit(db)}`);
 writeSync(1, "open\n");
 // Node writes its compile cache at the end of a process, and this one is killed.

@@ -1,7 +1,7 @@
 /**
  * Kills a process with SIGKILL while it commits, at a moment that a seed chooses, and opens its store again.
- * Every acknowledged step must be there, in order, and no transaction in part. KHONSU_KILLS sets the number
- * of kills, and KHONSU_SEED the seed.
+ * Every acknowledged step must survive, in order, and no transaction may be partially applied. KHONSU_KILLS
+ * sets the number of kills, and KHONSU_SEED the seed.
  */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -15,11 +15,11 @@ import { WORKERS } from "./ledger.ts";
 
 const KILLS = Number(process.env.KHONSU_KILLS ?? howMany(2, 100));
 const SEED = process.env.KHONSU_SEED ?? "1";
-/** Children that run side by side. */
+/** Children that run concurrently. */
 const LANES = 2;
-/** A directory is killed in so often before the next is begun. */
+/** The number of kills in one directory before the test moves to the next. */
 const KILLS_PER_DIRECTORY = 20;
-/** A child is killed after at most so many lines, that is acknowledged steps. */
+/** A child is killed after at most this many lines, which are acknowledged steps. */
 const LINES_MAX = 150;
 
 const NO_STEPS: readonly number[] = new Array<number>(WORKERS).fill(0);
@@ -30,7 +30,7 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(root, { recursive: true }));
 
-/** Kills children in one directory after another. How many steps were acknowledged. */
+/** Kills children in one directory after another. Returns the number of acknowledged steps. */
 async function lane(name: string, kills: number, random: Prng): Promise<number> {
   let total = 0;
   let steps = NO_STEPS;
@@ -41,7 +41,7 @@ async function lane(name: string, kills: number, random: Prng): Promise<number> 
     const { lines, signal, complaint } = await runChild("crash-child.ts", location, (child, count) => {
       if (count === killAt) child.kill("SIGKILL");
     });
-    assert.equal(signal, "SIGKILL", `the child ended by itself: ${complaint}`);
+    assert.equal(signal, "SIGKILL", `the child exited unexpectedly: ${complaint}`);
     const promised = acknowledged(lines, steps);
     const found = await auditAt(location);
     const context = `lane ${name}, kill ${kill} at line ${killAt}: promised ${promised}, found ${found}`;
@@ -52,7 +52,7 @@ async function lane(name: string, kills: number, random: Prng): Promise<number> 
   return total;
 }
 
-test(`${KILLS} kills lose no acknowledged commit and leave none in part (seed ${SEED})`, async () => {
+test(`${KILLS} kills lose no acknowledged commit and leave none partially applied (seed ${SEED})`, async () => {
   const random = new Prng(SEED);
   const names = Array.from({ length: LANES }, (_, index) => String(index));
   const lanes = names.map((name) => lane(name, Math.ceil(KILLS / LANES), random.split(name)));

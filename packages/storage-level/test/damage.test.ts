@@ -1,7 +1,7 @@
 /**
- * Changes single bytes in the files of a database. Opening it must give the commits up to some moment, or an
- * error that says what is wrong. LevelDB itself skips damaged blocks of its log, and does not check the
- * blocks of its tables.
+ * Changes single bytes in the files of a database. Opening it must yield a prefix of the commits, or an error
+ * that describes the damage. LevelDB itself skips damaged blocks of its log, and does not check the blocks of
+ * its tables.
  */
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
@@ -14,7 +14,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { LevelStorage } from "../src/index.ts";
 
-/** Three groups; what the last one changes is in each of its records. */
+/** Three groups. The last one changes each of the records. */
 const GROUPS: CommitRecord[][] = [
   [commit(1, put("account/alice", numbered(1)), put("account/bob", numbered(2, 50)))],
   [commit(2, append("account/bob", numbered(3))), commit(3, put("gone", numbered(4)))],
@@ -23,7 +23,7 @@ const GROUPS: CommitRecord[][] = [
 const COMMITS = GROUPS.flat();
 
 let root: string;
-/** How long the log was before the last group. */
+/** The length of the log before the last group. */
 let beforeLast: number;
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "khonsu-damage-"));
@@ -33,7 +33,7 @@ afterEach(async () => rm(root, { recursive: true, force: true }));
 /** Writes all groups to a new database, which is then moved from the log into tables if `compacted`. */
 async function written({ compacted }: { compacted: boolean }): Promise<string> {
   const location = join(root, "sound");
-  // Without a journal, which would have all that LevelDB has lost.
+  // Without a journal, which would restore everything that LevelDB has lost.
   const storage = await LevelStorage.open({ location, sync: false });
   for (const group of GROUPS) {
     beforeLast = (await fileNamed(location, /\.log$/)).size;
@@ -53,7 +53,7 @@ async function compact(level: Level<Uint8Array, Uint8Array>): Promise<void> {
   await level.compactRange(Uint8Array.of(0), Uint8Array.of(255));
 }
 
-/** Opens and loads a database: how many commits are there, or the code of the error. */
+/** Opens and loads a database. Returns the number of commits, or the error code. */
 async function outcome(location: string): Promise<number | string> {
   try {
     const storage = await LevelStorage.open({ location, sync: false });
@@ -68,10 +68,10 @@ async function outcome(location: string): Promise<number | string> {
   }
 }
 
-/** One in so many of the possible changes is tried. */
+/** One in this many of the possible changes is tried. */
 const STEP = howMany(13, 1);
 
-/** Copies the database, changes one of its files, and counts what opening the copies comes to. */
+/** Copies the database, changes one of its files, and counts the outcomes of opening the copies. */
 async function outcomes(sound: string, file: string, changes: ((path: string) => Promise<void>)[]) {
   const seen = new Map<number | string, number>();
   for (const [index, change] of changes.entries()) {
@@ -102,7 +102,7 @@ function flip(offset: number): (path: string) => Promise<void> {
   };
 }
 
-test("a log cut off anywhere, at each byte of its last group, holds a prefix of the groups", async () => {
+test("a log truncated at any byte of its last group holds a prefix of the groups", async () => {
   const sound = await written({ compacted: false });
   const { file, size } = await fileNamed(sound, /\.log$/);
   const lengths = Array.from({ length: size }, (_, length) => length);
@@ -110,25 +110,25 @@ test("a log cut off anywhere, at each byte of its last group, holds a prefix of 
     .filter((length) => length >= beforeLast || length % 9 === 0)
     .map((length) => (path: string) => truncate(path, length));
   const seen = await outcomes(sound, file, cuts);
-  // Nothing, the first group, the first two; the whole of the last group is there only in the whole file.
+  // No group, the first group, or the first two. Only the complete file has the last group.
   expect([...seen.keys()].sort()).toEqual([0, 1, 3]);
 });
 
-test("a change of any byte of the last group loses that group alone", async () => {
+test("a change of any byte of the last group loses only that group", async () => {
   const sound = await written({ compacted: false });
   const { file, size } = await fileNamed(sound, /\.log$/);
   const flips = Array.from({ length: size - beforeLast }, (_, index) => flip(beforeLast + index));
   expect([...(await outcomes(sound, file, flips)).keys()]).toEqual([3]);
 });
 
-test("a change of any byte of the log before its last group is refused", async () => {
+test("a change of any byte of the log before its last group is rejected", async () => {
   const sound = await written({ compacted: false });
   const { file } = await fileNamed(sound, /\.log$/);
   const flips = Array.from({ length: Math.ceil(beforeLast / 3) }, (_, index) => flip(index * 3));
   expect([...(await outcomes(sound, file, flips)).keys()]).toEqual(["KHONSU_STORAGE_CORRUPT"]);
 });
 
-test("a table with any byte changed is refused, or the change made no difference", async () => {
+test("a table with any byte changed is rejected, or the change made no difference", async () => {
   const sound = await written({ compacted: true });
   const { file, size } = await fileNamed(sound, /\.ldb$/);
   const seen = await outcomes(
@@ -146,7 +146,7 @@ test("a table with any byte changed is refused, or the change made no difference
   expect(seen.get("KHONSU_STORAGE_CORRUPT")).toBeGreaterThan(0);
 });
 
-test("a manifest with any byte changed is refused, or the change made no difference", async () => {
+test("a manifest with any byte changed is rejected, or the change made no difference", async () => {
   const sound = await written({ compacted: true });
   const { file, size } = await fileNamed(sound, /^MANIFEST/);
   const seen = await outcomes(
@@ -163,7 +163,7 @@ test("a manifest with any byte changed is refused, or the change made no differe
   expect([...seen.keys()].filter((result) => !allowed.has(result))).toEqual([]);
 });
 
-test("a directory that lost the file CURRENT is refused, and nothing in it is deleted", async () => {
+test("a directory that lost the file CURRENT is rejected, and nothing in it is deleted", async () => {
   const sound = await written({ compacted: true });
   await rm(join(sound, "CURRENT"));
   const before = await readdir(sound);
@@ -174,7 +174,7 @@ test("a directory that lost the file CURRENT is refused, and nothing in it is de
   expect(await readdir(sound)).toEqual(before);
 });
 
-test("a directory that lost its log, or its tables, is refused", async () => {
+test("a directory that lost its log, or its tables, is rejected", async () => {
   const logless = await written({ compacted: false });
   await rm(join(logless, (await fileNamed(logless, /\.log$/)).file));
   expect(await outcome(logless)).toBe("KHONSU_STORAGE_CORRUPT");
@@ -195,10 +195,10 @@ test("the error names the key whose value is damaged, and why", async () => {
   });
   const error = await LevelStorage.open(sound).catch((reason: unknown) => reason);
   expect(error).toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
-  expect(String(error)).toContain('the checksum of segment 0 of key "account/alice" does not hold');
+  expect(String(error)).toContain('the checksum of segment 0 of key "account/alice" does not match');
 });
 
-test("a record that is lost, and one that is back from an earlier commit, are found out", async () => {
+test("a lost record, and a stale record from an earlier commit, are detected", async () => {
   const sound = await written({ compacted: false });
   const records: [Uint8Array, Uint8Array][] = [];
   await editRecords(sound, async (level) => {

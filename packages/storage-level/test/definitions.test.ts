@@ -42,7 +42,7 @@ test.each([1, 2])("a store of version %i gets version 4 with its first definitio
   await expectItems(db);
 });
 
-test("a stored directory of version 4 opens whole", async () => {
+test("a stored directory of version 4 opens without data loss", async () => {
   await using db = await open(await unpacked("version 4", root));
   await expectItems(db);
 });

@@ -1,4 +1,4 @@
-/** Tests which files and directories are flushed, with the calls to the file system observed. */
+/** Tests which files and directories are flushed, by spying on file system calls. */
 import type { FileHandle } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
@@ -19,7 +19,7 @@ afterEach(() => {
   open.mockReset();
 });
 
-/** Flushes a directory on a system where `sync` is the result of doing so. */
+/** Flushes a directory on the given system, with `sync` as the result of the flush. */
 async function flushedOn(system: string, sync: () => Promise<void>) {
   Object.defineProperty(process, "platform", { ...platform, value: system });
   const handle = { sync: vi.fn(sync), close: vi.fn(async () => {}) };
@@ -33,12 +33,12 @@ async function flushedOn(system: string, sync: () => Promise<void>) {
   return { outcome, flags: open.mock.lastCall?.[1] };
 }
 
-test("directories are flushed on Windows too, where that takes the right to write", async () => {
+test("directories are flushed on Windows too, where that requires write access", async () => {
   expect(await flushedOn("win32", async () => {})).toEqual({ outcome: "done", flags: "r+" });
   expect(await flushedOn("linux", async () => {})).toEqual({ outcome: "done", flags: "r" });
 });
 
-test("a file system of Windows may refuse to flush directories; no other failure is passed over", async () => {
+test("a Windows file system may refuse to flush directories, but no other failure is ignored", async () => {
   const fail = (code: string) => async () => Promise.reject(Object.assign(new Error(code), { code }));
   expect(await flushedOn("win32", fail("EPERM"))).toMatchObject({ outcome: "done" });
   expect(await flushedOn("win32", fail("EIO"))).toMatchObject({ outcome: "EIO" });

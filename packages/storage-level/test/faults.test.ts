@@ -1,6 +1,6 @@
 /**
- * Lets one write of a storage fail, for each write of a workload and for each part of it that may have
- * reached the disk. Every acknowledged commit must be there afterwards, and no commit in part.
+ * Injects a failure into one storage write, for each write of a workload and for each part of it that may
+ * have reached the disk. Every acknowledged commit must survive, and no commit may be partially applied.
  */
 import assert from "node:assert/strict";
 import { isKhonsuError, Khonsu, MemoryStorage, type Storage } from "@khonsu/core";
@@ -16,11 +16,11 @@ const STEPS = 6;
 interface Run {
   /** The steps of each worker that were acknowledged. */
   readonly acknowledged: number[];
-  /** How many commits there were in each write. */
+  /** The number of commits in each write. */
   readonly groups: readonly number[];
 }
 
-/** Has all workers take their steps on a store over `inner`, until the fault stops it. */
+/** Runs all workers on a store over `inner`, until the fault stops it. */
 async function run(inner: Storage, fault?: StorageFault): Promise<Run> {
   const storage = new FaultyStorage(inner, fault);
   const db = await Khonsu.open({ storage, detectLeaks: false });
@@ -46,7 +46,7 @@ async function assertStopped(db: Khonsu, outcome: PromiseSettledResult<unknown>)
   await expect(openAccounts(db)).rejects.toMatchObject({ code: "KHONSU_STORAGE_FAILED", retryable: false });
 }
 
-/** A medium that a store can be opened on again after the one before was closed. */
+/** A medium on which a store can be reopened after the previous one was closed. */
 type Medium = () => Promise<Storage> | Storage;
 
 function memory(): Medium {
@@ -66,7 +66,7 @@ async function failsAndRecovers(open: Medium, fault: StorageFault): Promise<void
   const kept = found.reduce((sum, steps, worker) => sum + steps - acknowledged[worker]!, 0);
   for (const [worker, steps] of acknowledged.entries())
     assert(found[worker]! >= steps, "an acknowledged step is lost");
-  // The first write opens the accounts, which is no step.
+  // The first write opens the accounts, which is not a step.
   expect(kept).toBe(fault.write === 1 ? 0 : (fault.landing ?? 0));
   await openAccounts(db);
   expect(await takeStep(db, 0, () => 0)).toBe(found[0]! + 1);

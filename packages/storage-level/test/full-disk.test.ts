@@ -1,4 +1,4 @@
-/** Tests that a store on a full disk can be read, and is written again as soon as there is space. */
+/** Tests that a store on a full disk can be read, and accepts writes again as soon as there is space. */
 import { Khonsu } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { memoryDatabase } from "./media.ts";
 const MIB = 2 ** 20;
 const rows = (n: number) => tableFromArrays({ n: [n] });
 
-/** A disk of which `free` bytes are left. */
+/** A disk with `free` bytes left. */
 function disk(blocks: number) {
   const state = { free: blocks, now: 0, looks: 0 };
   const look = () => {
@@ -18,7 +18,7 @@ function disk(blocks: number) {
   return { state, space: new FreeSpace("/data", { look, now: () => state.now }) };
 }
 
-test("a full disk refuses new data and nothing else, until there is space", async () => {
+test("a full disk rejects only new data, until there is space", async () => {
   const { space, state } = disk(1000 * MIB);
   const db = await Khonsu.open({ storage: await LevelStorage.over(memoryDatabase(), { space }) });
   await db.transact((tx) => {
@@ -35,7 +35,7 @@ test("a full disk refuses new data and nothing else, until there is space", asyn
   await expect(writing).rejects.toMatchObject({
     code: "KHONSU_STORAGE_FULL",
     retryable: false,
-    message: expect.stringContaining("63.0 MiB left, and 64.0 MiB stay free"),
+    message: expect.stringContaining("63.0 MiB left, and 64.0 MiB must stay free"),
   });
   expect(hooks).toEqual(["rolled back"]);
   expect(await db.transact((tx) => tx.read("a")?.numRows)).toBe(1);
@@ -58,7 +58,7 @@ test("a small disk keeps a quarter free, and an unknown one is not limited", () 
   expect(space.refusal()).toBeUndefined();
   state.free--;
   state.now = 2000;
-  expect(space.refusal()?.message).toContain("10.0 MiB stay free");
+  expect(space.refusal()?.message).toContain("10.0 MiB must stay free");
   const look = () => {
     throw new Error("not supported");
   };

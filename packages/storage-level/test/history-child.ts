@@ -1,6 +1,6 @@
 /**
- * Opens a store in its own process, and runs the transactions that the parent process sends, many at once,
- * until it is killed.
+ * Opens a store in its own process, and runs the transactions that the parent process sends, many
+ * concurrently, until it is killed.
  */
 import { Khonsu } from "@khonsu/core";
 import { executeOnStore } from "@khonsu/testkit/simulator";

@@ -41,8 +41,8 @@ beforeEach(async () => {
 afterEach(async () => rm(root, { recursive: true, force: true }));
 
 /**
- * Writes all commits, each as a group, to a new store, and closes it. Where the last two records of the
- * journal end.
+ * Writes all commits, each as a group, to a new store, and closes it. Returns the end offsets of the last two
+ * journal records.
  */
 async function written(): Promise<readonly [number, number]> {
   const storage = await LevelStorage.open(location);
@@ -57,17 +57,17 @@ async function written(): Promise<readonly [number, number]> {
   return [ends.at(-2)!, ends.at(-1)!];
 }
 
-/** The file of the journal that all is in. */
+/** The journal file that holds all records. */
 function journal(of = location): string {
   return join(of, "JOURNAL-1");
 }
 
-/** As a machine without power leaves it: LevelDB has lost its log. */
+/** Simulates a power loss in which LevelDB loses its log. */
 async function loseLogs(of: string): Promise<void> {
   for (const file of await readdir(of)) if (file.endsWith(".log")) await truncate(join(of, file), 0);
 }
 
-/** Opens a copy whose journal was changed: how many commits are there, or the code of the error. */
+/** Opens a copy whose journal was changed. Returns the number of commits, or the error code. */
 async function outcome(change: (bytes: Buffer) => Buffer): Promise<number | string> {
   const copy = join(root, "copy");
   await copyDatabase(location, copy);
@@ -103,12 +103,12 @@ const flipped = (bytes: Buffer, at: number) => {
   return bytes;
 };
 
-test("LevelDB that has lost its log gets from the journal all that was acknowledged", async () => {
+test("the journal restores all acknowledged commits after LevelDB has lost its log", async () => {
   await written();
   expect(await outcome((bytes) => bytes)).toBe(COMMITS.length);
 });
 
-test("a journal that ends within its last record, or whose last record is damaged, has those before", async () => {
+test("a journal that ends within its last record, or whose last record is damaged, keeps the earlier records", async () => {
   const [before, end] = await written();
   const offsets = every(howMany(90, 7), before, end - 16);
   expect(await outcomes(offsets, cut)).toEqual([2]);
@@ -116,14 +116,14 @@ test("a journal that ends within its last record, or whose last record is damage
   expect(await outcomes(offsets, flipped)).toEqual([2]);
 });
 
-test("a journal with any byte changed before its last record is refused", async () => {
+test("a journal with any byte changed before its last record is rejected", async () => {
   const [before] = await written();
-  // Four bytes of its header say nothing.
+  // Four bytes of its header are unused.
   const offsets = every(howMany(60, 5), 0, before - 8).filter((at) => at < 28 || at >= 32);
   expect(await outcomes(offsets, flipped)).toEqual(["KHONSU_STORAGE_CORRUPT"]);
 });
 
-test("a store whose journal is lost, in one file or both, is refused, and so is a journal whose store is lost", async () => {
+test("a store that lost one or both journal files is rejected, and so is a journal without its store", async () => {
   await written();
   await rm(journal());
   await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
@@ -138,7 +138,7 @@ test("a store whose journal is lost, in one file or both, is refused, and so is 
   await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
 });
 
-test("a newer file that begins behind the end of the older one is refused", async () => {
+test("a newer file that begins after the end of the older one is rejected", async () => {
   const limits = { fileBytesMax: 600, batchBytesMax: 10_000 };
   const database = memoryDatabase();
   const journaled = await JournaledDatabase.create(root, { database, flush: async () => {} }, limits);
@@ -156,7 +156,7 @@ test("a newer file that begins behind the end of the older one is refused", asyn
   });
 });
 
-test("a store of format 1 gets a journal when it is opened, and says so from then on", async () => {
+test("a store of format 1 gets a journal when it is opened, and records that in its format", async () => {
   const first = await LevelStorage.open({ location, sync: false });
   await first.write(COMMITS.slice(0, 1));
   await first.close();
@@ -174,7 +174,7 @@ test("a store of format 1 gets a journal when it is opened, and says so from the
   expect(Buffer.from(format!).toString("utf8")).toContain('"version":2');
 });
 
-test("what is written without a sync after a journal is not taken back by it", async () => {
+test("unsynced writes are not undone by an earlier journal", async () => {
   await written();
   const unsynced = await LevelStorage.open({ location, sync: false });
   await unsynced.write([commit(4, put("a", numbered(9)))]);
@@ -184,7 +184,7 @@ test("what is written without a sync after a journal is not taken back by it", a
   await storage.close();
 });
 
-test("a batch too large for the journal goes past it, and what the journal had before does not take it back", async () => {
+test("a batch too large for the journal bypasses it, and earlier journal records do not undo it", async () => {
   const large = commit(4, put("a", numbered(5, 200_000)));
   const storage = await LevelStorage.open(location);
   for (const one of [...COMMITS, large]) await storage.write([one]);
@@ -215,7 +215,7 @@ test("LevelDB is given a batch only after the journal has it, and in order", asy
   expect(order.filter((step) => step.startsWith("LevelDB"))).toEqual(["LevelDB 1", "LevelDB 2", "LevelDB 3"]);
 });
 
-test("what LevelDB fails to take is in the journal, and the next batch is told", async () => {
+test("a batch that LevelDB fails to apply stays in the journal, and the next batch reports the error", async () => {
   const full = new Error("no space left on device");
   const database = { ...memoryDatabase(), batch: () => Promise.reject(full) };
   const journaled = await JournaledDatabase.create(root, { database, flush: async () => {} });
@@ -229,7 +229,7 @@ test("what LevelDB fails to take is in the journal, and the next batch is told",
   ]);
 });
 
-test("a file is not begun again where LevelDB could not settle what is in it", async () => {
+test("a journal file is not reused if LevelDB could not flush its records", async () => {
   const full = new Error("no space left on device");
   let flushes = 0;
   const flush = async () => {

@@ -11,7 +11,7 @@ import { Int32, type RecordBatch, tableFromArrays } from "apache-arrow";
 export const WORKERS = 8;
 const ACCOUNTS = 5;
 const MONEY = 1000;
-/** So many steps of a worker have a row. */
+/** The number of a worker's latest steps that have a row. */
 const STEPS_KEPT = 64;
 
 const Step = rowType({ id: new Int32(), step: new Int32() }, { key: "id" });
@@ -20,7 +20,7 @@ const numberBatch = (value: number): RecordBatch =>
   tableFromArrays({ value: Int32Array.of(value) }).batches[0]!;
 const numberIn = (batch: RecordBatch | undefined): number => Number(batch?.getChild("value")?.get(0) ?? 0);
 
-/** Puts the money there, unless it is. */
+/** Creates the accounts, unless they exist. */
 export async function openAccounts(db: Khonsu): Promise<void> {
   await db.transact((tx) => {
     if (tx.has("account/0")) return;
@@ -47,7 +47,7 @@ export async function takeStep(db: Khonsu, worker: number, random: () => number)
   });
 }
 
-/** Writes the row of a step, in the place of an old one, and deletes another at each fourth step. */
+/** Writes the row of a step, replacing an old one, and deletes another at every fourth step. */
 function takeRow(tx: Transaction, worker: number, step: number): void {
   const table = tx.table("steps", Step);
   const idOf = (one: number) => worker * STEPS_KEPT + (one % STEPS_KEPT);
@@ -60,7 +60,7 @@ function logRow(worker: number, step: number, other: number, seen: number): Reco
   return tableFromArrays({ worker: workers!, step: steps!, other: others!, seen: seens! }).batches[0]!;
 }
 
-/** Checks what is there, and gives the steps that each worker has taken. */
+/** Checks the contents, and returns the steps that each worker has taken. */
 export async function audit(db: Khonsu): Promise<number[]> {
   return db.transact(auditWithin, { readOnly: true });
 }
@@ -93,7 +93,10 @@ function auditWithin(tx: Transaction): number[] {
   return steps;
 }
 
-/** The log has the steps of each worker in order, none missing, and what a step saw stands before it. */
+/**
+ * The log has the steps of each worker in order, none missing, and every step that a step observed precedes
+ * it.
+ */
 function stepsInLog(log: RecordBatch | undefined): number[] {
   const steps = new Array<number>(WORKERS).fill(0);
   const column = (name: string, row: number) => Number(log!.getChild(name)!.get(row));

@@ -1,4 +1,4 @@
-/** The places where the test suites keep their databases: a temporary directory, or memory. */
+/** The media for the test suites' databases: a temporary directory, or memory. */
 import { cp, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -10,7 +10,7 @@ import { LevelStorage } from "../src/index.ts";
 /**
  * A new temporary directory. A crash is a copy of the files as they are at that moment, as a kill of the
  * process leaves them. While the suites write, only LevelDB's log and the journal change; the journal is
- * copied last, since it has all that LevelDB has.
+ * copied last, since it has everything that LevelDB has.
  */
 export async function directoryMedium(): Promise<StorageMedium> {
   const root = await mkdtemp(join(tmpdir(), "khonsu-level-"));
@@ -41,7 +41,7 @@ export function memoryMedium(): StorageMedium {
   return { open: () => LevelStorage.over(database), crash: () => {} };
 }
 
-/** A database as a user makes it, whose default encoding is UTF-8. It survives `close`. */
+/** A database as a user would create it, whose default encoding is UTF-8. It survives `close`. */
 export function unconfiguredMedium(): StorageMedium {
   const level = Object.assign(new MemoryLevel<Uint8Array, Uint8Array>(), { close: async () => {} });
   return { open: () => LevelStorage.over(level), crash: () => {} };
@@ -58,7 +58,7 @@ export function memoryDatabase(): LevelDatabase {
   };
 }
 
-/** Copies the files of a database that may be open; its journal last. */
+/** Copies the files of a database that may be open, with its journal last. */
 export async function copyDatabase(from: string, to: string): Promise<void> {
   const isJournal = (file: string) => basename(file).startsWith("JOURNAL");
   const isLock = (file: string) => basename(file) === "LOCK";

@@ -24,7 +24,7 @@ async function chunksAtOpen(database: LevelDatabase, commits: readonly CommitRec
   return Math.max(...[...loaded.values.values()].map((value) => value.chunks.length));
 }
 
-test("2000 appends of one row load in at most 7 chunks a tier, with the rows in order", async () => {
+test("2000 appends of one row load in at most 7 chunks per tier, with the rows in order", async () => {
   const database = countingDatabase();
   const storage = await LevelStorage.over(database);
   const commits = [commit(1, put("log", numbered(0)))];
@@ -47,7 +47,7 @@ test("an append to a million rows writes as many bytes as one to ten rows", asyn
   expect(toLong).toBe(toTiny);
 });
 
-test("what is there is right after every group while segments merge, with dictionaries, puts and deletes between", async () => {
+test("the contents are correct after every group while segments merge, with dictionaries, puts and deletes", async () => {
   const database = memoryDatabase();
   const commits: CommitRecord[] = [
     commit(1, put("numbers", numbered(0)), put("words", coded("w0")), put("log", numbered(0))),
@@ -86,7 +86,7 @@ test("a key keeps the timestamp of its last commit when a later commit of anothe
   expect([log.chunks.length, log.timestamp]).toEqual([1, 8]);
 });
 
-test("segments that were due when the storage closed are merged after it is opened again", async () => {
+test("segments that were due for a merge when the storage closed are merged after it is opened again", async () => {
   const database = memoryDatabase();
   const before = await LevelStorage.over(database);
   await before.write([commit(1, put("log", numbered(1)))]);
@@ -98,7 +98,7 @@ test("segments that were due when the storage closed are merged after it is open
   expect((await loadAll(storage)).values.get("log")!.chunks).toHaveLength(1);
 });
 
-test("a put of many chunks larger than a segment together comes back, and appends to it merge by themselves", async () => {
+test("a put of many chunks that exceed a segment round-trips, and later appends merge separately", async () => {
   const database = memoryDatabase();
   const storage = await LevelStorage.over(database);
   const large = Array.from({ length: 5 }, (_, index) => numbered(index * 200_000, 200_000));
@@ -116,7 +116,7 @@ test("a put of many chunks larger than a segment together comes back, and append
   ]);
 });
 
-test("schemas are stored once, and go with their last key", async () => {
+test("schemas are stored once, and are deleted with their last key", async () => {
   const database = memoryDatabase();
   const storage = await LevelStorage.over(database);
   const schemas = async () => {

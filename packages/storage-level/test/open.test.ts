@@ -40,7 +40,7 @@ test("a database that another process has open is locked", async () => {
   await (await LevelStorage.open(location)).close();
 });
 
-test("a LevelDB that is not Khonsu's is refused and left as it is", async () => {
+test("a LevelDB that is not Khonsu's is rejected and left unchanged", async () => {
   const level = new Level<string, string>(location);
   await level.put("somebody", "else's");
   await level.close();
@@ -51,7 +51,7 @@ test("a LevelDB that is not Khonsu's is refused and left as it is", async () => 
   await level.close();
 });
 
-test("a format version that is not known is refused by its number", async () => {
+test("an unknown format version is rejected with its number", async () => {
   const database = memoryDatabase();
   await (await LevelStorage.over(database)).close();
   const { STORE_FORMAT, writeFormat } = await import("../src/format.ts");
@@ -64,13 +64,13 @@ test("a format version that is not known is refused by its number", async () => 
   expect(String(error)).toContain("its format is khonsu-store 2, and this version");
 });
 
-test("a path that is no directory fails with a clear error", async () => {
+test("a path that is not a directory fails with a clear error", async () => {
   const file = join(location, "file");
   await writeFile(file, "");
   await expect(LevelStorage.open(file)).rejects.toMatchObject({ code: "KHONSU_STORAGE_FAILED" });
 });
 
-test("after a failed write nothing more is written, and what was acknowledged is there after a reopen", async () => {
+test("after a failed write nothing more is written, and acknowledged commits survive a reopen", async () => {
   const database = memoryDatabase();
   const full = Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
   let failing = false;
@@ -107,7 +107,7 @@ test("a commit out of order, and an append to an absent key, stop the storage be
   }
 });
 
-test("a closed storage refuses use; closing it again is harmless", async () => {
+test("a closed storage rejects calls; closing it again is harmless", async () => {
   const storage = await LevelStorage.open(location);
   await storage.close();
   await storage.close();
@@ -115,7 +115,7 @@ test("a closed storage refuses use; closing it again is harmless", async () => {
   await expect(storage.load(() => {})).rejects.toMatchObject({ code: "KHONSU_STORE_CLOSED" });
 });
 
-test("the check at open tells its progress", async () => {
+test("the check at open reports its progress", async () => {
   const storage = await LevelStorage.open(location);
   await storage.write([commit(1, put("a", numbered(1, 500_000)), put("b", numbered(2)))]);
   await storage.close();
@@ -135,7 +135,7 @@ test("a new store may be in directories that do not exist yet", async () => {
   await (await LevelStorage.open(join(location, "c", "store"))).close();
 });
 
-test("synced writes also work the way that macOS needs", async () => {
+test("synced writes also work with the extra flush for macOS", async () => {
   const platform = Object.getOwnPropertyDescriptor(process, "platform")!;
   Object.defineProperty(process, "platform", { ...platform, value: "darwin" });
   try {

@@ -1,7 +1,7 @@
 /**
- * Simulates many losses of power. Each one removes parts of LevelDB's log that were not synced, at its end or
- * in the middle. The store must still have every acknowledged commit, because the journal has it (SF-9). The
- * journal files are small in this test, so that they take turns often.
+ * Simulates many power losses. Each one removes parts of LevelDB's log that were not synced, at its end or in
+ * the middle. The store must still have every acknowledged commit, because the journal has it (SF-9). The
+ * journal files are small in this test, so that they alternate often.
  */
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(root, { recursive: true, force: true }));
 
-/** A database that is open, and how much of each log a synced write of LevelDB itself has made safe. */
+/** An open database, and the length of each log that LevelDB's own synced writes have made durable. */
 class Machine {
   readonly random: Prng;
   storage: LevelStorage | undefined;
@@ -57,10 +57,10 @@ class Machine {
     return this.storage;
   }
 
-  /** Continues with what the disk has after the power was lost, nothing being in progress. */
+  /** Simulates a power loss while no write is in progress, and reopens what remains on disk. */
   async losePower(): Promise<LevelStorage> {
     const rest = join(root, `${this.random.uint32()}-${this.#boots++}`);
-    await this.#checkpointData(rest);
+    await this.#copyDisk(rest);
     for (const log of await logsIn(rest)) await this.#lose(join(rest, log), this.#safe.get(log) ?? 0);
     await this.storage?.close();
     await rm(this.#location, { recursive: true });
@@ -74,8 +74,8 @@ class Machine {
       this.#safe.set(log, (await stat(join(this.#location, log))).size);
   }
 
-  /** A copy that no flush in the background has changed in the middle. */
-  async #checkpointData(to: string): Promise<void> {
+  /** A consistent copy, which no background flush has changed midway. */
+  async #copyDisk(to: string): Promise<void> {
     for (;;) {
       const before = await readdir(this.#location);
       const copied = await copyDatabase(this.#location, to).then(
@@ -102,7 +102,7 @@ async function logsIn(location: string): Promise<string[]> {
   return (await readdir(location)).filter((file) => file.endsWith(".log"));
 }
 
-test("whatever LevelDB's log loses, all that was acknowledged is there, over many losses", async () => {
+test("all acknowledged commits survive repeated losses of any part of LevelDB's log", async () => {
   let run = 0;
   const property = fc.asyncProperty(groups({ groups: 24, commits: 3 }), fc.nat(), async (history, seed) => {
     const machine = new Machine(`${seed}-${run++}`);
@@ -122,7 +122,7 @@ test("whatever LevelDB's log loses, all that was acknowledged is there, over man
 const ROUNDS = howMany(30, 300);
 const Item = rowType({ id: new Int32(), round: new Int32() }, { key: "id" });
 
-test("whatever LevelDB's log loses, all rows are as the last commit has left them", async () => {
+test("all rows match the last commit after losses of any part of LevelDB's log", async () => {
   const machine = new Machine("rows");
   const { random } = machine;
   const expected = new Map<number, number>();

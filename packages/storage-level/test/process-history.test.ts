@@ -1,6 +1,6 @@
 /**
  * Runs clients against a store in a child process, which is killed repeatedly. The results of all clients
- * over all restarts form one history, which must be strictly serializable. A transaction without an answer
+ * over all restarts form one history, which must be strictly serializable. A transaction without a response
  * may or may not have committed.
  */
 import { type ChildProcess, fork } from "node:child_process";
@@ -19,7 +19,7 @@ const SEED = process.env.KHONSU_SEED ?? "1";
 const KILLS = Number(process.env.KHONSU_HISTORY_KILLS ?? howMany(2, 12));
 const TRANSACTIONS = 150 * KILLS;
 
-/** The store, as long as somebody starts it again. */
+/** A store that is restarted after each kill. */
 class KilledStore {
   readonly #directory: string;
   #child: ChildProcess | undefined;

@@ -10,7 +10,7 @@ const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
 const README = readFileSync(new URL("../README.md", import.meta.url), "utf8");
 const EXAMPLES = [...README.matchAll(/```ts\n(.*?)```/gs)].map((match) => match[1]!);
 
-/** What the example prints when it works in `directory`. */
+/** The output of the example when it runs in `directory`. */
 function run(example: string, directory: string): string {
   const source = example.replace(/"\.\/(data|consensus)"/, (_, name) =>
     JSON.stringify(join(directory, name)),

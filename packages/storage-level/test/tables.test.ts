@@ -12,7 +12,7 @@ import { countingDatabase } from "./counting-database.ts";
 
 const Item = rowType({ id: new Int32(), price: new Float64(), name: optional(new Utf8()) }, { key: "id" });
 
-/** So many rows without names. */
+/** A batch of `rows` rows without names. */
 function items(rows: number): RecordBatch {
   const ids = Int32Array.from({ length: rows }, (_, row) => row);
   const { schema } = Item.toBatch([]);
@@ -59,7 +59,7 @@ test("one changed row of a million writes less than a kilobyte, as one of ten do
   expect(written[0]).toBeLessThan(1000);
 });
 
-test("changes all over a table leave few records of rows, and in the end none of what was written first", async () => {
+test("changes all over a table leave few row records, and eventually none of the original segments", async () => {
   const random = new Prng("tables");
   const database = countingDatabase();
   const rows = 20_000;
@@ -86,7 +86,7 @@ test("changes all over a table leave few records of rows, and in the end none of
   await db.close();
 });
 
-test("a row that comes and goes leaves one record, and an empty table keeps its schema", async () => {
+test("a row that is inserted and deleted leaves one record, and an empty table keeps its schema", async () => {
   const database = countingDatabase();
   let db = await Khonsu.open({ storage: await LevelStorage.over(database) });
   await db.transact((tx) => tx.table("items", Item).upsert({ id: 1, price: 1, name: null }));
@@ -102,7 +102,7 @@ test("a row that comes and goes leaves one record, and an empty table keeps its 
   await db.close();
 });
 
-test("a record of a table that is damaged, or lost, is refused with its place", async () => {
+test("a record of a table that is damaged, or lost, is rejected with its location", async () => {
   const database = countingDatabase();
   const db = await Khonsu.open({ storage: await LevelStorage.over(database) });
   await db.transact((tx) => tx.table("items", Item).upsert({ id: 1, price: 1, name: null }));

@@ -11,13 +11,16 @@ export interface SharedOpenOptions extends OpenOptions {
    * it is written. Default: 2 MiB.
    */
   readonly logBytes?: number | undefined;
-  /** How much is queued for a busy thread before it has to reload the store. Default: 1 GiB. */
+  /**
+   * The number of bytes that may be queued for a busy thread before it has to reload the store. Default: 1
+   * GiB.
+   */
   readonly maxLagBytes?: number | undefined;
   /** How much shared memory one commit may allocate. Default: 16 GiB. */
   readonly maxCommitBytes?: number | undefined;
 }
 
-/** Options that are not given are those of the opener. A resolver function is not inherited. */
+/** Omitted options are inherited from the opener. A resolver function is not inherited. */
 export interface JoinOptions extends Omit<OpenOptions, "storage" | "onLoadProgress"> {
   /** Milliseconds to wait for another member to send the data. Default: no limit. */
   readonly timeout?: number | undefined;

@@ -1,4 +1,4 @@
-/** The class that applications open and join. All methods for data are those of the embedded store. */
+/** The class that applications open and join. All data methods are those of the embedded store. */
 import { Khonsu, KhonsuError, type OpenOptions } from "@khonsu/core";
 import { checkTransactOptions, loadStore } from "@khonsu/core/replication";
 import { AbortScope } from "@khonsu/core/transactions";

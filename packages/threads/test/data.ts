@@ -17,7 +17,7 @@ export function look(db: Khonsu, key: string): Promise<number | undefined> {
   return db.transact((tx) => numberAt(tx, key));
 }
 
-/** Creates accounts with a balance of 100 each, as a table whose rows conflict singly. */
+/** Creates accounts with a balance of 100 each, as a table whose rows conflict individually. */
 export async function createAccounts(db: Khonsu, count: number): Promise<void> {
   const rows = Array.from({ length: count }, (_, id) => ({ id, balance: 100 }));
   await db.transact((tx) => tx.write("accounts", Account.toBatch(rows)));

@@ -44,7 +44,7 @@ test.each<[Shape, boolean]>([
   const hasConflict = () => history.some(({ outcome }) => outcome === "fail");
   for (let round = 0; round < howMany(2, 6) || (round < 40 && !hasConflict()); round++) {
     const threads = await Promise.all([0, 1, 2].map(() => Thread.joining(db.handle)));
-    // The workload moves on to new keys, so the threads take turns at it and work on the same ones.
+    // The workload moves on to new keys, so the threads draw from it in turn and use the same keys.
     const all = Array.from({ length: size * threads.length }, () => workload.next());
     const share = (number: number) => all.filter((_, at) => at % threads.length === number);
     const running = threads.map((thread, number) =>
@@ -75,7 +75,7 @@ test("a thread that dies at any step of a commit leaves all or nothing, and bloc
   for (let step = 0, hasDied = true; hasDied; step++) {
     // Each thread takes the number and the entry space of the one that died.
     await using thread = await Thread.joining(db.handle);
-    // The first commit of a member starts a segment, which has steps of its own.
+    // The first commit of a member starts a segment, which has extra steps.
     await thread.run("write", "first", step, 1);
     const woken = db.transact((tx) => check(tx, numberAt(tx, "small") === step));
     hasDied = await thread.run("commitAndDie", step, step).then(

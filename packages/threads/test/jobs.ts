@@ -22,7 +22,7 @@ export function now(): number {
   return Number(process.hrtime.bigint() / 1000n);
 }
 
-/** Where the lists of a workload are kept: as rows of one table, or as a key each. */
+/** Where the lists of a workload are kept: as rows of one table, or as one key each. */
 export type Shape = "rows" | "keys";
 
 export function runStep(tx: Transaction, shape: Shape, op: MicroOp): MicroOp {
@@ -82,7 +82,7 @@ export const jobs = {
     }
   },
 
-  /** Waits with `retry` for each second value of a counter, and increments it. */
+  /** Waits with `retry` for every second value of a counter, and increments it. */
   async takeTurns(parity: number, turns: number): Promise<void> {
     for (let turn = 0; turn < turns; turn++) {
       await db.transact((tx) => {

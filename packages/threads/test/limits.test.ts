@@ -92,7 +92,7 @@ test("the owner of a storage misses nothing when one commit both spills entries 
   expect((await watch.next()).value?.timestamp).toBe(writer.stats().lastCommit);
 });
 
-test("a commit that is too large is refused, and changes nothing", async () => {
+test("a commit that is too large is rejected, and changes nothing", async () => {
   await using db = await SharedKhonsu.open({ maxCommitBytes: 100_000, maxThreads: 2 });
   await using other = await SharedKhonsu.join(db.handle);
   await db.transact((tx) => tx.write("key", filled(1, 10_000)));
@@ -102,7 +102,7 @@ test("a commit that is too large is refused, and changes nothing", async () => {
   expect([await look(db, "key"), await look(other, "key")]).toEqual([1, 1]);
 });
 
-test("join refuses a closed store, one member too many, and anything that is not a handle", async () => {
+test("join rejects a closed store, one member too many, and anything that is not a handle", async () => {
   const db = await SharedKhonsu.open({ maxThreads: 2 });
   const first = await SharedKhonsu.join(structuredClone(db.handle));
   await expect(SharedKhonsu.join(db.handle)).rejects.toEqual(code("TOO_MANY_THREADS"));
@@ -155,7 +155,7 @@ test("commits and reads wait for the storage, and close persists what is in the 
   expect(acknowledged).not.toContain(0);
 });
 
-test("a watch leaves out commits that another member has already acknowledged", async () => {
+test("a watch omits commits that another member has already acknowledged", async () => {
   await using db = await SharedKhonsu.open({ storage: new MemoryStorage(), maxThreads: 2 });
   await using other = await SharedKhonsu.join(db.handle);
   await db.transact((tx) => tx.write("before", filled(1)));
@@ -164,7 +164,7 @@ test("a watch leaves out commits that another member has already acknowledged", 
   expect((await watch.next()).value?.changes[0]?.key).toBe("after");
 });
 
-test("refusals and the failure of the storage reach all members", async () => {
+test("storage rejections and failures reach all members", async () => {
   let refusal: KhonsuError | undefined = new KhonsuError("KHONSU_STORAGE_FULL", "The disk is full");
   const storage: Storage = { refusal: () => refusal, write: () => Promise.reject(new Error("bad sector")) };
   await using db = await SharedKhonsu.open({ storage, maxThreads: 2 });

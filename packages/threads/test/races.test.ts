@@ -1,4 +1,4 @@
-/** Races at the commit point, made certain by running another member between two steps of a commit. */
+/** Races at the commit point, made deterministic by running another member between two steps of a commit. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { check, rowType, type Transaction } from "@khonsu/core";
 import { Float64, Int32 } from "apache-arrow";
@@ -24,7 +24,7 @@ function commitLosing(body: (tx: Transaction) => void, winner: (tx: Transaction)
   return commitNow(one, body);
 }
 
-/** The first kind takes the shortcut for rows, and the second one is certified in the ordinary way. */
+/** The first kind takes the fast path for rows, and the second one is certified in the ordinary way. */
 describe.each<[string, (tx: Transaction) => void]>([
   ["of rows", () => {}],
   ["of rows and a key", (tx) => tx.write("key", filled(1))],
@@ -70,7 +70,7 @@ describe.each<[string, (tx: Transaction) => void]>([
     ["a row that it writes", (tx) => deposit(tx, 0, 5)],
     ["a row that it has read", (tx) => deposit(tx, 2, 5)],
     ["the whole table", (tx) => tx.write("accounts", tx.read("accounts")!)],
-  ])("conflicts with a write of %s behind many other commits", async (_, last) => {
+  ])("conflicts with a write of %s after many other commits", async (_, last) => {
     const tx = one.begin();
     tx.table("accounts", Account).get(2);
     depositTo(0)(tx);
@@ -80,7 +80,7 @@ describe.each<[string, (tx: Transaction) => void]>([
     expect(await balances(one)).toEqual(await balances(other));
   });
 
-  test("replaces no entry after the log has gone round", async () => {
+  test("replaces no entry after the log has wrapped around", async () => {
     using _ = beforeFirstSwap(() => {
       for (let i = 0; i < 2 * SLOTS; i++) void commitNow(other, (tx) => deposit(tx, 1, 1));
     });
@@ -89,7 +89,7 @@ describe.each<[string, (tx: Transaction) => void]>([
   });
 });
 
-test("a commit behind many others conflicts with a change of rows by another key column", async () => {
+test("a commit that lags many others conflicts with a change of rows by another key column", async () => {
   const ByBalance = rowType({ id: new Int32(), balance: new Float64() }, { key: "balance" });
   await other.transact((tx) => tx.table("pairs", Account).upsert({ id: 0, balance: 100 }));
   const byId = other.begin({ isolation: "repeatable-read", onConflict: "replace" });
@@ -117,7 +117,7 @@ test("deleting an absent row conflicts with a concurrent insert of it", async ()
   await expect(commit).rejects.toMatchObject({ retryable: true });
 });
 
-test("a unique value that the winner has taken is refused before the swap", async () => {
+test("a unique value that the winner has taken is rejected before the swap", async () => {
   const indexes = { byBalance: { on: ["balance"], unique: true } };
   await one.transact((tx) => tx.defineTable("unique", { schema: Account.schema, key: "id", indexes }));
   const put = (id: number) => (tx: Transaction) => tx.table("unique", Account).upsert({ id, balance: 7 });
@@ -129,7 +129,7 @@ test("a unique value that the winner has taken is refused before the swap", asyn
   }
 });
 
-test("an index that is built in slices includes the rows of a commit that wins the slot", async () => {
+test("an index that is built incrementally includes the rows of a commit that wins the slot", async () => {
   await createAccounts(one, 30_000);
   using _ = beforeFirstSwap(() => void commitNow(other, (tx) => deposit(tx, 17, 1)));
   const indexes = { byBalance: { on: ["balance"] } };

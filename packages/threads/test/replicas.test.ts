@@ -30,7 +30,7 @@ const TYPES = {
 const Partial = rowType(flat, { key: "id" });
 const NAMES = [null, "", "Ada", "Zoë", "漢字 😀", "a text that is longer than a few characters"];
 
-/** One write, drawn before it runs, so that both stores get the same. */
+/** One write, generated before it runs, so that both stores get the same one. */
 function drawWrite(random: Prng): (tx: Transaction) => void {
   const pick = <T>(all: readonly T[]) => all[random.integer(0, all.length - 1)]!;
   const key = pick(Object.keys(TYPES)) as keyof typeof TYPES;
@@ -136,7 +136,7 @@ test("large columns exist once: in the writer, in a member, after a join, and in
   expect(["n", "text", "city"].map((name) => areShared(first, next, name))).toEqual([false, true, true]);
 });
 
-test("a change of rows leaves the shared buffers as they are, and the other columns shared", async () => {
+test("a change of rows leaves the shared buffers unchanged, and the other columns shared", async () => {
   await using db = await SharedKhonsu.open({ maxThreads: 2 });
   await createAccounts(db, 10_000);
   const before = await read(db, "accounts");

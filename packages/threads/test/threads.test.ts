@@ -73,7 +73,7 @@ test("without a storage the store outlives the thread that wrote it", async () =
   expect(sum(await balances(db))).toBe(700);
 });
 
-test("commits of all threads are on the disk, also after a second opening", async () => {
+test("commits of all threads are on disk, even after a second reopen", async () => {
   const directory = mkdtempSync(join(tmpdir(), "khonsu-threads-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const open = async () => SharedKhonsu.open({ storage: await LevelStorage.open(directory) });
@@ -84,7 +84,7 @@ test("commits of all threads are on the disk, also after a second opening", asyn
     else expect(await balances(db)).toEqual(expected);
     await using member = await SharedKhonsu.join(db.handle);
     await member.transact((tx) => deposit(tx, 4000 + round, 1 + round));
-    // From here on the table has a gap between its row ids.
+    // After this the table has a gap between its row ids.
     if (round === 1) await member.transact((tx) => tx.table("accounts", Account).delete(3));
     expect(db.stats().durable).toBe(member.stats().lastCommit);
     expected = await balances(member);

@@ -35,13 +35,13 @@ import {
 } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 
-/** Whether a type, or any inside it, comes from another copy of apache-arrow. */
+/** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */
 export function isForeign(type: DataType): boolean {
   return !(type instanceof DataType);
 }
 
 /**
- * The schema, unless it comes from another copy of apache-arrow: then an equal one of this copy.
+ * Returns the schema itself, or an equal one of this copy if it comes from another copy of apache-arrow.
  *
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that this version of apache-arrow does not have
  * @internal

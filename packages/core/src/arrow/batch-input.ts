@@ -1,5 +1,5 @@
 /**
- * Turns the batch or table of a caller into one checked batch of this copy of apache-arrow. Nothing is copied
+ * Converts a caller's batch or table into one validated batch of this copy of apache-arrow. Nothing is copied
  * unless a table has several chunks.
  */
 import { RecordBatch, Schema, Table } from "apache-arrow";
@@ -13,11 +13,11 @@ import { adoptBatch } from "./retype.ts";
  * The input as one checked batch. The check takes O(columns), and O(1) for a batch that has been checked
  * before.
  *
- * A batch of this copy of apache-arrow is returned as it is. One of another copy is wrapped again over the
- * same buffers; copies recognise each other's objects from apache-arrow 21.2 on.
+ * A batch of this copy of apache-arrow is returned unchanged. A batch from another copy is wrapped again over
+ * the same buffers; copies recognise each other's objects from apache-arrow 21.2 on.
  *
- * @throws KhonsuError `KHONSU_INVALID_BATCH` if it is neither a batch nor a table, has no columns, two
- *   columns of one name, or columns that do not hold as many rows as the batch
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` if it is neither a batch nor a table, or has no columns,
+ * duplicate column names, or a column whose length differs from the batch's
  * @internal
  */
 export function toRecordBatch(input: RecordBatch | Table): RecordBatch {
@@ -48,7 +48,7 @@ function adopt(batch: RecordBatch): RecordBatch {
     return adoptBatch(batch, adoptSchema(batch.schema));
   } catch (cause) {
     if (isKhonsuError(cause)) throw cause;
-    const reason = "it comes from another copy of apache-arrow and is not whole";
+    const reason = "it comes from another copy of apache-arrow and is incomplete";
     throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take the batch: ${reason}`, { cause });
   }
 }

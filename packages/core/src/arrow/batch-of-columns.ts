@@ -1,6 +1,4 @@
-/**
- * Makes a checked batch of columns whose dictionaries may have got wider indices than the schema declares.
- */
+/** Builds a validated batch from columns whose dictionary indices may be wider than the schema declares. */
 
 import { type Data, DataType, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { assertChecked } from "./check-batch.ts";

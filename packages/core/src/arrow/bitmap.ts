@@ -1,10 +1,10 @@
 /**
  * Reads, writes and copies runs of bits. Arrow packs validity and booleans in this way, least significant bit
- * first. Source and target may begin at any bit. If both begin at a whole byte, whole bytes are copied.
+ * first. Source and target may begin at any bit. If both are byte-aligned, whole bytes are copied.
  */
 import type { Data } from "apache-arrow";
 
-/** Copies `count` bits. The target bits must be zero before. */
+/** Copies `count` bits. The target bits must be zero. */
 export function copyBits(
   source: Uint8Array,
   sourceBit: number,

@@ -28,7 +28,7 @@ export interface Buffers {
   readonly typeIds?: Int8Array;
 }
 
-/** What a column has beside its buffers. */
+/** The parts of a column other than its buffers. */
 interface Parts {
   readonly children?: Data[];
   readonly dictionary?: Vector;

@@ -1,7 +1,7 @@
 /**
  * Checks that a batch agrees with its schema and its number of rows. It compares the sizes of buffers, in
  * O(columns), and does not read offsets or indices in the middle of a buffer. apache-arrow does not check
- * them at all, so values of a buffer that is too short would read as undefined or null much later.
+ * them at all, so a buffer that is too short would only show up much later, as undefined or null values.
  */
 import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
@@ -9,7 +9,7 @@ import { checkType } from "./check-type.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
 import { CHECKED, isMade, type MadeBatch } from "./make-batch.ts";
 
-/** The batches that have passed. Those of `makeBatch` have a field for it instead. */
+/** The batches that have passed the check. Batches from `makeBatch` record this in a field instead. */
 const checked = new WeakSet<RecordBatch>();
 
 /** Whether the batch has passed `checkBatch`. */
@@ -17,7 +17,7 @@ export function isChecked(batch: unknown): boolean {
   return (batch as Partial<MadeBatch> | undefined)?.[CHECKED] ?? checked.has(batch as RecordBatch);
 }
 
-/** Marks a batch as checked. For batches that were made of checked columns. */
+/** Marks a batch as checked. For batches that were built from checked columns. */
 export function assertChecked(batch: RecordBatch): void {
   if (isMade(batch)) batch[CHECKED] = true;
   else checked.add(batch);
@@ -26,9 +26,9 @@ export function assertChecked(batch: RecordBatch): void {
 /**
  * Checks a batch. A batch that has passed is not checked again.
  *
- * @throws KhonsuError `KHONSU_INVALID_BATCH` if it has no columns, two columns of one name, a column of
- *   another length or type than the batch says, or a buffer too short for its rows; `KHONSU_UNSUPPORTED_TYPE`
- *   if a type is none that Arrow has
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` if it has no columns, duplicate column names, a column whose
+ * length or type differs from the batch's, or a buffer too short for its rows; `KHONSU_UNSUPPORTED_TYPE` if a
+ * type is not a valid Arrow type
  */
 export function checkBatch(batch: RecordBatch): void {
   if (isChecked(batch)) return;
@@ -53,7 +53,7 @@ export function checkBatch(batch: RecordBatch): void {
 
 const labelsOfSchema = new WeakMap<Schema, readonly string[]>();
 
-/** Checks the names and types of a schema, once. Returns what messages call its columns. */
+/** Checks the names and types of a schema, once. Returns the column labels for error messages. */
 function labelsOf(batch: RecordBatch): readonly string[] {
   const { schema } = batch;
   const known = labelsOfSchema.get(schema);
@@ -65,7 +65,7 @@ function labelsOf(batch: RecordBatch): readonly string[] {
     checkType(type);
     return `column ${JSON.stringify(name)}`;
   });
-  // apache-arrow gives each of its batches a schema of its own, which is not worth an entry.
+  // apache-arrow gives each of its batches a separate schema object, which is not worth caching.
   if (isMade(batch)) labelsOfSchema.set(schema, labels);
   return labels;
 }

@@ -1,7 +1,7 @@
 /**
- * Checks the offsets and indices in each row of a batch: offsets must rise, and indices must be within their
- * dictionary or child. It takes time in proportion to the rows, so it is only for batches from untrusted
- * sources, after `checkBatch`.
+ * Checks the offsets and indices in each row of a batch: offsets must not decrease, and indices must be
+ * within their dictionary or child. The cost is linear in the number of rows, so it is only for batches from
+ * untrusted sources, after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
@@ -47,8 +47,8 @@ function checkData(data: Data, type: DataType, name: string): void {
 }
 
 /**
- * A list has one child, and the child of a map has two. apache-arrow finds a wrong number only when it reads
- * a row.
+ * A list has one child, and the child of a map has two. apache-arrow notices a wrong child count only when it
+ * reads a row.
  */
 function checkChildren(type: DataType, layout: Layout, name: string): void {
   const children = childTypes(type);
@@ -57,20 +57,20 @@ function checkChildren(type: DataType, layout: Layout, name: string): void {
   if (type.typeId !== Type.Map) return;
   const [entry] = children;
   if (entry?.typeId !== Type.Struct || childTypes(entry).length !== 2) {
-    throw invalid(`the entries of ${name} are no keys with values`);
+    throw invalid(`the entries of ${name} are not key-value pairs`);
   }
 }
 
 function checkOffsets(data: Data, name: string): void {
   const offsets = data.valueOffsets as ArrayLike<number | bigint> | undefined;
   for (let i = 1; i <= data.length && offsets !== undefined; i++) {
-    if (offsets[i]! < offsets[i - 1]!) throw invalid(`the offsets of ${name} fall at row ${i - 1}`);
+    if (offsets[i]! < offsets[i - 1]!) throw invalid(`the offsets of ${name} decrease at row ${i - 1}`);
   }
 }
 
 /**
- * A view has 16 bytes: the length, and then the value, or above 12 bytes the number of a buffer and a
- * position in it.
+ * A view has 16 bytes: the length, followed by the value itself or, above 12 bytes, by a buffer index and an
+ * offset.
  */
 function checkViews(data: Data, name: string): void {
   const values = data.values as Uint8Array;
@@ -92,7 +92,7 @@ function checkIndices(data: Data, name: string): void {
   for (let i = 0; i < data.length; i++) {
     const index = Number(indices[i]);
     if (data.getValid(i) && !(index >= 0 && index < size)) {
-      throw invalid(`row ${i} of ${name} is number ${index} of a dictionary of ${size}`);
+      throw invalid(`row ${i} of ${name} has the index ${index} in a dictionary of ${size} values`);
     }
   }
 }
@@ -101,7 +101,7 @@ function checkUnion(data: Data, type: Union, name: string, isDense: boolean): vo
   for (let i = 0; i < data.length; i++) {
     const child = type.typeIdToChildIndex[data.typeIds[i]!];
     if (child === undefined || child >= data.children.length)
-      throw invalid(`row ${i} of ${name} is of no type of it`);
+      throw invalid(`row ${i} of ${name} has an unknown type id`);
     const place = isDense ? Number(data.valueOffsets[i]) : i;
     if (!(place >= 0 && place < data.children[child]!.length))
       throw invalid(`row ${i} of ${name} points beyond its child`);

@@ -1,11 +1,11 @@
-/** Tests how deep types may be nested. */
+/** Tests the nesting limit of types. */
 import { type DataType, Field, Int32, List, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { expect, test } from "vitest";
 import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
 import { toRecordBatch } from "./batch-input.ts";
 import { DEPTH_MAX } from "./check-type.ts";
 
-/** One row with the number 7 within so many lists. */
+/** One row with the number 7 nested in `levels` lists. */
 function nested(levels: number): RecordBatch {
   let type: DataType = new Int32();
   let data = makeData({ type: new Int32(), length: 1, data: Int32Array.of(7) }) as ReturnType<
@@ -27,7 +27,7 @@ function nested(levels: number): RecordBatch {
   );
 }
 
-test("what may be written can be read again from bytes, and deeper types are refused", () => {
+test("types up to the nesting limit round-trip through bytes, and deeper types are rejected", () => {
   const deepest = toRecordBatch(nested(DEPTH_MAX));
   const [read] = decodeBatches(encodeBatches([deepest]));
   expect(JSON.stringify(read!.get(0))).toContain("[7]");

@@ -27,17 +27,17 @@ const DATE_UNIT_LAST = 1;
 const INTERVAL_UNIT_LAST = 2;
 
 /**
- * How deep lists, structs and other types may be nested in a column. What is written can then be read
- * everywhere, and no type exhausts the stack.
+ * The maximum nesting depth of lists, structs and other types in a column. It ensures that written data is
+ * readable everywhere, and that no type overflows the stack.
  */
 export const DEPTH_MAX = 256;
 
 /**
- * Checks the type and what is inside it.
+ * Checks the type and its nested types.
  *
- * @param depth how many types the type is within
- * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a width, a length or a unit is none that Arrow has, or if
- *   types are nested too deeply
+ * @param depth the nesting depth of the type
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a width, a length or a unit is not valid in Arrow, or if
+ * types are nested too deeply
  */
 export function checkType(type: DataType, depth = 0): void {
   const wrong = depth > DEPTH_MAX ? `it is nested deeper than ${DEPTH_MAX} levels` : wrongIn(type);

@@ -10,7 +10,7 @@ import { declaredSchema, hasDictionaries, haveSameIndexTypes, withFields } from 
 import type { RowRange } from "./ranges.ts";
 import { wholeRanges } from "./ranges.ts";
 
-/** What a new batch takes over from another one. */
+/** The properties that a new batch inherits from another one. */
 export type Model = Pick<RecordBatch, "schema" | "metadata">;
 
 /**
@@ -19,8 +19,8 @@ export type Model = Pick<RecordBatch, "schema" | "metadata">;
  * @param batches at least one; their schemas fit the first one's (see `assertSchemaFits`)
  * @returns the batch itself if only one has rows and it is the first, otherwise new buffers with the schema
  *   and the metadata of the first
- * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows do not fit into the offsets or dictionary indices
- *   of their type
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows do not fit the offsets or dictionary indices of
+ * their type
  */
 export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
   const combined = concatWidening(batches);
@@ -49,7 +49,7 @@ export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
  * The rows of the ranges, in order, as a new batch with the schema and metadata of `model`. Dictionaries
  * get wider indices if they need them.
  *
- * @param batches the sources that the ranges count; each has rows
+ * @param batches the sources that the ranges refer to; each has rows
  * @internal
  */
 export function gatherRows(
@@ -91,7 +91,7 @@ export function doAllValuesFit(schema: Schema, batches: readonly RecordBatch[]):
 }
 
 /**
- * All rows of the batches in new buffers, dictionaries included; an empty batch for none.
+ * All rows of the batches in new buffers, dictionaries included; an empty batch if there are none.
  *
  * @param model a batch whose schema and metadata the result gets
  */

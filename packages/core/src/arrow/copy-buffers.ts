@@ -1,6 +1,6 @@
 /**
- * Copies the kinds of buffers that occur in several layouts. These are rows of equal width, offsets, which
- * are shifted to where their bytes or children now begin, and views, whose bytes move into one buffer.
+ * Copies the kinds of buffers that occur in several layouts. These are fixed-width rows, offsets, which are
+ * shifted to where their bytes or children now begin, and views, whose bytes move into one buffer.
  */
 import { BinaryView, type Data, type DataType } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
@@ -14,7 +14,7 @@ export const OFFSET_MAX = 2 ** 31 - 1;
 /** Below this many bytes a loop is faster than making a view for `TypedArray.set`. */
 const LOOP_BYTES_MAX = 32;
 
-/** Copies rows of `width` bytes each out of the buffer that `bufferOf` gives of each source. */
+/** Copies rows of `width` bytes each from the buffer that `bufferOf` returns for each source. */
 export function copyBytes(
   { sources, ranges }: Pick<SourceRows, "sources" | "ranges">,
   bufferOf: (source: Data) => ArrayBufferView | undefined,
@@ -37,7 +37,7 @@ export function copyBytes(
 }
 
 /**
- * The offsets of the rows, from 0 on, and the ranges of bytes or child rows that they refer to.
+ * The offsets of the rows, starting at 0, and the ranges of bytes or child rows that they refer to.
  *
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if 32-bit offsets cannot address the result
  */
@@ -54,7 +54,7 @@ export function copyOffsets(
     if (begin < 0 || size < 0) {
       throw new KhonsuError(
         "KHONSU_INVALID_BATCH",
-        `Cannot read ${type}: its offsets go back from ${begin} by ${-size}`,
+        `Cannot read ${type}: its offsets decrease from ${begin} by ${-size}`,
       );
     }
     pushRange(children, source, begin, size);
@@ -161,9 +161,9 @@ function clearNullsAndMeasure(
 }
 
 /**
- * The bytes at an address that is a multiple of 8, where apache-arrow can make arrays of numbers over them.
- * Only bytes at another address are copied, such as a part of a larger buffer. The result is no `Buffer`:
- * apache-arrow relies on `slice` to copy, and that of a `Buffer` does not.
+ * Returns the bytes at an 8-byte-aligned address, so that apache-arrow can create typed arrays over them.
+ * Only unaligned bytes, such as part of a larger buffer, are copied. The result is not a `Buffer`:
+ * apache-arrow relies on `slice` to copy, and `Buffer.slice` does not.
  */
 export function alignedBytes(bytes: Uint8Array): Uint8Array {
   return bytes.byteOffset % 8 === 0

@@ -6,7 +6,7 @@
  * - If all sources share one dictionary, it is kept, and so are the indices.
  * - Otherwise the values of the first dictionary come first, and new values of the others follow. Lists and
  *   structs are not compared, and all count as new.
- * - If that is too much for the index type, or the sources have other index types, only the values that the
+ * - If the result overflows the index type, or the sources have other index types, only the values that the
  *   rows use are kept (`used-dictionaries.ts`).
  */
 import { type Data, DataType, type Dictionary, Type, type Vector } from "apache-arrow";
@@ -29,7 +29,7 @@ export type OrderedDictionaries = ReadonlyMap<number, Vector>;
 
 export interface DictionaryPlan {
   readonly policy: DictionaryPolicy;
-  /** The new dictionary. Undefined until its first use if it has to be put together. */
+  /** The new dictionary. Undefined until its first use if it has to be assembled. */
   dictionary: Vector | undefined;
   /** The pieces of the dictionaries, and the values to take from them. */
   readonly chunks: readonly Data[];
@@ -38,7 +38,7 @@ export interface DictionaryPlan {
   readonly remaps: ReadonlyMap<Vector, Int32Array>;
 }
 
-/** By dictionary id. */
+/** Keyed by dictionary id. */
 export type DictionaryPlans = ReadonlyMap<number, DictionaryPlan | UsedValues>;
 
 interface Group {
@@ -51,7 +51,7 @@ const NO_PLANS: DictionaryPlans = new Map();
 
 /**
  * @param types the types of the result's columns
- * @param columns for each type its sources
+ * @param columns the sources of each type
  */
 export function planDictionaries(
   types: readonly DataType[],
@@ -101,7 +101,7 @@ function needsInnerPlan(type: Dictionary, { dictionaries }: Group): boolean {
   return reducesSome(planDictionaries([type.dictionary], [pieces], "keep"));
 }
 
-/** Whether some dictionary is reduced to its used values. */
+/** Whether any dictionary is reduced to its used values. */
 export function reducesSome(plans: DictionaryPlans): boolean {
   return [...plans.values()].some((plan) => plan instanceof UsedValues);
 }
@@ -142,7 +142,9 @@ class DictionaryUnion {
     this.#hasEquality = isKeyType(valueType);
   }
 
-  /** The index in the union of each value of the dictionary. The first dictionary keeps its indices. */
+  /**
+   * Returns the index in the union for each value of the dictionary. The first dictionary keeps its indices.
+   */
   add(dictionary: Vector): Int32Array {
     const isFirst = this.#chunks === 0;
     const remap = new Int32Array(dictionary.length);
@@ -165,7 +167,7 @@ class DictionaryUnion {
   }
 }
 
-/** The keys of other values than floats are their identities, and are remembered. */
+/** For values other than floats, the cached keys serve as identities. */
 function identitiesOf(dictionary: Vector): readonly (KeyValue | null)[] {
   if (!DataType.isFloat(dictionary.type)) return dictionaryKeys(dictionary);
   const identityAt = dictionaryIdentities(dictionary);

@@ -7,7 +7,7 @@ import { asBytes, build, newArray } from "./build-data.ts";
 import { copyBytes, copyOffsets, copyViews } from "./copy-buffers.ts";
 import { countRows, type SourceRows } from "./ranges.ts";
 
-/** Stands in for the bitmap of a column that claims nulls and has none. All its rows read as null. */
+/** Substitutes for the bitmap of a column that reports nulls but has no bitmap. All its rows read as null. */
 const NO_BITS = new Uint8Array(0);
 
 export interface Validity {

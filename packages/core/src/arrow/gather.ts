@@ -1,5 +1,5 @@
 /**
- * Copies rows out of several columns of one type into one new column. Concatenation and upsert are made of
+ * Copies rows out of several columns of one type into one new column. Concatenation and upsert are built on
  * it. It copies buffers and decodes nothing, so every value keeps its bits.
  *
  * The result has the offset 0 and shares no buffer with its sources, except for dictionaries. Its buffers are
@@ -8,7 +8,7 @@
  *
  * The sources have passed `checkBatch`, so no range reaches beyond a buffer. apache-arrow applies the slice
  * of a column to its values, offsets and type ids, and to children as long as the column. `Data.offset`
- * counts only for bits.
+ * applies only to bitmaps.
  */
 import { Data, DataType, type Dictionary, Field, type Union, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
@@ -89,7 +89,7 @@ function gather(
   }
 }
 
-/** Gathers all children. `rangesOf` gives the rows of each child that the result refers to. */
+/** Gathers all children. `rangesOf` returns the rows of each child that the result refers to. */
 function gatherChildren(
   type: DataType,
   { sources }: SourceRows,
@@ -177,8 +177,8 @@ function gatherDictionary(type: Dictionary, rows: SourceRows, plans: DictionaryP
 }
 
 /**
- * Replaces the indices of the old dictionary by those of the new one. That of a null row may be any number,
- * and becomes 0.
+ * Replaces the indices of the old dictionary by those of the new one. The index of a null row may be any
+ * number, and becomes 0.
  */
 function remapIndices(
   indices: BufferArray,
@@ -198,7 +198,7 @@ function remapIndices(
   }
 }
 
-/** The dictionary of a plan. It is made at the first call, and shared by all columns with its id. */
+/** The dictionary of a plan. It is built on the first call, and shared by all columns with its id. */
 function dictionaryOf(type: Dictionary, plan: DictionaryPlan): Vector {
   if (plan.dictionary === undefined) {
     const inner = planDictionaries([type.dictionary], [plan.chunks], plan.policy);
@@ -226,7 +226,7 @@ interface Reduced {
   readonly indices: Int32Array;
 }
 
-/** Replaces provisional indices, in the narrowest index type that is at least that of the field. */
+/** Replaces provisional indices, in the narrowest index type that is at least as wide as the field's. */
 function withFinalIndices(
   { fields, columns }: Gathered,
   plans: DictionaryPlans,

@@ -1,7 +1,7 @@
 /**
  * The index types of dictionaries (AV-24). A column whose values outgrow its index type gets a wider one. Its
  * field then names the declared type in its metadata, so that the declaration survives storages, the network
- * and backups, and a read can return to it.
+ * and backups, and a read can restore it.
  */
 import { DataType, Dictionary, Field, Int8, Int16, Int32, Schema, Uint8, Uint16, Uint32 } from "apache-arrow";
 import { childTypes, someType } from "./layout.ts";

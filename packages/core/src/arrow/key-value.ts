@@ -1,13 +1,15 @@
 /**
  * Turns scalar Arrow values into JavaScript primitives that a `Map` can compare, for the key column of an
- * upsert and for the values of dictionaries. Two values of one type are equal exactly if a `Map` finds their
- * primitives equal. So NaN equals NaN, and 0 equals -0.
+ * upsert and for the values of dictionaries. Two values of one type are equal if and only if a `Map` finds
+ * their primitives equal. So NaN equals NaN, and 0 equals -0.
  */
 import { type Data, type DataType, type Dictionary, Precision, Type, util, type Vector } from "apache-arrow";
 import { isBitSet } from "./bitmap.ts";
 import { layoutOf } from "./layout.ts";
 
-/** Integers are numbers where they are safe, bigints otherwise; bytes are strings of one character a byte. */
+/**
+ * Integers are numbers where they are safe, bigints otherwise; bytes are strings of one character per byte.
+ */
 export type KeyValue = number | bigint | string | boolean;
 
 /** The value of a row, or null if the row is null. */
@@ -115,9 +117,7 @@ function fromCharCodes(bytes: Uint8Array): string {
 
 const keysOfDictionary = new WeakMap<Vector, readonly (KeyValue | null)[]>();
 
-/**
- * The keys of a dictionary's values by index; read once and remembered. Invariant: its type is a key type.
- */
+/** The keys of a dictionary's values by index; read once and cached. Invariant: its type is a key type. */
 export function dictionaryKeys(dictionary: Vector): readonly (KeyValue | null)[] {
   let keys = keysOfDictionary.get(dictionary);
   if (keys === undefined) {

@@ -1,6 +1,6 @@
 /**
  * The physical layout behind each Arrow type: how its buffers and children are arranged in a `Data`. The
- * kernels (gather, validation, capacity) branch on the layout; what a value means matters only to key
+ * kernels (gather, validation, capacity) branch on the layout; the meaning of a value matters only to key
  * equality. Source: the Arrow columnar format, "Physical memory layout". The types are those of apache-arrow
  * 21.
  */
@@ -19,25 +19,25 @@ import { KhonsuError } from "../errors.ts";
 export type Layout =
   /** no buffers at all */
   | "null"
-  /** one bit a row, from the bit at `Data.offset` */
+  /** one bit per row, starting at the bit `Data.offset` */
   | "bits"
-  /** `stride` elements of the type's array a row */
+  /** `stride` elements of the type's array per row */
   | "fixed"
   /** offsets into a buffer of bytes */
   | "bytes"
-  /** sixteen bytes a row that hold the value or point into one of several buffers */
+  /** sixteen bytes per row that hold the value or point into one of several buffers */
   | "view"
   /** offsets into one child */
   | "list"
-  /** `stride` rows of one child a row */
+  /** `stride` rows of one child per row */
   | "fixed-size-list"
   /** children as long as the parent */
   | "struct"
-  /** a type id a row, children as long as the parent, no validity of its own */
+  /** one type id per row, children as long as the parent, no validity bitmap */
   | "sparse-union"
-  /** a type id and a position in the child of that type a row, no validity of its own */
+  /** one type id and one offset into that type's child per row, no validity bitmap */
   | "dense-union"
-  /** indices into a dictionary that hangs beside the column */
+  /** indices into a dictionary that is stored separately from the column */
   | "dictionary";
 
 const LAYOUTS: ReadonlyMap<Type, Layout> = new Map<Type, Layout>([
@@ -91,7 +91,7 @@ export function hasLargeOffsets(type: DataType): boolean {
 }
 
 /**
- * The types of the children, in order; for a dictionary none, since its values hang beside the column.
+ * The types of the children, in order; none for a dictionary, whose values are stored separately.
  * @internal
  */
 export function childTypes(type: DataType): readonly DataType[] {
@@ -99,14 +99,12 @@ export function childTypes(type: DataType): readonly DataType[] {
   return ((type.children ?? []) as { readonly type: DataType }[]).map((field) => field.type);
 }
 
-/**
- * Elements of the buffer in one row of the fixed layout, rows of the child in one row of a fixed-size list.
- */
+/** The buffer elements per row of the fixed layout, or the child rows per row of a fixed-size list. */
 export function strideOf(type: DataType, data: Data): number {
   return type.typeId === Type.FixedSizeList ? (type as FixedSizeList).listSize : data.stride;
 }
 
-/** Whether the type or anything inside it, dictionary values included, satisfies `test`. */
+/** Whether the type or any nested type, dictionary values included, satisfies `test`. */
 export function someType(type: DataType, test: (type: DataType) => boolean): boolean {
   if (test(type)) return true;
   if (type.typeId === Type.Dictionary) return someType((type as Dictionary).dictionary, test);

@@ -1,6 +1,6 @@
 /**
  * Measures rows by their values alone. The result does not depend on buffers, slices, index types or unused
- * dictionary values, so replicas that hold the same rows in different ways divide them alike.
+ * dictionary values, so replicas that store the same rows differently split them identically.
  */
 import { type Data, DataType, type RecordBatch, type Union } from "apache-arrow";
 import { layoutOf, strideOf } from "./layout.ts";
@@ -16,11 +16,11 @@ export interface SizedRange {
 /** The bytes of the rows `from` to `to`. */
 type Measure = (from: number, to: number) => number;
 
-/** Counts for an offset, an index or a type id. */
+/** The size charged for an offset, an index or a type id. */
 const REFERENCE_BYTES = 4;
 
 /**
- * Divides the rows into ranges of at most `bytesMax`, at least one. Only a single row may be larger. A
+ * Splits the rows into one or more ranges of at most `bytesMax`. Only a single row may be larger. A
  * dictionary value counts once in each range that uses it.
  * @internal
  */
@@ -49,14 +49,14 @@ export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[]
 function measureOf(data: Data, counted: Set<Identity>[]): Measure {
   const { type } = data;
   const layout = layoutOf(type);
-  // Readers limit the number of values without bytes, so each counts as one.
+  // Readers limit the number of values that occupy no bytes, so each counts as one byte.
   if (layout === "null" || layout === "bits") return (from, to) => to - from;
   if (layout === "fixed") {
     const width = data.stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
     return (from, to) => (to - from) * Math.max(width, 1);
   }
   const bytesAt = variableSizeOf(data, counted);
-  // The bytes below a null may be anything.
+  // The bytes of a null value are arbitrary.
   const hasNulls = !DataType.isUnion(type) && data.nullCount > 0;
   return (from, to) => {
     let bytes = (to - from) * REFERENCE_BYTES;

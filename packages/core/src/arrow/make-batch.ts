@@ -13,14 +13,14 @@ function isAsKnown(batch: RecordBatch): boolean {
 let isKnown = false;
 
 /**
- * On a batch of `makeBatch`: whether it has passed `checkBatch`. A `WeakSet` of all batches would slow
+ * Set on a batch from `makeBatch`: whether it has passed `checkBatch`. A `WeakSet` of all batches would slow
  * garbage collection down.
  */
 export const CHECKED = Symbol("khonsu/checked");
 
 export type MadeBatch = RecordBatch & { [CHECKED]: boolean };
 
-/** The list of children, and of variadic buffers, of all columns that have none. */
+/** The shared empty list for columns without children or variadic buffers. */
 const NONE: never[] = [];
 
 /** A column without children. */
@@ -39,7 +39,7 @@ export function isMade(batch: RecordBatch): batch is MadeBatch {
 
 /**
  * @param struct the type of a row of `schema`
- * @param columns one a field, of its type, each with `length` rows
+ * @param columns one per field, of its type, each with `length` rows
  */
 export function makeBatch(schema: Schema, struct: Struct, length: number, columns: Data[]): RecordBatch {
   const data = new Data(struct, 0, length, 0, undefined, columns, undefined, NONE);

@@ -36,7 +36,7 @@ export function nullColumn(type: DataType, length: number): Data {
     }
     case "sparse-union":
     case "dense-union": {
-      // A union has no validity of its own. Each row is a null of its first child.
+      // A union has no validity bitmap. Each row is a null of its first child.
       const typeIds = new Int8Array(length).fill((type as Union).typeIds[0]!);
       const at = layout === "dense-union" ? Int32Array.from({ length }, (_, row) => row) : undefined;
       return new Data(type, 0, length, 0, [at, undefined, undefined, typeIds] as never, children(length));

@@ -1,6 +1,6 @@
 /**
- * A list of ranges says which rows to copy from which source, in order. Neighbouring rows of one source form
- * one range, so a concatenation has one range for each batch, and an update of a few rows has few ranges.
+ * A list of ranges says which rows to copy from which source, in order. Adjacent rows of one source form one
+ * range, so a concatenation has one range for each batch, and an update of a few rows has few ranges.
  */
 import type { Data } from "apache-arrow";
 
@@ -11,7 +11,7 @@ export interface RowRange {
   readonly length: number;
 }
 
-/** Rows of several columns of one type, of which `ranges` counts the sources. */
+/** Rows of several columns of one type. `ranges` refers to the sources by index. */
 export interface SourceRows {
   readonly sources: readonly Data[];
   readonly ranges: readonly RowRange[];

@@ -11,7 +11,7 @@ import { batchOf } from "./concat.ts";
 import { childTypes } from "./layout.ts";
 
 /**
- * The rows of the batch under `schema`, which they fit: the batch itself if its types are those of the
+ * The rows of the batch under `schema`, which they must fit: the batch itself if its types are those of the
  * schema.
  *
  * @param model has the schema that the result gets
@@ -27,7 +27,7 @@ export function retypeBatch(batch: RecordBatch, model: Pick<RecordBatch, "schema
 
 const adoptedDictionaries = new WeakMap<Vector, Vector>();
 
-/** A batch of another copy of apache-arrow as a batch of this copy, over the same buffers. */
+/** Wraps a batch from another copy of apache-arrow as a batch of this copy, over the same buffers. */
 export function adoptBatch(batch: RecordBatch, schema: Schema): RecordBatch {
   return withSchema(batch, schema, (dictionary, type) => {
     let adopted = adoptedDictionaries.get(dictionary);

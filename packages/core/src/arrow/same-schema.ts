@@ -1,7 +1,7 @@
 /**
  * Compares schemas without encoding them. In apache-arrow each batch has its own schema object, and encoding
- * a schema costs as much as encoding a small batch. If the comparison cannot tell, it returns false, and the
- * schema is encoded once more.
+ * a schema costs as much as encoding a small batch. If the comparison is inconclusive, it returns false, and
+ * the schema is encoded once more.
  */
 import type { DataType, Field, Schema } from "apache-arrow";
 

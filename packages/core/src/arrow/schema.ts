@@ -1,7 +1,7 @@
 /**
  * Decides whether the schema of new rows fits the schema of a committed value.
  *
- * Compared: the number, order and names of fields, their types in depth (bit widths, units, time zones,
+ * Compared: the number, order and names of fields, their types, recursively (bit widths, units, time zones,
  * precision and scale, sizes, type ids and mode of unions, sorted keys of maps, index and value type and
  * order of dictionaries), and nullability. Ignored: metadata, dictionary ids, and the names that lists and
  * maps give to their items, which libraries choose differently.
@@ -26,8 +26,8 @@ import { KhonsuError } from "../errors.ts";
 import { childTypes } from "./layout.ts";
 
 /**
- * Checks that rows of the schema `incoming` can be added to a value of the schema `committed`. A column that
- * cannot be null fits one that can, but not the other way round.
+ * Checks that rows of the schema `incoming` can be added to a value of the schema `committed`. A non-nullable
+ * column fits a nullable one, but not the other way round.
  *
  * @param key the key of the value, for the message
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` naming the first field that does not fit and both types
@@ -88,7 +88,10 @@ function describe(field: Field | undefined): string {
   return `${JSON.stringify(field.name)}: ${describeType(field.type)}${field.nullable ? "" : " not null"}`;
 }
 
-/** apache-arrow's own text leaves out some of what is compared, such as nullability and nested names. */
+/**
+ * apache-arrow's own description leaves out some of the compared properties, such as nullability and nested
+ * names.
+ */
 function describeType(type: DataType): string {
   const attributes = attributesOf(type).map((attribute) => String(attribute));
   const children = ((type.typeId === Type.Dictionary ? [] : type.children) ?? []).map(describe);
@@ -150,7 +153,7 @@ function entriesFit(committed: Map_, incoming: Map_, anyIndices: boolean): boole
 
 type Attribute = string | number | boolean;
 
-/** What tells two types with one type id apart, children aside. */
+/** The parameters that distinguish two types with the same type id, excluding children. */
 function attributesOf(type: DataType): readonly Attribute[] {
   switch (type.typeId) {
     case Type.Int:

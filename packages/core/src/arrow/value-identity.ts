@@ -52,7 +52,7 @@ export function identityReader(data: Data): KeyReader {
   };
 }
 
-/** Strings get their length as a prefix, so that no two lists give the same text. */
+/** Strings get their length as a prefix, so that no two lists produce the same string. */
 function joined(parts: readonly Identity[]): string {
   return parts.map((part) => (typeof part === "string" ? `${part.length}"${part}` : String(part))).join();
 }

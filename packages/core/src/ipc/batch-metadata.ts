@@ -1,15 +1,15 @@
 /**
- * Writes and reads the metadata of Arrow IPC messages for the batches of one flat schema. Only some numbers
- * differ from batch to batch: the rows, the bytes of the body, the rows and nulls of each column, and the
+ * Writes and reads the metadata of Arrow IPC messages for the batches of one flat schema. Only a few numbers
+ * differ between batches: the row count, the body length, the row and null counts of each column, and the
  * position and length of each buffer. The metadata of a sample batch is the template for the rest. Writing
  * copies the template and sets the numbers. Reading compares all other bytes with the template.
  */
 import { FlatBuffer } from "./flatbuffer.ts";
 
-/** Numbers of fields in Message.fbs. */
+/** Field numbers in Message.fbs. */
 const MESSAGE = { header: 2, bodyLength: 3 } as const;
 const BATCH = { length: 0, nodes: 1, buffers: 2 } as const;
-/** The prefix of the metadata: the marker of a message, and the length of the metadata. */
+/** The prefix of the metadata: the continuation marker and the metadata length. */
 const PREFIX_BYTES = 8;
 const WORD = 2 ** 32;
 
@@ -18,7 +18,7 @@ export class BatchMetadata {
   readonly #template: Uint8Array;
   /** The position of each 64-bit number in the template, in the order of `write`. */
   readonly #places: readonly number[];
-  /** Is 1 for each byte of the template that is part of such a number. */
+  /** 1 for each byte of the template that is part of such a number. */
   readonly #isNumber: Uint8Array;
 
   private constructor(template: Uint8Array, places: readonly number[]) {
@@ -77,7 +77,7 @@ export class BatchMetadata {
 
   /**
    * Reads the numbers of the metadata at `at` into `numbers`, and returns whether the bytes are metadata of
-   * this schema. The numbers are safe integers from 0; the caller checks whether they fit together.
+   * this schema. The numbers are non-negative safe integers; the caller checks that they are consistent.
    */
   read(bytes: Uint8Array, view: DataView, at: number, numbers: number[]): boolean {
     const template = this.#template;

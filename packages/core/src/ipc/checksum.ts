@@ -1,8 +1,9 @@
 /**
- * xxHash32 (https://github.com/Cyan4973/xxHash, the 32-bit variant). The checksum finds accidental damage; it
- * is no protection against forged data. It needs only 32-bit arithmetic, which is fast on every platform.
+ * xxHash32 (https://github.com/Cyan4973/xxHash, the 32-bit variant). The checksum detects accidental
+ * corruption but does not protect against forged data. It needs only 32-bit arithmetic, which is fast on
+ * every platform.
  *
- * The package `js-xxhash` gives the same values, but takes about four times the CPU time from 4 KiB on.
+ * The package `js-xxhash` returns the same values, but takes about four times the CPU time from 4 KiB up.
  */
 
 const PRIME_1 = 0x9e3779b1 | 0;
@@ -22,7 +23,8 @@ export function xxHash32(bytes: Uint8Array, seed = 0): number {
     let b = (seed + PRIME_2) | 0;
     let c = seed | 0;
     let d = (seed - PRIME_1) | 0;
-    // A bundler turns the constants of a module into variables, which the loop would load again and again.
+    // A bundler turns the constants of a module into variables, which the loop would reload on each
+    // iteration.
     const prime1 = PRIME_1;
     const prime2 = PRIME_2;
     for (; at + 16 <= length; at += 16) {

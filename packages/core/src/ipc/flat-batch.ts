@@ -1,8 +1,8 @@
 /**
  * Computes the parts of the IPC message of a flat batch: the numbers of its metadata, and the buffers of its
  * body in order. For a batch of a few rows apache-arrow's writer takes ten times as long. That writer is
- * still used for columns that are slices of longer ones and would have to be moved: bits that do not begin at
- * a byte, and text whose offsets do not begin at 0.
+ * still used for columns that are slices of longer ones and would have to be moved: bits that are not
+ * byte-aligned, and text whose offsets do not begin at 0.
  */
 import type { Data, RecordBatch } from "apache-arrow";
 import type { FlatLayout, FlatSchema } from "./flat-schema.ts";
@@ -18,7 +18,7 @@ export interface FlatBatch {
 
 const EMPTY = new Uint8Array(0);
 
-/** The number of bytes that `length` bytes take in a message. */
+/** The padded size of `length` bytes in a message. */
 export function padded(length: number): number {
   return Math.ceil(length / 8) * 8;
 }
@@ -43,7 +43,7 @@ export function flatBatch(batch: RecordBatch, { layouts, metadata }: FlatSchema)
   return { numbers, buffers, bytes };
 }
 
-/** Writes the message of the batch at `at`, where there are zeros. @returns where it ends */
+/** Writes the batch's message at `at`, where the target must be zeroed. @returns the end position */
 export function writeFlatBatch(
   { metadata }: FlatSchema,
   { numbers, buffers }: FlatBatch,
@@ -81,7 +81,7 @@ interface Elements extends ArrayBufferView {
   subarray(from: number, to: number): Elements;
 }
 
-/** The first `length` elements; the array itself if there are no others. */
+/** The first `length` elements; the array itself if it has no more. */
 function first(array: Elements, length: number): Elements {
   return array.length === length ? array : array.subarray(0, length);
 }
@@ -90,7 +90,7 @@ export function bytesOf(view: ArrayBufferView): Uint8Array {
   return view instanceof Uint8Array ? view : new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 }
 
-/** Sets place and length of each buffer. @returns the bytes of the body */
+/** Sets the offset and length of each buffer. @returns the body length in bytes */
 function setPlaces(numbers: number[], from: number, buffers: readonly ArrayBufferView[]): number {
   let bytes = 0;
   for (let i = 0; i < buffers.length; i++) {
@@ -102,10 +102,7 @@ function setPlaces(numbers: number[], from: number, buffers: readonly ArrayBuffe
   return bytes;
 }
 
-/**
- * Adds the buffers of a column to `buffers`, as many as `bufferCount` says. Returns false if apache-arrow has
- * to write it.
- */
+/** Adds the column's `bufferCount` buffers to `buffers`. Returns false if apache-arrow has to write it. */
 function pushBuffers(column: Data, layout: FlatLayout, rows: number, buffers: ArrayBufferView[]): boolean {
   const bitmap = validityOf(column, rows);
   if (bitmap === undefined) return false;

@@ -23,8 +23,8 @@ export interface FlatSchema {
 
 const known = new WeakMap<Schema, FlatSchema | "not flat">();
 /**
- * The schemas that were used last, the latest first. They are compared with new schema objects, which may be
- * equal to them.
+ * The most recently used schemas, newest first. They are compared with new schema objects, which may be equal
+ * to them.
  */
 const recent: FlatSchema[] = [];
 const RECENT_MAX = 8;
@@ -53,7 +53,7 @@ export function flatLayoutOf(type: DataType): FlatLayout | undefined {
   return hasLargeOffsets(type) ? "large-bytes" : "bytes";
 }
 
-/** The number of buffers of a column in a message: validity, offsets if it has some, and values. */
+/** The number of buffers of a column in a message: validity, offsets if it has any, and values. */
 export function bufferCount(layout: FlatLayout): number {
   return layout === "bytes" || layout === "large-bytes" ? 3 : 2;
 }

@@ -16,7 +16,7 @@ const ROWS_MAX = 2 ** 31 - 1;
 const EMPTY = new Uint8Array(0);
 
 /**
- * The stream of the batches that have rows, with `spare` bytes of zeros behind it.
+ * The stream of the batches that have rows, followed by `spare` zero bytes.
  *
  * @returns undefined if apache-arrow has to write one of the batches, or if none has rows
  */
@@ -48,11 +48,11 @@ export function writeFlatStream(
   return stream;
 }
 
-/** The schemas that apache-arrow has read, with their messages; the latest used first. */
+/** The schemas that apache-arrow has read, with their messages; most recently used first. */
 const read: { readonly message: Uint8Array; readonly flat: FlatSchema }[] = [];
 const READ_MAX = 8;
 
-/** Remembers `schema`, which apache-arrow has read from the first message of `stream`. */
+/** Caches `schema`, which apache-arrow has read from the first message of `stream`. */
 export function rememberSchema(stream: Uint8Array, schema: RecordBatch["schema"]): void {
   const flat = flatSchemaOf(schema);
   if (flat === undefined || !beginsWith(stream, flat.message)) return;

@@ -1,11 +1,11 @@
 /**
  * Reads flatbuffers from untrusted sources. Every position is checked before it is used. The number of visits
- * to tables is limited, so that tables which refer to each other in a loop, or to one table many times, cost
- * neither time nor memory. The generated readers of apache-arrow check nothing: beyond the end they read
- * zeros, as many as a length claims. Source: the FlatBuffers binary format, "Internals".
+ * to tables is limited, so that tables which refer to each other in a loop, or to one table many times,
+ * cannot exhaust time or memory. The generated readers of apache-arrow check nothing: beyond the end they
+ * read zeros, as many as a length claims. Source: the FlatBuffers binary format, "Internals".
  */
 
-/** The positions of a table and of its list of fields. */
+/** The positions of a table and of its vtable. */
 export interface Table {
   readonly at: number;
   readonly size: number;
@@ -18,7 +18,7 @@ export interface Vector {
   readonly length: number;
 }
 
-/** The bytes are no flatbuffer with the expected schema. */
+/** The bytes are not a flatbuffer with the expected schema. */
 export class FlatBufferError extends Error {
   override readonly name = "FlatBufferError";
 }
@@ -70,25 +70,25 @@ export class FlatBuffer {
     return this.#fieldAt(table, index, bytes);
   }
 
-  /** 0 where the field is absent. */
+  /** 0 if the field is absent. */
   uint8(table: Table, index: number): number {
     const at = this.#fieldAt(table, index, 1);
     return at === undefined ? 0 : this.#view.getUint8(at);
   }
 
-  /** 0 where the field is absent. */
+  /** 0 if the field is absent. */
   uint16(table: Table, index: number): number {
     const at = this.#fieldAt(table, index, 2);
     return at === undefined ? 0 : this.#view.getUint16(at, true);
   }
 
-  /** 0 where the field is absent. */
+  /** 0 if the field is absent. */
   int64(table: Table, index: number): number {
     const at = this.#fieldAt(table, index, 8);
     return at === undefined ? 0 : this.int64At(at);
   }
 
-  /** An integer of 64 bits. It throws unless the integer is safe and at least 0. */
+  /** Reads a 64-bit integer. Throws unless it is a non-negative safe integer. */
   int64At(at: number): number {
     const value = this.#view.getBigInt64(at, true);
     if (value < 0n || value > BigInt(Number.MAX_SAFE_INTEGER))
@@ -96,13 +96,13 @@ export class FlatBuffer {
     return Number(value);
   }
 
-  /** Whether the 64 bits are those of -1. */
+  /** Whether the 64-bit integer is -1. */
   isAllOnes(at: number): boolean {
     return this.#view.getBigInt64(at, true) === -1n;
   }
 
   #table(at: number): Table {
-    if (this.#visits-- <= 0) throw new FlatBufferError("tables hang in too many places");
+    if (this.#visits-- <= 0) throw new FlatBufferError("tables are referenced too many times");
     const vtable = at - this.#int32(at);
     if (vtable < 0 || vtable + 4 > this.#length) throw new FlatBufferError("a table has no field offsets");
     const vtableSize = this.#view.getUint16(vtable, true);
@@ -123,7 +123,8 @@ export class FlatBuffer {
     if (entry + 2 > vtableSize) return undefined;
     const offset = this.#view.getUint16(vtable + entry, true);
     if (offset === 0) return undefined;
-    // Go's builder shares a vtable between tables of different sizes, so the stated size is no bound.
+    // Go's builder shares a vtable between tables of different sizes, so the stated size is not an upper
+    // bound.
     if (offset < 4 || at + offset + bytes > this.#length)
       throw new FlatBufferError("a field is outside of its table");
     return at + offset;

@@ -14,10 +14,10 @@ const FILE_MAGIC = new TextEncoder().encode("ARROW1");
 
 /**
  * All rows of an Arrow IPC stream or file as one batch, which may be a view of `bytes`. So the bytes must not
- * change afterwards. Takes time in proportion to the rows.
+ * change afterwards. The cost is linear in the number of rows.
  *
- * @throws KhonsuError `KHONSU_INVALID_BATCH` for anything but a whole stream or file with a schema of at
- *   least one column; `KHONSU_UNSUPPORTED_TYPE`
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` for anything but a complete stream or file with a schema of at
+ * least one column; `KHONSU_UNSUPPORTED_TYPE`
  * @internal
  */
 export function decodeForeign(bytes: Uint8Array): RecordBatch {

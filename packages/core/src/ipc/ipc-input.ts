@@ -1,14 +1,14 @@
 /**
- * Prepares batches for apache-arrow's IPC writer. Version 21 writes some valid batches wrongly, without an
- * error. Batches with any of these are copied into new buffers first:
+ * Prepares batches for apache-arrow's IPC writer. Version 21 writes some valid batches incorrectly, without
+ * an error. Batches with any of these are copied into new buffers first:
  * - Sliced or nested views and dense unions. The writer applies their slice twice, or assumes that their
  *   children are in order.
  * - Children that are longer than their parent needs.
  * - Columns that share memory. The writer joins overlapping buffers that follow each other into one.
  * - Missing buffers in a batch without rows.
- * - Dictionaries in several pieces. The writer takes a new dictionary that begins with the same piece for the
- *   old one.
- * - Columns that have one dictionary id and different dictionaries. The writer refuses them.
+ * - Dictionaries in several pieces. The writer mistakes a new dictionary that begins with the same piece for
+ *   the old one.
+ * - Columns that have one dictionary id and different dictionaries. The writer rejects them.
  *
  * The writer also ends the stream at a batch with another schema object, and leaves out batches without rows.
  */
@@ -19,7 +19,7 @@ import { retypeBatch } from "../arrow/retype.ts";
 
 /**
  * A batch with the same rows and schema that apache-arrow's writer writes correctly. It is nearly always the
- * batch itself. For storages and others that write single batches.
+ * batch itself. For storage backends and other code that writes single batches.
  */
 export function batchForIpc(batch: RecordBatch): RecordBatch {
   if (batch.numRows === 0) return rebuildBatch(batch, []);

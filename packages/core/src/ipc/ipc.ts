@@ -2,9 +2,9 @@
  * Encodes the batches of a value as bytes: an Arrow IPC stream, and a trailer of 16 bytes with its length and
  * checksum.
  *
- * An Arrow stream that is cut after a message still reads as a shorter one, and apache-arrow does not check
- * the numbers in damaged metadata. So the trailer is checked before anything is parsed. Other readers of
- * Arrow streams stop at the end marker of the stream and ignore the trailer.
+ * An Arrow stream that is truncated after a message still reads as a shorter one, and apache-arrow does not
+ * check the numbers in corrupt metadata. So the trailer is checked before anything is parsed. Other readers
+ * of Arrow streams stop at the end marker of the stream and ignore the trailer.
  *
  *     stream | "KHSTREAM" | length of the stream, its low 32 bits | xxHash32 of the stream
  *     (little-endian)
@@ -38,7 +38,7 @@ export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
 /**
  * As `encodeBatches` without the trailer, for `decodeStream`.
  *
- * @param allocate returns zeros that fill a buffer of their own
+ * @param allocate returns a zeroed array that spans its own buffer
  */
 export function encodeStream(
   batches: readonly RecordBatch[],
@@ -66,7 +66,7 @@ function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
  * Decodes the result of `encodeBatches`. The batches are views of `bytes`, which must not change afterwards.
  *
  * @returns at least one batch, all of one schema
- * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the bytes are damaged, cut short, or something else
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the bytes are corrupt, truncated or in another format
  * @internal
  */
 export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
@@ -77,7 +77,7 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
       for (const batch of flat) checkBatch(batch);
       return flat;
     }
-    // The checksum finds accidental damage, but anybody can compute one for a forged stream.
+    // The checksum detects accidental corruption, but a forged stream can have a valid checksum.
     verifyStream(stream, ROWS_MAX);
     const batches = readBatchesOf(stream);
     if (batches.length === 0) throw new Error("there is no batch in the stream");
@@ -94,7 +94,7 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
 /**
  * The batches of an Arrow IPC stream. They may be views of its bytes.
  *
- * @param stream has a checksum elsewhere, which the caller has compared
+ * @param stream the caller has already verified its separately stored checksum
  * @internal
  */
 export function decodeStream(stream: Uint8Array): RecordBatch[] {

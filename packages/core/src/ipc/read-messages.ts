@@ -1,4 +1,4 @@
-/** Reads messages of Arrow IPC as RecordBatches, one at a time. `openMessage` has checked each of them. */
+/** Reads Arrow IPC messages as RecordBatches, one at a time. `openMessage` has checked each of them. */
 import { RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { checkRows } from "../arrow/check-rows.ts";
@@ -15,9 +15,9 @@ export interface MessageBatches {
 }
 
 /**
- * Reads the schema, which is the first message, and then the batches as they are asked for.
+ * Reads the schema, which is the first message, and then the batches on demand.
  *
- * @throws KhonsuError for data that the store cannot hold; Error that says what is wrong
+ * @throws KhonsuError for data that the store cannot hold; Error that describes the problem
  * @internal
  */
 export async function readMessages(messages: AsyncIterable<StreamMessage>): Promise<MessageBatches> {
@@ -49,7 +49,7 @@ async function* framed(messages: AsyncIterable<StreamMessage>): AsyncGenerator<U
     head.set(metadata, PREFIX_BYTES);
     yield head;
     if (body.length > 0) yield body;
-    // apache-arrow asks for more before it hands out a message that ends with a piece.
+    // apache-arrow requests more input before it returns a message that ends exactly at the end of a piece.
     yield new Uint8Array(0);
   }
 }

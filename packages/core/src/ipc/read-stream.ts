@@ -1,6 +1,6 @@
 /**
- * Reads streams and files of Arrow IPC with apache-arrow 21, and works around two faults of it. The caller
- * has checked the bytes before.
+ * Reads Arrow IPC streams and files with apache-arrow 21, and works around two of its bugs. The caller has
+ * already validated the bytes.
  */
 import { type Field, type RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { alignedBytes } from "../arrow/copy-buffers.ts";
@@ -12,8 +12,7 @@ export function readBatchesOf(bytes: Uint8Array): RecordBatch[] {
 }
 
 /**
- * Gives columns whose name is empty that name. apache-arrow leaves such a name out when it writes, and reads
- * it as "null".
+ * Restores empty column names. apache-arrow omits an empty name when it writes, and reads it back as "null".
  *
  * @param schema of a reader, before its first batch
  * @internal

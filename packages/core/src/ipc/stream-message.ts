@@ -28,12 +28,12 @@ export type Decompress = (codec: "lz4" | "zstd", bytes: Uint8Array, length: numb
 export interface FileFooter {
   /** The metadata of a schema message. */
   readonly schema: Uint8Array;
-  /** Where each message begins: those of dictionaries, then those of rows. */
+  /** The start of each message: dictionary batches first, then record batches. */
   readonly messages: readonly number[];
 }
 
 const CODECS = ["lz4", "zstd"] as const;
-/** Before a compressed buffer stands its length; this one says that it is not compressed. */
+/** A compressed buffer is prefixed with its length. This value marks the buffer as uncompressed. */
 const NOT_COMPRESSED = -1n;
 const LENGTH_BYTES = 8;
 const BODY_BYTES_MAX = 2 ** 31 - 1;
@@ -45,9 +45,9 @@ export function bodyBytesOf(metadata: Uint8Array): number {
 }
 
 /**
- * The message with its buffers as they were before they were compressed.
+ * The message with its buffers decompressed.
  *
- * @throws FlatBufferError that says what is wrong with it; what `decompress` throws
+ * @throws FlatBufferError that describes the problem; any error of `decompress`
  * @internal
  */
 export function openMessage(
@@ -63,7 +63,7 @@ export function openMessage(
       ? { metadata, body }
       : decompressed(metadata, body, batch!, (bytes, length) => {
           const name = CODECS[message.buffer.uint8(codec, 0)];
-          if (name === undefined) throw new FlatBufferError("its buffers are compressed in an unknown way");
+          if (name === undefined) throw new FlatBufferError("its buffers use an unknown compression method");
           return decompress(name, bytes, length);
         });
   const type = verifyMessage(messageOf(opened.metadata, opened.body), ROWS_MAX);
@@ -82,7 +82,9 @@ function batchOf({ buffer, table }: Message): Table | undefined {
   return header !== undefined && type === DICTIONARY_BATCH ? buffer.child(header, 1) : header;
 }
 
-/** Buffers keep their order and begin at multiples of 8 bytes; the metadata is told their new places. */
+/**
+ * Buffers keep their order and begin at multiples of 8 bytes; the metadata is updated with their new offsets.
+ */
 function decompressed(
   metadata: Uint8Array,
   body: Uint8Array,
@@ -106,7 +108,7 @@ function decompressed(
   });
   const total = buffers.reduce((sum, { length }) => sum + padded(length), 0);
   if (!(total <= BODY_BYTES_MAX) || buffers.some(({ length }) => length < 0))
-    throw new FlatBufferError(`a batch becomes ${total} bytes, more than ${BODY_BYTES_MAX}`);
+    throw new FlatBufferError(`a batch decompresses to ${total} bytes, more than ${BODY_BYTES_MAX}`);
   const whole = new Uint8Array(total);
   const changed = metadata.slice();
   const places = new DataView(changed.buffer);
@@ -114,7 +116,7 @@ function decompressed(
   for (const [i, { bytes, length, isCompressed }] of buffers.entries()) {
     const content = isCompressed ? decompress(bytes, length) : bytes;
     if (content.length !== length)
-      throw new FlatBufferError("a compressed buffer has another length than it says");
+      throw new FlatBufferError("a compressed buffer does not have its declared length");
     whole.set(content, end);
     places.setBigInt64(regions!.at + 16 * i, BigInt(end), true);
     places.setBigInt64(regions!.at + 16 * i + 8, BigInt(length), true);
@@ -122,7 +124,7 @@ function decompressed(
   }
   const bodyLength = buffer.placeOf(buffer.root(), 3, 8);
   if (bodyLength !== undefined) places.setBigInt64(bodyLength, BigInt(total), true);
-  // Without its place the codec is absent. No table of another kind in a message has the same list of places.
+  // Clearing its vtable slot removes the codec. No other kind of table in a message shares this vtable.
   places.setUint16(batch.vtable + 4 + 2 * 3, 0, true);
   return { metadata: changed, body: whole };
 }
@@ -143,15 +145,15 @@ export function readFooter(footer: Uint8Array): FileFooter {
 }
 
 /**
- * A message whose header is the schema at `at` of a footer, which stands behind it unchanged: its offsets are
- * relative.
+ * A message whose header is the schema at `at` of a footer, which is appended unchanged because its offsets
+ * are relative.
  */
 function schemaMessage(footer: Uint8Array, at: number): Uint8Array {
   const [fields, root, head] = [4, 16, 32];
   const message = new Uint8Array(head + footer.length);
   const view = new DataView(message.buffer);
   view.setUint32(0, root, true);
-  // The size of this list and of the table, and where the table has its version, its type and its header.
+  // The sizes of the vtable and the table, and the offsets of the version, type and header fields.
   for (const [i, value] of [10, 12, 4, 6, 8].entries()) view.setUint16(fields + 2 * i, value, true);
   view.setInt32(root, root - fields, true);
   view.setUint16(root + 4, VERSION_5, true);

@@ -1,35 +1,35 @@
 /**
  * Checks that apache-arrow can safely read an Arrow IPC stream or file. The messages must be within the
- * bytes, their metadata whole, their buffers within their bodies, and a batch must not claim more rows than
- * its body can hold. apache-arrow checks none of it, and a forged length could take all memory of the
- * process. `checkBatch` and `checkRows` check the columns afterwards. Source: the Arrow columnar format,
+ * bytes, their metadata complete, their buffers within their bodies, and a batch must not claim more rows
+ * than its body can hold. apache-arrow checks none of it, and a forged length could exhaust the process's
+ * memory. `checkBatch` and `checkRows` check the columns afterwards. Source: the Arrow columnar format,
  * "Serialization and Interprocess Communication", and its Message.fbs and Schema.fbs.
  */
 import { DEPTH_MAX } from "../arrow/check-type.ts";
 import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
 import { prefixBytesAt } from "./message-prefix.ts";
 
-/** Headers of a message, as Message.fbs numbers them. */
+/** Message header types, as numbered in Message.fbs. */
 export const SCHEMA = 1;
 export const DICTIONARY_BATCH = 2;
 const RECORD_BATCH = 3;
-/** The version of the metadata that is supported, V5, as Schema.fbs numbers it. */
+/** The supported metadata version, V5, as numbered in Schema.fbs. */
 export const VERSION_5 = 4;
 const BIG_ENDIAN = 1;
-/** Types, as Schema.fbs numbers them. */
+/** Type ids, as numbered in Schema.fbs. */
 const TIMESTAMP = 10;
 const UNION = 14;
 const TYPE_LAST = 26;
 /**
- * The largest number of rows that a batch may have without a byte for each, such as those of a column of
+ * The largest number of rows that a batch may have without at least one byte per row, as in a column of
  * nulls.
  */
 const ROWS_WITHOUT_BYTES = 2 ** 20;
 export const ROWS_MAX = 2 ** 31 - 1;
-/** The size of the end of a file: the length of the footer, and the magic bytes. */
+/** The size of a file's trailer: the length of the footer, and the magic bytes. */
 const FILE_END_BYTES = 10;
 
-/** Checks a stream. @throws FlatBufferError that says what is wrong */
+/** Checks a stream. @throws FlatBufferError that describes the problem */
 export function verifyStream(bytes: Uint8Array, freeRowsMax = ROWS_WITHOUT_BYTES): void {
   for (let at = 0, messages = 0; at < bytes.length; messages++) {
     const message = messageAt(bytes, at);
@@ -60,7 +60,7 @@ export function verifyFile(bytes: Uint8Array): void {
     for (const at of blocksOf(buffer, footer, index)) {
       const message = messageAt(bytes, at);
       if (message === undefined || verifyMessage(message) !== type)
-        throw new FlatBufferError("a block is no batch");
+        throw new FlatBufferError("a block is not a batch");
       left -= message.end - at;
       if (left < 0) throw new FlatBufferError("blocks share their bytes");
     }
@@ -129,7 +129,7 @@ export function verifyMessage({ buffer, table, body }: Message, freeRowsMax = RO
 export function verifyVersion(version: number): void {
   if (version === VERSION_5) return;
   throw new FlatBufferError(
-    `its metadata is of version V${version + 1}, as Arrow wrote it before 1.0: only V5 is supported, which newer programs write`,
+    `its metadata is of version V${version + 1}, from Arrow before 1.0: only V5 is supported, which newer programs write`,
   );
 }
 
@@ -157,7 +157,7 @@ function verifyField(buffer: FlatBuffer, field: Table, depth: number): void {
 }
 
 /**
- * Checks the parameters of types that are no numbers: the time zone of a timestamp, and the type ids of a
+ * Checks the parameters of types that are not numbers: the time zone of a timestamp, and the type ids of a
  * union.
  */
 function verifyType(buffer: FlatBuffer, field: Table, kind: number): void {
@@ -178,7 +178,8 @@ function verifyRecordBatch(buffer: FlatBuffer, batch: Table, body: number, freeR
   const nodes = buffer.vector(batch, 1, 16);
   const places = Array.from({ length: nodes?.length ?? 0 }, (_, i) => nodes!.at + 16 * i);
   const ordinary = 8 * body + ROWS_WITHOUT_BYTES;
-  // apache-arrow allocates memory for the rows that a column lacks, and none where all have as many.
+  // apache-arrow allocates memory for the rows that a column lacks, but none if all columns have the same
+  // length.
   const isEven = places.every((at) => buffer.int64At(at) === length);
   const most = isEven ? 8 * body + freeRowsMax : ordinary;
   const check = (count: number, limit: number) => {

@@ -1,4 +1,4 @@
-/** An open transaction as the isolation levels see it: its level, its snapshot, and what it has read. */
+/** An open transaction's isolation state: its level, its snapshot and its read set. */
 import { ReadSet } from "./read-set.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { CommitTimestamp } from "./timestamp.ts";
@@ -7,7 +7,7 @@ import type { VersionChain } from "./version-chain.ts";
 export type IsolationLevel = "read-committed" | "repeatable-read" | "serializable";
 
 export class ActiveTransaction<V> {
-  /** The number of the transaction in its store, from 1. */
+  /** The transaction's sequence number in its store, starting at 1. */
   readonly sequence: number;
   readonly level: IsolationLevel;
   readonly isReadOnly: boolean;

@@ -1,8 +1,7 @@
 /**
- * Describes why a commit was refused, if the transaction can succeed when it runs again. It is a plain object
- * and not an `Error`. Under contention `transact` retries most refused commits and needs no error for them,
- * and an error that records its stack costs more than a transaction. `toError` makes the error for the
- * caller.
+ * Describes why a commit was rejected, in cases where a retry can succeed. It is a plain object and not an
+ * `Error`. Under contention `transact` retries most rejected commits and needs no error for them, and an
+ * error that captures a stack trace costs more than a transaction. `toError` makes the error for the caller.
  */
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
 import { describeName, isName } from "./row-names.ts";
@@ -22,8 +21,8 @@ export class CommitConflict {
     const key = row === undefined ? table : `the row ${JSON.stringify(row)} of ${table}`;
     const message =
       this.code === "KHONSU_WRITE_CONFLICT"
-        ? `Cannot commit: another transaction has committed ${key} meanwhile`
-        : `Cannot commit: with what was read of ${key}, the order of concurrent transactions would not be serializable`;
+        ? `Cannot commit: another transaction has committed ${key} concurrently`
+        : `Cannot commit: given the read of ${key}, concurrent transactions would not be serializable`;
     return new KhonsuError(this.code, message, { retryable: true, conflicts: [this.detail] });
   }
 }

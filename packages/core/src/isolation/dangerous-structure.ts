@@ -1,18 +1,19 @@
 /**
- * The test of serializable snapshot isolation. T1 -rw-> T2 means that T1 has read a version that the
- * concurrent T2 overwrites. If transactions on snapshots are not serializable, there is a dangerous structure
- * T1 -rw-> T2 -rw-> T3 among them in which T3 commits first (Fekete et al. 2005, Theorem 2.1; Cahill 2008).
- * If T1 only reads, T3 has also committed before T1's snapshot (Ports & Grittner 2012, Theorem 3).
+ * The conflict check of serializable snapshot isolation. T1 -rw-> T2 means that T1 has read a version that
+ * the concurrent T2 overwrites. If transactions on snapshots are not serializable, there is a dangerous
+ * structure T1 -rw-> T2 -rw-> T3 among them in which T3 commits first (Fekete et al. 2005, Theorem 2.1;
+ * Cahill 2008). If T1 only reads, T3 has also committed before T1's snapshot (Ports & Grittner 2012, Theorem
+ * 3).
  *
- * Each transaction is tested at its commit, and commits come one at a time:
+ * Each transaction is checked at its commit, and commits run one at a time:
  * - As T3 it completes no structure, because T1 and T2 commit later and are tested then.
- * - As T2, the pivot, it looks for committed readers of what it overwrites (`readStamp`), and for commits
- *   that have overwritten what it has read.
- * - As T1 it looks for commits that have overwritten what it has read and have an out-conflict themselves
+ * - As T2, the pivot, it looks for committed readers of the versions that it overwrites (`readStamp`), and
+ *   for commits that have overwritten its reads.
+ * - As T1 it looks for commits that have overwritten its reads and have an out-conflict themselves
  *   (`overwriterOut`).
  *
  * The transaction that would complete the structure aborts. When it runs again, the other two are no longer
- * concurrent with it, so the same structure cannot come back. As in the theorem, only the transaction that
+ * concurrent with it, so the same structure cannot recur. As in the theorem, only the transaction that
  * installed the very next version counts as the one that has overwritten a read.
  */
 import type { ActiveTransaction } from "./active-transaction.ts";

@@ -1,6 +1,6 @@
 /**
- * Lists that mostly stay very short, such as the read and write sets of small transactions. V8 allocates room
- * for 17 elements at the first `push` to an empty array. That would be most of the memory of a small
+ * Lists that usually stay very short, such as the read and write sets of small transactions. V8 allocates
+ * room for 17 elements at the first `push` to an empty array. That would be most of the memory of a small
  * transaction, so these lists begin with room for four.
  */
 

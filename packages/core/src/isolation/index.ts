@@ -1,5 +1,5 @@
 /**
- * Concurrency control on versions of keys. It knows keys and timestamps, and nothing of Arrow. Start at
+ * Concurrency control on versions of keys. It deals only with keys and timestamps, not with Arrow. Start at
  * `transaction-manager.ts`, which certifies a commit and installs its writes.
  *
  * The exports are for stores that have their own rules for commits, such as a shard of a cluster: ranges of

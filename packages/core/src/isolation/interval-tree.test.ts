@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type Interval, IntervalTree } from "./interval-tree.ts";
 import { contains } from "./predicate.ts";
 
-test("IntervalTree finds the same ranges as a linear search, while ranges come and go", () => {
+test("IntervalTree finds the same ranges as a linear search, as ranges are added and removed", () => {
   let seed = 1;
   const below = (limit: number) => {
     seed = (seed * 48_271) % 0x7fff_ffff;

@@ -1,6 +1,6 @@
 /**
  * A set of key ranges that finds those containing a key in logarithmic time. It is a treap, ordered by the
- * lower bounds, in which each node knows the highest upper bound below it (Cormen et al., §14.3).
+ * lower bounds, in which each node stores the highest upper bound in its subtree (Cormen et al., §14.3).
  */
 import { contains, type KeyRange } from "./predicate.ts";
 
@@ -86,7 +86,7 @@ function highestOf<T>(bound: string | undefined, tree: Tree<T>): string | undefi
   return tree.highest === undefined || tree.highest > bound ? tree.highest : bound;
 }
 
-/** Priorities come from a hash, so that equal histories give equal trees. */
+/** Priorities come from a hash, so that the same operations produce the same tree. */
 function hash(id: number): number {
   const mixed = Math.imul(id ^ (id >>> 16), 0x85ebca6b);
   return Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

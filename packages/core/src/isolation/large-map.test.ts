@@ -1,4 +1,4 @@
-/** A map in several parts holds what a single map would. */
+/** Tests that a map split into several parts behaves like a single map. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { LargeMap } from "./large-map.ts";

@@ -1,6 +1,6 @@
 /**
  * A map without V8's limit of 2^24 entries, at which `Map.set` throws. A commit must not fail while it is
- * installed, so further entries go to a further map.
+ * installed, so additional entries go to another map.
  */
 
 /** A map with more live entries than this may fail to grow, because deleted ones count until a rehash. */

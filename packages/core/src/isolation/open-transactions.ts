@@ -1,5 +1,5 @@
 /**
- * The open transactions of a store: they begin here, on the snapshot of the last commit, and they end here.
+ * Tracks a store's open transactions from their begin, on the snapshot of the last commit, to their end.
  *
  * A snapshot is safe once every serializable transaction that may write and was open when the snapshot was
  * taken has ended without making it unsafe. A read-only transaction on a safe snapshot cannot be part of an
@@ -14,10 +14,10 @@ export class OpenTransactions<V> {
   /** The last commit, which new snapshots show. */
   lastCommit: CommitTimestamp = BEFORE_ANY;
   count = 0;
-  /** How many of them have their reads tracked. */
+  /** The number of open transactions whose reads are tracked. */
   trackedCount = 0;
   /**
-   * How many of them are under read committed, and may have read versions that are newer than their
+   * The number of open read committed transactions, which may have read versions that are newer than their
    * snapshots.
    */
   readCommittedCount = 0;
@@ -27,7 +27,7 @@ export class OpenTransactions<V> {
   readonly #deferred = new DeferredReaders();
   #sequence = 0;
 
-  /** @param clock gives milliseconds, for the age of snapshots. */
+  /** @param clock returns milliseconds, for the age of snapshots. */
   constructor(snapshots: Snapshots<V>, clock: () => number) {
     this.#snapshots = snapshots;
     this.#clock = clock;
@@ -59,7 +59,7 @@ export class OpenTransactions<V> {
    * Grittner 2012, §4.3).
    *
    * @param isWanted whether the caller still waits for the transaction.
-   * @returns undefined once `isWanted` gives false.
+   * @returns undefined once `isWanted` returns false.
    */
   async beginDeferrable(
     isTracked: boolean,

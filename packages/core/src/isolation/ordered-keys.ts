@@ -10,7 +10,7 @@ const BLOCK_MAX = 512;
 type Block<V> = VersionChain<V>[];
 
 export class OrderedKeys<V> {
-  /** Invariant: keys rise within and across blocks, and no block is empty unless it is the only one. */
+  /** Invariant: keys ascend within and across blocks, and no block is empty unless it is the only one. */
   readonly #blocks: Block<V>[] = [[]];
   /** Counts insertions and removals. A cursor looks its position up again when the number has changed. */
   #changes = 0;
@@ -36,8 +36,8 @@ export class OrderedKeys<V> {
   }
 
   /**
-   * A cursor over the chains with keys from `from` on, rising. Keys may be inserted and removed between its
-   * steps.
+   * A cursor over the chains with keys at or above `from`, in ascending order. Keys may be inserted and
+   * removed between its steps.
    */
   ascend(from: string): KeyCursor<V> {
     let block = 0;
@@ -66,7 +66,7 @@ export class OrderedKeys<V> {
     return { next };
   }
 
-  /** A cursor over the chains with keys below `from`, or over all if it is undefined, falling. */
+  /** A cursor over the chains with keys below `from`, or over all if it is undefined, in descending order. */
   descend(from: string | undefined): KeyCursor<V> {
     let block = 0;
     let index = -1;

@@ -10,7 +10,7 @@ import { describeName, type RowKey } from "./row-names.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export interface Parked {
-  /** Called within each commit that changes what the transaction has read. It must not use the store. */
+  /** Called within each commit that changes the transaction's read set. It must not use the store. */
   readonly wake: () => void;
 }
 
@@ -45,7 +45,7 @@ export class ParkingLot<V> {
     return !this.#ranges.isEmpty;
   }
 
-  /** @param wake no other parked transaction has this function */
+  /** @param wake must be unique to this parked transaction */
   park(transaction: ActiveTransaction<V>, wake: () => void): Parked {
     const parked = new ParkedTransaction<V>(transaction, wake);
     this.#parked.add(parked);
@@ -78,7 +78,7 @@ export class ParkingLot<V> {
     this.#rows.get(table)?.get(String(row))?.();
   }
 
-  /** Called after a waiter was added or removed. The entry of a row with many waiters stays as it is. */
+  /** Called after a waiter was added or removed. The entry of a row with many waiters is left unchanged. */
   #indexRow(chain: VersionChain<V>): void {
     const { waiters } = chain;
     if (!chain.isName || (waiters?.size ?? 0) > 2) return;

@@ -1,6 +1,4 @@
-/**
- * Ranges of keys. Keys have the order in which JavaScript compares strings, by UTF-16 code units.
- */
+/** Ranges of keys. Keys are ordered as JavaScript compares strings, by UTF-16 code units. */
 
 /** All keys from `low` (inclusive) to `high`. */
 export interface KeyRange {

@@ -1,8 +1,8 @@
 /**
- * Finds conflicts between scans and inserts (phantoms). A scan also reads that other keys are absent, which
- * no version can record. So the tracker remembers the ranges that committed transactions have read, for later
- * inserts, and the keys that were inserted, for transactions that have scanned before. It forgets an entry
- * once no open transaction is concurrent with it.
+ * Finds conflicts between scans and inserts (phantoms). A scan also observes that other keys are absent,
+ * which no version can record. So the tracker remembers the ranges that committed transactions have read, for
+ * later inserts, and the keys that were inserted, for transactions that have scanned before. It drops an
+ * entry once no open transaction is concurrent with it.
  */
 import { contains, type KeyRange } from "./predicate.ts";
 import type { CommitTimestamp } from "./timestamp.ts";
@@ -18,7 +18,7 @@ export interface RangeRead extends KeyRange {
   isHighIncluded: boolean;
   /** The scan has seen all inserts up to this commit. */
   asOf: CommitTimestamp;
-  /** Keys for which the scan has shown the transaction's own write and not the committed value. */
+  /** Keys for which the scan returned the transaction's own write and not the committed value. */
   readonly hidden: readonly string[];
 }
 
@@ -32,10 +32,10 @@ interface Insert {
 }
 
 export class RangeTracker {
-  /** Invariant: stamps rise, and each range has at most one entry. */
+  /** Invariant: stamps ascend, and each range has at most one entry. */
   #reads: CommittedRangeRead[] = [];
   readonly #newestByRange = new Map<string, CommittedRangeRead>();
-  /** Invariant: timestamps rise. */
+  /** Invariant: timestamps ascend. */
   #inserts: Insert[] = [];
 
   /** The number of entries. */
@@ -86,7 +86,7 @@ export class RangeTracker {
   }
 
   /**
-   * Forgets the entries that are not concurrent with any transaction whose snapshot is at `oldestSnapshot` or
+   * Drops the entries that are not concurrent with any transaction whose snapshot is at `oldestSnapshot` or
    * later.
    */
   prune(oldestSnapshot: CommitTimestamp | undefined): void {
@@ -114,8 +114,8 @@ export class RangeTracker {
 }
 
 /**
- * Removing old entries copies the remaining ones, so it waits until at least half are old. The work is
- * constant for each entry, and the lists are at most twice as long as necessary.
+ * Removing old entries copies the remaining ones, so it waits until at least half are old. The amortized cost
+ * per entry is constant, and the lists are at most twice as long as necessary.
  */
 function isWorthDropping(old: number, total: number): boolean {
   return old > 0 && old * 2 >= total;

@@ -1,6 +1,6 @@
 /**
  * The versions and ranges that a transaction has read, each version once. A small set is an array that is
- * searched, because most transactions read a few keys. A larger one also has a hash set.
+ * searched linearly, because most transactions read a few keys. A larger one also has a hash set.
  */
 import { appended, NONE } from "./growing-list.ts";
 import type { RangeRead } from "./range-tracker.ts";
@@ -28,7 +28,7 @@ export class ReadSet<V> {
     return true;
   }
 
-  /** The version of `key` that was read. Large sets are not searched, and give undefined. */
+  /** The version of `key` that was read. Large sets are not searched, and return undefined. */
   find(key: string): Version<V> | undefined {
     const { versions } = this;
     if (versions.length > FOUND_MAX) return undefined;

@@ -1,19 +1,18 @@
 /**
- * The names of a table's rows. A name is certified like a key: it is a key that is always absent, and only
- * the times of its writes count. So transactions that change different rows of a table do not conflict
- * (RW-1 to RW-11 in docs/internals/spec/isolation.md).
+ * Row names: the conflict keys of a table's rows. A name is certified like an ordinary key that is always
+ * absent: only the timestamps of its writes matter. So transactions that change different rows of a table do
+ * not conflict (RW-1 to RW-11 in docs/internals/spec/isolation.md).
  *
- * Names have a lone surrogate in them, which no key has. In the order of keys the names of a table follow it
- * directly.
+ * Names contain a lone surrogate, which no key does. In key order, a table's names directly follow its key.
  */
 import type { KeyRange } from "./predicate.ts";
 
 const SEPARATOR = "\udc00";
 const BEHIND_NAMES = "\udc01";
-/** The key of a row has one byte in each character, so it does not start with this one. */
+/** A row key encodes one byte per character, so it cannot start with this character. */
 const INDEX_MARK = "\u0100";
 
-/** The key of a row in the key column. Equal keys give one name. */
+/** The key of a row in the key column. Equal keys produce the same name. */
 export type RowKey = string | number | bigint | boolean;
 
 let lastTable = "";
@@ -29,8 +28,8 @@ export function anyRowOf(table: string): string {
 }
 
 /**
- * The names that were made last, each at the place that its row gives. Most transactions need the name of a
- * row twice, and a string that has been looked up before knows its hash.
+ * A cache of recently built names, in slots chosen by row. Most transactions need a row's name twice, and a
+ * string that was looked up before has its hash cached.
  */
 const RECENT = 256;
 const recent: { table: string; row: RowKey; name: string }[] = Array.from({ length: RECENT }, () => {
@@ -53,7 +52,7 @@ function placeOf(row: RowKey): number {
   return (row.length + 31 * row.charCodeAt(row.length - 1)) & (RECENT - 1);
 }
 
-/** What the names of a table's index entries start with. */
+/** The prefix of the names of a table's index entries. */
 export function indexNamesOf(table: string): string {
   return table + SEPARATOR + INDEX_MARK;
 }
@@ -67,7 +66,10 @@ export function isName(key: string): boolean {
   return separatorIn(key) >= 0;
 }
 
-/** Where the separator stands in a name; -1 in a key, which may have it as the second half of a character. */
+/**
+ * The position of the separator in a name; -1 in a key, where it can only be the second half of a surrogate
+ * pair.
+ */
 function separatorIn(key: string): number {
   let at = key.indexOf(SEPARATOR);
   while (at > 0 && isFirstHalf(key.charCodeAt(at - 1))) at = key.indexOf(SEPARATOR, at + 1);

@@ -1,11 +1,11 @@
 /**
- * The open snapshots from oldest to newest, and the old versions that are kept for them. An overwritten
- * version belongs to the newest snapshot that sees it. When that snapshot closes, the version moves to the
- * next older one that sees it, or is removed. So a version is kept exactly as long as an open snapshot sees
- * it.
+ * MVCC garbage collection: the open snapshots from oldest to newest, and the old versions that are kept for
+ * them. An overwritten version belongs to the newest snapshot that sees it. When that snapshot closes, the
+ * version moves to the next older one that sees it, or is removed. So a version is kept exactly as long as an
+ * open snapshot sees it.
  *
- * An absent key is kept longer than for its readers. A transaction whose commit will be certified has to find
- * out that a key was inserted and deleted again. The snapshots of such transactions form a second list.
+ * An absent key is kept longer than its readers need it. A transaction whose commit will be certified must
+ * detect that a key was inserted and deleted again. The snapshots of such transactions form a second list.
  */
 import type { CommitTimestamp } from "./timestamp.ts";
 import type { Version, VersionChain } from "./version-chain.ts";
@@ -16,7 +16,7 @@ export class Snapshot<V> {
   /** In milliseconds, by the clock of the store. */
   readonly openedAt: number;
   readers = 0;
-  /** How many of the readers are certified at their commits. */
+  /** The number of readers that will be certified at commit. */
   certified = 0;
   /**
    * Whether a read-only transaction on this snapshot could complete a dangerous structure. It can, once a
@@ -31,7 +31,7 @@ export class Snapshot<V> {
   newerCertified: Snapshot<V> | undefined = undefined;
   /** Overwritten versions. Invariant: this is the newest snapshot that sees them. */
   superseded: Version<V>[] | undefined = undefined;
-  /** Absent keys that the store forgets once neither this snapshot nor an older one has certified readers. */
+  /** Absent keys that the store drops once neither this snapshot nor an older one has certified readers. */
   absent: VersionChain<V>[] | undefined = undefined;
 
   constructor(timestamp: CommitTimestamp, openedAt: number, older: Snapshot<V> | undefined) {
@@ -46,7 +46,7 @@ export class Snapshots<V> {
   newest: Snapshot<V> | undefined = undefined;
   oldestCertified: Snapshot<V> | undefined = undefined;
   newestCertified: Snapshot<V> | undefined = undefined;
-  /** The number of overwritten versions that are kept, those of names apart. */
+  /** The number of overwritten versions that are kept, excluding those of row names. */
   supersededCount = 0;
   readonly #store: VersionStore<V>;
 
@@ -100,7 +100,7 @@ export class Snapshots<V> {
     newest.superseded.push(version);
   }
 
-  /** Forgets an absent key once no open transaction needs its chain for certification. */
+  /** Drops an absent key once no open transaction needs its chain for certification. */
   retire(chain: VersionChain<V>): void {
     const newest = this.newestCertified;
     if (newest === undefined) {
@@ -114,7 +114,7 @@ export class Snapshots<V> {
   }
 
   /**
-   * Called when a transaction commits although the commit at `earliestOut` has overwritten what it has read.
+   * Called when a transaction commits although the commit at `earliestOut` has overwritten one of its reads.
    * Snapshots that contain that commit become unsafe.
    */
   markUnsafe(earliestOut: number): void {
@@ -173,7 +173,7 @@ export class Snapshots<V> {
     }
   }
 
-  /** Forgets `chain` if its key is absent and no snapshot or transaction needs it. */
+  /** Drops `chain` if its key is absent and no snapshot or transaction needs it. */
   #forget(chain: VersionChain<V>): void {
     const newest = chain.newest;
     const isNeeded = newest.value !== undefined || newest.older !== undefined || chain.pins > 0;

@@ -1,13 +1,12 @@
 /**
- * Commit timestamps: positive safe integers that rise in commit order. Zero is the time before the first
- * commit, so a version with the timestamp zero stands for a key that was never written.
+ * Commit timestamps: positive safe integers that increase in commit order. Zero is the time before the first
+ * commit, so a version with the timestamp zero represents a key that was never written.
  */
 
 declare const brand: unique symbol;
 
 /**
- * The place of a commit in the order of all commits of a store: a safe integer from 1. 0 means before any
- * commit.
+ * The position of a commit in the store's commit order: a positive safe integer. 0 means before any commit.
  */
 export type CommitTimestamp = number & { readonly [brand]: "CommitTimestamp" };
 

@@ -1,6 +1,6 @@
 /**
- * Reads of transactions, by their isolation level. Each one finds the version that the transaction sees, and
- * remembers it, so that the commit can tell whether it is still the newest.
+ * Transaction reads for each isolation level. Each read finds the visible version and records it, so that the
+ * commit can check whether it is still the newest.
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
 import type { OpenTransactions } from "./open-transactions.ts";
@@ -25,7 +25,7 @@ export class TrackedReads<V> {
     return version;
   }
 
-  /** Notes that `transaction` has read `key`, which has no version. */
+  /** Records that `transaction` has read `key`, which has no version. */
   readAbsent(transaction: ActiveTransaction<V>, key: string): void {
     if (transaction.reads !== undefined) this.track(transaction, this.#store.obtain(key).newest);
   }
@@ -38,7 +38,7 @@ export class TrackedReads<V> {
     return newest.chain.visibleAt(transaction.snapshot.timestamp);
   }
 
-  /** Notes that `transaction` has read `version`. */
+  /** Records that `transaction` has read `version`. */
   track(transaction: ActiveTransaction<V>, version: Version<V>): void {
     if (transaction.level === "read-committed") {
       transaction.lastReadAt ??= new Map();
@@ -54,7 +54,7 @@ export class TrackedReads<V> {
   }
 
   /**
-   * Notes that `transaction` has read `range`. A scan widens the result, and adds to `hidden`, as it
+   * Records that `transaction` has read `range`. A scan widens the result, and adds to `hidden`, as it
    * continues.
    */
   trackRange(transaction: ActiveTransaction<V>, range: KeyRange, hidden: readonly string[]): RangeRead {

@@ -1,14 +1,13 @@
 /**
- * Commits transactions in a store of versions. A commit certifies what the transaction has read and written,
- * and then installs its writes as new versions. Both happen in one synchronous step, so commits never
- * interleave.
+ * Commits transactions in an MVCC store. A commit certifies the transaction's reads and writes, and then
+ * installs its writes as new versions. Both happen in one synchronous step, so commits never interleave.
  *
  * Invariants, numbered as in docs/internals/spec/isolation.md:
- * - IS-1: the timestamps of a key's versions rise.
+ * - IS-1: the timestamps of a key's versions increase.
  * - IS-2: a snapshot never changes.
- * - IS-3: a transaction that is refused changes nothing.
- * - IS-6: no dangerous structure commits.
- * `WriteValidation` keeps IS-4 and IS-5, which are about conflicts between writes.
+ * - IS-3: a rejected transaction changes nothing.
+ * - IS-6: no dangerous structure commits. `WriteValidation` maintains IS-4 and IS-5, which are about
+ *   conflicts between writes.
  */
 import { isKhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "./active-transaction.ts";
@@ -37,7 +36,7 @@ export class TransactionManager<V, P> {
   readonly #parking = new ParkingLot<V>();
   readonly #validation: WriteValidation<V, P>;
 
-  /** @param clock gives milliseconds, for the age of snapshots. */
+  /** @param clock returns milliseconds, for the age of snapshots. */
   constructor(store: VersionStore<V>, clock: () => number) {
     this.store = store;
     this.snapshots = new Snapshots<V>(store);
@@ -55,14 +54,15 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Whether nothing was committed since `transaction` began, and nobody else is open or waits. Its commit can
-   * conflict with nobody then, and nobody will have to know of the names that it has read or written (RW-10).
+   * Whether nothing was committed since `transaction` began, and no other transaction is open or parked. Its
+   * commit then cannot conflict, and no other transaction needs the row names that it has read or written
+   * (RW-10).
    */
   isAlone(transaction: ActiveTransaction<V>): boolean {
     return this.isOnlyOpen(transaction) && this.#parking.size === 0;
   }
 
-  /** As `isAlone`, but other transactions may be parked. */
+  /** Like `isAlone`, but other transactions may be parked. */
   isOnlyOpen({ snapshot }: ActiveTransaction<V>): boolean {
     const isOnlyReader = this.snapshots.oldest === snapshot && snapshot.readers === 1;
     return isOnlyReader && snapshot.timestamp === this.lastCommit;
@@ -72,7 +72,7 @@ export class TransactionManager<V, P> {
     return this.#parking.hasRanges;
   }
 
-  /** As `wake` for the name of a row, but not for the readers of ranges. */
+  /** Like `wake` for a row name, but does not wake range readers. */
   wakeRow(table: string, row: RowKey): void {
     this.#parking.wakeRow(table, row);
   }
@@ -82,7 +82,7 @@ export class TransactionManager<V, P> {
     this.#parking.wake(name, this.store.find(name)?.chain);
   }
 
-  /** Whether an open or parked transaction has to learn of the names that a commit touches. */
+  /** Whether an open or parked transaction needs to see the names that a commit touches. */
   get isObserved(): boolean {
     return this.snapshots.newestCertified !== undefined || this.#parking.size > 0;
   }
@@ -92,7 +92,7 @@ export class TransactionManager<V, P> {
     this.store.install(new Version(this.store.obtain(key), timestamp, value, undefined));
   }
 
-  /** Sets the timestamp of the last commit that a storage or a checkpoint has brought. */
+  /** Sets the timestamp of the last commit loaded from storage or from a checkpoint. */
   startAfter(lastCommit: CommitTimestamp): void {
     this.transactions.lastCommit = lastCommit;
   }
@@ -103,7 +103,7 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Starts to wait until something that `transaction` has read changes. The wait outlasts the transaction.
+   * Starts waiting for a change to the read set of `transaction`. The wait outlasts the transaction.
    *
    * @returns undefined if something has changed already.
    */
@@ -115,7 +115,7 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Ends the wait of a parked transaction, and forgets the absent keys that only this transaction relied on.
+   * Ends the wait of a parked transaction, and drops the absent keys that only this transaction relied on.
    */
   unpark(parked: Parked): void {
     for (const chain of this.#parking.leave(parked)) {
@@ -141,14 +141,14 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Certifies a transaction and installs its writes. `result` and `isDropped` of each entry tell what became
-   * of the write.
+   * Certifies a transaction and installs its writes. `result` and `isDropped` of each entry report the
+   * outcome of the write.
    *
    * @param finish may replace the results of validated writes. It returns further names that they touch.
    * @returns the commit timestamp, or undefined if no write was left to install.
    * @throws CommitConflict `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`; KhonsuError
-   *   `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY` in a resolver; what a merge or a resolver throws.
-   *   The transaction is rolled back then.
+   * `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY` in a resolver; any error of a merge or a resolver.
+   * In each case the transaction is rolled back.
    */
   commit(
     transaction: ActiveTransaction<V>,
@@ -162,7 +162,7 @@ export class TransactionManager<V, P> {
       const hasInstalls = this.#validation.validate(transaction, writes, resolve);
       if (!hasInstalls) {
         this.commitReadOnly(transaction);
-        // This commit has no timestamp, and lies between the last commit and the next one.
+        // This commit has no timestamp, and is ordered between the last commit and the next one.
         for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
         return undefined;
       }
@@ -225,7 +225,7 @@ export class TransactionManager<V, P> {
 
   /** Rolls the transaction back, and returns the error for its caller. */
   #refuse(transaction: ActiveTransaction<V>, error: unknown): unknown {
-    // TB-6: a duplicate may come from outdated reads, and then a retry can help.
+    // TB-6: a duplicate may come from stale reads, in which case a retry can succeed.
     const isViolation = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED");
     const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
     this.#finish(transaction);
@@ -259,20 +259,20 @@ export class TransactionManager<V, P> {
   }
 
   #install(entry: WriteEntry<V, P>, mark: CommitMark): void {
-    // If this transaction was the last to rely on an absent key, the store forgot the key when the
+    // If this transaction was the last to rely on an absent key, the store dropped the key when the
     // transaction ended.
     const known = entry.replaced;
     const isGone = known === undefined || (known.value === undefined && known.chain.isForgotten);
     const old = isGone ? this.store.obtain(entry.key).newest : known;
     if (old.timestamp >= mark.timestamp)
-      throw new Error(`Invariant IS-1: versions of a key rise: ${entry.key}`);
+      throw new Error(`Invariant IS-1: versions of a key increase: ${entry.key}`);
     const isAbsent = entry.result === undefined;
     const isInsert = old.value === undefined && (!isAbsent || isTouch(entry.operation));
     if (isInsert && this.snapshots.newestCertified !== undefined) {
       this.ranges.recordInsert(entry.key, mark);
     }
-    // Readers above read committed see only what their snapshots contain, so without a snapshot nobody has
-    // read `old`.
+    // Readers above read committed see only their snapshots, so without a snapshot no transaction has read
+    // `old`.
     if (this.transactions.readCommittedCount === 0 && this.snapshots.isUnseen(old)) {
       old.become(mark.timestamp, entry.result);
     } else {
@@ -288,8 +288,8 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Protects what the transaction relies on without a new version. That is also a table of which it has
-   * deleted only absent rows: whoever writes the whole table meanwhile may have added them.
+   * Protects a key that the transaction relies on, without a new version. This includes a table from which it
+   * deleted only absent rows: a concurrent write of the whole table may have added them.
    */
   #recordEnsure({ key, operation }: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
     const isProtected = operation.kind === "ensure" || operation.kind === "rows";
@@ -299,7 +299,10 @@ export class TransactionManager<V, P> {
     if (chain.newest.value === undefined) this.snapshots.retire(chain);
   }
 
-  /** Marks what `transaction` has read, so that concurrent writers find these reads at their own commits. */
+  /**
+   * Stamps the versions that `transaction` has read, so that concurrent writers find these reads at their own
+   * commits.
+   */
   #leaveStamps(transaction: ActiveTransaction<V>, stamp: CommitTimestamp): void {
     const reads = transaction.reads;
     if (reads === undefined || !this.transactions.hasWriterBefore(transaction, stamp)) return;

@@ -1,31 +1,28 @@
 /**
- * The committed versions of one key, newest first (multi-version concurrency control). An absent key has a
- * chain too while a transaction relies on its absence. Its only version has the timestamp 0 and no value, so
- * that a read of an absent key is a read of a version like any other.
+ * The committed versions of one key, newest first (MVCC). An absent key has a chain too while a transaction
+ * relies on its absence. Its only version has the timestamp 0 and no value, so that a read of an absent key
+ * is a read of a version like any other.
  *
- * Serializable snapshot isolation needs no table of past transactions here. Two numbers of a version tell a
- * later commit all that it has to know: `readStamp` stands for the committed transactions that have read the
- * version (the SIREAD locks of Cahill 2008), and `overwriterOut` for the out-conflicts of the transaction
- * that has overwritten it.
+ * Serializable snapshot isolation needs no table of past transactions here. Two numbers per version are all
+ * that a later commit needs: `readStamp` summarizes the committed transactions that have read the version
+ * (the SIREAD locks of Cahill 2008), and `overwriterOut` the out-conflicts of the transaction that has
+ * overwritten it.
  */
 import { isName } from "./row-names.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "./timestamp.ts";
 
-/** What other transactions have to know of a commit. */
+/** The information about a commit that other transactions need. */
 export interface CommitMark {
   readonly timestamp: CommitTimestamp;
   /**
-   * The earliest commit that has overwritten a read of this transaction; 0 without one. Invariant: it is
-   * smaller than `timestamp`, and stays as it is after the commit, because transactions that overwrite its
+   * The earliest commit that has overwritten a read of this transaction; 0 if there is none. Invariant: it is
+   * smaller than `timestamp`, and does not change after the commit, because transactions that overwrite its
    * reads later also commit later.
    */
   readonly earliestOut: number;
 }
 
-/**
- * The fields that reads and commits use come first, so that most of them are in one line of the processor's
- * cache.
- */
+/** The fields that reads and commits use come first, so that most of them share one CPU cache line. */
 export class Version<V> {
   /** Only `become` changes the timestamp and the value. */
   timestamp: CommitTimestamp;
@@ -33,13 +30,13 @@ export class Version<V> {
   value: V | undefined;
   /**
    * The commit that has installed the next version; `overwriterOut` is its `CommitMark.earliestOut`. They are
-   * numbers and no reference, so that an old version keeps no other object alive. Invariant: 0 exactly as
-   * long as this version is the newest.
+   * numbers rather than a reference, so that an old version keeps no other object alive. Invariant: 0 exactly
+   * as long as this version is the newest.
    */
   overwrittenAt = 0;
   /**
-   * The latest stamp of the committed serializable transactions that have read this version; 0 without one.
-   * The stamp of a transaction is its commit timestamp, or that of its snapshot if it had no writes.
+   * The latest stamp of the committed serializable transactions that have read this version; 0 if there is
+   * none. The stamp of a transaction is its commit timestamp, or that of its snapshot if it had no writes.
    * Invariant: never decreases.
    */
   readStamp = 0;
@@ -91,14 +88,15 @@ export class VersionChain<V> {
    * The number of open transactions that have read the key as absent, and of parked ones that wait for it.
    */
   pins = 0;
-  /** Whether the store has removed the chain. A commit that holds it must obtain the key's chain again. */
+  /**
+   * Whether the store has removed the chain. A commit that references it must obtain the key's chain again.
+   */
   isForgotten = false;
   /**
-   * The snapshot that keeps the chain of an absent key. The store may forget the key when the snapshot
-   * closes.
+   * The snapshot that keeps the chain of an absent key. The store may drop the key when the snapshot closes.
    */
   retireAfter: object | undefined = undefined;
-  /** Wake the parked transactions that wait for the key. */
+  /** Callbacks that wake the parked transactions waiting for the key. */
   waiters: Set<() => void> | undefined = undefined;
 
   constructor(key: string) {

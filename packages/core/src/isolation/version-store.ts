@@ -1,6 +1,6 @@
 /**
- * Keeps the version chains of all keys. Transactions use only the interface, so that another store can take
- * the place of the one in memory.
+ * Keeps the version chains of all keys. Transactions use only the interface, so that another store can
+ * replace the in-memory one.
  */
 import { LargeMap } from "./large-map.ts";
 import { type KeyCursor, OrderedKeys } from "./ordered-keys.ts";
@@ -9,15 +9,15 @@ import { type Version, VersionChain } from "./version-chain.ts";
 export interface VersionStore<V> {
   /** The number of chains, including those of absent keys, but not those of names. */
   readonly size: number;
-  /**
-   * The number of chains of names (see `row-names.ts`). A store that does not tell them apart leaves it out.
-   */
+  /** The number of chains of names (see `row-names.ts`). A store that does not distinguish them omits it. */
   readonly names?: number;
   /**
    * The newest version of `key`, or undefined without a chain. Most reads need no other field of the chain.
    */
   find(key: string): Version<V> | undefined;
-  /** The chain of `key`. Without one it is created, with a version that has the timestamp 0 and no value. */
+  /**
+   * The chain of `key`. If there is none, it is created with a version that has the timestamp 0 and no value.
+   */
   obtain(key: string): VersionChain<V>;
   /**
    * Makes `version` the newest of its chain, which is in the store. Only this method sets
@@ -27,27 +27,27 @@ export interface VersionStore<V> {
   /** Removes the chain of an absent key. It has one version, without a value, and `isForgotten` is set. */
   remove(chain: VersionChain<V>): void;
   /**
-   * The chains with keys from `from` on, rising. Chains may be added and removed between the steps of the
-   * cursor.
+   * The chains with keys at or above `from`, in ascending order. Chains may be added and removed between the
+   * steps of the cursor.
    */
   ascend(from: string): KeyCursor<V>;
-  /** The chains with keys below `from`, or all if it is undefined, falling. */
+  /** The chains with keys below `from`, or all if it is undefined, in descending order. */
   descend(from: string | undefined): KeyCursor<V>;
 }
 
 const FORGOTTEN_MAX = 1024;
 
 /**
- * The store in memory: a hash map for single keys, and ordered blocks for ranges.
+ * The in-memory store: a hash map for single keys, and ordered blocks for ranges.
  *
- * A forgotten key keeps its entry in the map for a while. Each deletion from a JavaScript map leaves a hole
- * in the key's bucket until the map is rebuilt. A key that comes and goes often, such as a lock, would
- * otherwise leave one hole after the other, and each look-up would pass over all of them.
+ * A removed key keeps its entry in the map for a while. Each deletion from a JavaScript map leaves a hole in
+ * the key's bucket until the map is rebuilt. A key that is created and deleted often, such as a lock, would
+ * otherwise accumulate holes, and each lookup would have to skip all of them.
  */
 export class MemoryVersionStore<V> implements VersionStore<V> {
   readonly #newest = new LargeMap<string, Version<V>>();
   readonly #ordered = new OrderedKeys<V>();
-  /** The chains that were forgotten last, as a ring. */
+  /** A ring buffer of the most recently removed chains. */
   readonly #forgotten: VersionChain<V>[] = [];
   #forgottenNext = 0;
   #size = 0;

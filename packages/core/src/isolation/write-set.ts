@@ -1,17 +1,17 @@
 /**
  * The writes of a transaction, which its commit will install: one entry for each key. A second write of a key
  * replaces the entry and remembers the old one, so that a savepoint is a position in the list of replaced
- * entries. A small set is an array that is searched.
+ * entries. A small set is an array that is searched linearly.
  */
 import { appended, NONE } from "./growing-list.ts";
 import type { CommitTimestamp } from "./timestamp.ts";
 import type { Version } from "./version-chain.ts";
 
-/** The change of a key's value. */
+/** A change to a key's value. */
 export type Operation<V> =
   | { readonly kind: "put"; readonly value: V }
   | { readonly kind: "delete" }
-  /** Computes the value from the one that is committed at that moment, and so follows any other write. */
+  /** Computes the value from the value committed at that moment, so it applies on top of any other write. */
   | { readonly kind: "merge"; readonly merge: (base: V | undefined) => V | undefined }
   /** Protects the key: it conflicts as a write does, and changes nothing. */
   | { readonly kind: "ensure" }
@@ -21,7 +21,7 @@ export type Operation<V> =
   | { readonly kind: "touch"; readonly isDeletion: boolean }
   /** Writes `any` of a table, if the entry that changes the whole table is installed (RW-5). */
   | { readonly kind: "touch any"; readonly whole: { readonly isDropped: boolean } }
-  /** Conflicts with writes of the key, and is none (RW-4). */
+  /** Conflicts with writes of the key, but is not itself a write (RW-4). */
   | { readonly kind: "guard" };
 
 /** Whether the operation writes a name. A name never has a value, so ranges treat each write as an insert. */

@@ -1,6 +1,6 @@
 /**
  * Validates the writes of a transaction at its commit, and computes the new values. If another transaction
- * has committed a key first, the write conflicts, and is resolved or refused (IS-4). A serializable
+ * has committed a key first, the write conflicts, and is resolved or rejected (IS-4). A serializable
  * transaction with a resolved conflict must find all its reads current (IS-5). Validation changes only the
  * entries of the write set (IS-3). The invariants are in docs/internals/spec/isolation.md.
  */
@@ -40,7 +40,8 @@ export class WriteValidation<V, P> {
   readonly #store: VersionStore<V>;
   readonly #ranges: RangeTracker;
   /**
-   * The largest `VersionChain.ensuredAt`. Chains need no look if it is older than the transaction's snapshot.
+   * The largest `VersionChain.ensuredAt`. Chains need not be checked if it is older than the transaction's
+   * snapshot.
    */
   #lastEnsure: CommitTimestamp = BEFORE_ANY;
   #isResolving = false;
@@ -54,7 +55,7 @@ export class WriteValidation<V, P> {
    * Computes the result of each write, and returns whether there is any to install.
    *
    * @throws CommitConflict `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`; KhonsuError
-   *   `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY`; whatever a merge or a resolver throws.
+   * `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY`; any error of a merge or a resolver.
    */
   validate(
     transaction: ActiveTransaction<V>,
@@ -129,7 +130,7 @@ export class WriteValidation<V, P> {
   #touchedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
     if (this.#lastEnsure <= transaction.snapshot.timestamp) return newest.timestamp;
     const { ensuredAt, ensuredAfter } = newest.chain;
-    // A commit that only protects is in no snapshot, so the order of beginning decides concurrency.
+    // A commit that only protects is not part of any snapshot, so the start order determines concurrency.
     return transaction.sequence > ensuredAfter ? newest.timestamp : Math.max(newest.timestamp, ensuredAt);
   }
 
@@ -157,8 +158,8 @@ export class WriteValidation<V, P> {
   }
 
   /**
-   * Calls the resolver. No transaction may commit in it, or the entries that are validated already might be
-   * outdated.
+   * Calls the resolver. No transaction may commit inside it, because that could invalidate the entries
+   * validated so far.
    */
   #ask(resolve: Resolver<V, P>, entry: WriteEntry<V, P>, newest: Version<V> | undefined): Resolution<V> {
     this.#isResolving = true;
@@ -181,7 +182,7 @@ export function applyOperation<V, P>(entry: WriteEntry<V, P>): void {
     entry.result = operation.merge(entry.base);
   } else if (operation.kind === "rows") {
     entry.result = operation.merge(entry.base);
-    // All rows were dropped, or those to delete are not there.
+    // All rows were dropped, or the rows to delete do not exist.
     entry.isDropped = entry.result === entry.base;
   } else if (operation.kind === "touch any") {
     entry.isDropped = operation.whole.isDropped;

@@ -1,4 +1,4 @@
-/** What `retry` and live queries need of a store: a watch on the reads of a transaction. */
+/** The store interface for `retry` and live queries: a watch on a transaction's read set. */
 import { KhonsuError } from "../errors.ts";
 import type { TransactOptions } from "../store/options.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
@@ -7,14 +7,16 @@ import type { TransactHost } from "../transaction/transact.ts";
 
 export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, TransactOptions> {
   /**
-   * Watches the keys, rows and ranges that an open transaction has read, also beyond its end.
+   * Watches the keys, rows and ranges that an open transaction has read, even after it ends.
    *
-   * @param onChange called after a change, and if the store stops. It may be called at once, within a commit
-   *   and more than once, so it only takes note.
+   * @param onChange called after a change, and if the store stops. It may be called immediately, within a
+   * commit and more than once, so it should only record the event.
    * @returns a function that ends the watch; undefined if the transaction has read nothing
    */
   watchReads(state: S, onChange: () => void): (() => void) | undefined;
-  /** Reports changes of the connection until the returned function is called. Only remote stores have it. */
+  /**
+   * Reports connection state changes until the returned function is called. Only remote stores implement it.
+   */
   watchConnection?(listener: (connected: boolean) => void): () => void;
 }
 

@@ -14,7 +14,7 @@ export interface LiveOptions {
  * it has read. The body runs only while the consumer waits for a result, so results never queue up.
  */
 export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, AsyncDisposable {
-  /** False while a cluster does not answer, so that the last result may be outdated. */
+  /** False while the cluster is not responding, in which case the last result may be stale. */
   readonly connected: boolean;
   /**
    * Returns the current result on the first call. Later calls wait until data that the body read changes.
@@ -27,7 +27,7 @@ export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, Asyn
    */
   next(): Promise<IteratorResult<R, undefined>>;
   /**
-   * Ends the query, also while a call of `next` is waiting. Leaving a `for await` loop calls it.
+   * Ends the query, even while a call of `next` is waiting. Leaving a `for await` loop calls it.
    *
    * @example
    * ```ts

@@ -1,4 +1,4 @@
-/** LQ-1 to LQ-5 in an embedded store. Time is virtual, so a test sees that a body has not run. */
+/** LQ-1 to LQ-5 in an embedded store. Time is virtual, so a test can verify that a body has not run. */
 import { Int32, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { ManualStorage } from "../../test/hand-driven-storage.ts";
@@ -62,7 +62,7 @@ describe("LQ-1: a live query runs again only after a change of", () => {
     ],
     ["a full page", (tx) => items(tx).page({ limit: 2 }), put(3, 3), put(0, 3)],
   ];
-  // A commit wakes readers in another way while it is the only open transaction (RW-10).
+  // A commit wakes readers by a different path when it is the only open transaction (RW-10).
   const bothWays = cases.flatMap(([name, ...rest]) =>
     [false, true].map((isBusy) => [name, isBusy, ...rest] as const),
   );
@@ -86,7 +86,7 @@ describe("LQ-1: a live query runs again only after a change of", () => {
   });
 });
 
-test("LQ-1: a commit wakes every query of a row while their number rises and falls", async () => {
+test("LQ-1: a commit wakes every query of a row as queries are added and removed", async () => {
   const { db, idle, follow } = await open();
   let n = 0;
   const put = () => db.transact((tx) => items(tx).upsert({ id: 1, group: 1, n: ++n }));
@@ -156,7 +156,7 @@ test("LQ-2: a result waits until its snapshot is durable, and a lost commit is n
   expect(results).toEqual([undefined, 1]);
 });
 
-test("LQ-3: a burst of commits causes one run, and runs keep their interval", async () => {
+test("LQ-3: a burst of commits causes one run, and runs respect the interval", async () => {
   const { idle, follow, write } = await open();
   const [fast, slow] = [follow(numberAt("a")), follow(numberAt("a"), { interval: 100 })];
   await idle();
@@ -179,14 +179,14 @@ test("LQ-4: a slow consumer gets the latest result, and the store keeps nothing 
   expect((await next).value).toEqual([2, 20]);
 });
 
-test("a body that calls retry gives no result until it passes", async () => {
+test("a body that calls retry yields no result until it passes", async () => {
   const { idle, follow, write } = await open();
   const { results } = follow((tx) => (numberAt("a")(tx) % 2 === 0 ? numberAt("a")(tx) : tx.retry()));
   for (const n of [1, 2, 3, 4]) await write("a", n).then(() => idle());
   expect(results).toEqual([2, 4]);
 });
 
-describe("LQ-5: a live query leaves nothing behind when it ends by", () => {
+describe("LQ-5: a live query releases all its resources when it ends by", () => {
   test.each(["return", "its signal", "an error of the body", "closing the store"] as const)(
     "%s",
     async (how) => {
@@ -223,13 +223,13 @@ describe("LQ-5: a live query leaves nothing behind when it ends by", () => {
   });
 });
 
-test("a body without reads gives one result", async () => {
+test("a body without reads yields one result", async () => {
   const { follow } = await open();
   const { results, ended } = follow(() => 7);
   expect([await ended, results]).toEqual([undefined, [7]]);
 });
 
-test("live refuses invalid options and a closed store", async () => {
+test("live rejects invalid options and a closed store", async () => {
   const { db } = await open();
   for (const options of [{ interval: -1 }, { interval: "5" }, { throttle: 5 }])
     expect(() => db.live(() => 0, options as LiveOptions)).toThrow(Object.keys(options)[0]);

@@ -1,7 +1,7 @@
 /**
  * Live queries (LQ-1 to LQ-5 in docs/internals/spec/live-queries.md). A run is a read-only call of `transact`
  * that watches its reads before it commits, as `retry` does before it rolls back. The next run starts once
- * these reads have changed and the consumer has asked for a result. Each kind of store implements `LiveHost`.
+ * these reads have changed and the consumer has requested a result. Each kind of store implements `LiveHost`.
  */
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import type { TransactOptions } from "../store/options.ts";
@@ -43,7 +43,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   readonly #body: (tx: T) => R | Promise<R>;
   readonly #interval: number;
   readonly #abort: AbortScope;
-  /** Calls of `next` run one after the other. It resolves without a value, so that it retains no result. */
+  /** Calls of `next` run sequentially. The promise resolves without a value, so that it retains no result. */
   #queue: Promise<void> = Promise.resolve();
   /** Undefined before the first run. */
   #startedAt: number | undefined = undefined;
@@ -117,7 +117,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   }
 }
 
-/** The reads of one run, from its commit until the turn after their first change. */
+/** The reads of one run, from its commit until the event loop turn after their first change. */
 class ReadWatch {
   /** Also resolves after `end`. */
   readonly changed: Promise<void>;
@@ -134,7 +134,7 @@ class ReadWatch {
     });
   }
 
-  /** LQ-3: commits that follow each other without a turn of the event loop cause one run. */
+  /** LQ-3: commits within one turn of the event loop cause one run. */
   readonly onChange = (): void => {
     if (!this.#isDue) this.#turn.add(this.end);
     this.#isDue = true;

@@ -1,6 +1,6 @@
 /**
  * The effects of a commit: its writes after validation, in a form that every replica applies without a
- * conflict policy. An effect is a write entry whose operation alone gives its result.
+ * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
 import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
 import { WriteEntry } from "../isolation/write-set.ts";

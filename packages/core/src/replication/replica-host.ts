@@ -79,7 +79,7 @@ export abstract class ReplicaHost extends StoreHost {
     throw commitWithinResolver();
   }
 
-  /** Runs all checks of a commit against the present state, and installs nothing. It may be repeated. */
+  /** Runs all checks of a commit against the current state, and installs nothing. It may be repeated. */
   protected certify(state: TransactionState): void {
     const finish = this.hasDefinitions ? keepDefinitions : undefined;
     this.manager.certify(state.active, certifiedEntries(state), resolveConflict, finish);

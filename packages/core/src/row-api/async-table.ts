@@ -1,6 +1,6 @@
 /**
  * `tx.table` for stores whose reads are asynchronous. The store supplies the reads and writes of rows, and
- * this class applies them in the order of the calls. `KeyedTable` documents the methods.
+ * this class applies them in call order. `KeyedTable` documents the methods.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
@@ -41,7 +41,7 @@ export interface TableAccess {
   /** @param keyColumn the order of a table that is not declared */
   select(keyColumn: string, query: IndexQuery): Promise<Selection | undefined>;
   count(keyColumn: string, range: IndexRange): Promise<number>;
-  /** Declares the table, unless it is declared. */
+  /** Declares the table, unless it is already declared. */
   declare(change: Define): Promise<void>;
   write(type: SomeRowType, writes: readonly RowWrite[]): void;
   /** For a store that has to read the table to delete rows. Resolves with the write to make. */
@@ -92,7 +92,7 @@ export interface AsyncIndex<R extends object> extends IndexContext<R> {
   delete(range: RangeOptions): Promise<number>;
 }
 
-/** Makes the writes of an operation once its reads are done, and returns its result. */
+/** Applies the writes of an operation once its reads are done, and returns its result. */
 type Apply<T> = () => T;
 
 export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>
@@ -121,7 +121,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * The row with this key, with the transaction's own changes. The caller may change the object.
+   * Returns the row with this key, including the transaction's own changes. The caller may modify the object.
    *
    * @example
    * ```ts
@@ -139,7 +139,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * All rows as of the call, with the transaction's own changes.
+   * Returns all rows as of the call, including the transaction's own changes.
    *
    * @example
    * ```ts
@@ -154,7 +154,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken.
+   * Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists.
    *
    * @example
    * ```ts
@@ -187,7 +187,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * await client.transact((tx) => tx.table("orders", Order).upsert({ id: 7, customer: 42, total: 990 }));
    * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
-   *   column. Nothing has changed then.
+   * column. The table is left unchanged.
    */
   upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
@@ -206,7 +206,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Changes some columns of a row, and returns whether the row was there.
+   * Updates the given columns of a row, and returns whether the row existed.
    *
    * @example
    * ```ts
@@ -236,7 +236,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Deletes the row with this key, which need not be there.
+   * Deletes the row with this key, if it exists.
    *
    * @example
    * ```ts
@@ -259,7 +259,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Rows in the order of their keys.
+   * Returns rows in primary key order.
    *
    * @example
    * ```ts
@@ -271,7 +271,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * The number of rows in a range of keys. Default: all.
+   * Counts the rows in a key range. Default: all rows.
    *
    * @example
    * ```ts
@@ -283,7 +283,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Deletes the rows in a range of keys, and returns their number.
+   * Deletes the rows in a key range, and returns how many were deleted.
    *
    * @example
    * ```ts
@@ -295,7 +295,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * A secondary index of the table.
+   * Returns a handle for a secondary index of the table.
    *
    * @example
    * ```ts
@@ -360,14 +360,16 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     return rowTypeOf(this.#name, await this.#access.head(), this.#access.defaultKey) as SomeRowType;
   }
 
-  /** A read of several steps. Later operations wait for it, so that no step sees their writes. */
+  /** A multi-step read. Later operations wait for it, so that no step sees their writes. */
   async #read<T>(read: (type: SomeRowType) => MaybePromise<T>): Promise<T> {
     this.#state.checkUsable(this.#scope);
     const steps = async () => read(this.#type ?? (await this.#ownType()));
     return await this.#state.operations.modify(steps, (result) => result);
   }
 
-  /** @param start checks the arguments, at once if the row type is known, and returns the reads to queue */
+  /**
+   * @param start checks the arguments, immediately if the row type is known, and returns the reads to queue
+   */
   #modify<T>(start: (type: SomeRowType) => () => Promise<Apply<T>>): Promise<T> {
     const state = this.#state;
     return state.startWrite(this.#scope, () => {

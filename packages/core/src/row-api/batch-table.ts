@@ -26,7 +26,8 @@ import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
 import { rowTypeOf, type TableHead } from "./table-head.ts";
 
 /**
- * What a store supplies for one table in one transaction. Reads include the transaction's writes.
+ * The operations that a store supplies for one table in one transaction. Reads include the transaction's
+ * writes.
  * @internal
  */
 export interface BatchAccess {
@@ -40,7 +41,7 @@ export interface BatchAccess {
   write(keyColumn: string, rows: RecordBatch, writes: readonly RowWrite[]): void;
 }
 
-/** For more values than this, one read of the whole table costs less than a read for each. */
+/** Above this many values, one full table read is cheaper than a lookup per value. */
 const LOOKUPS_MAX = 1000;
 
 /** The primary key as an index. @internal */
@@ -116,11 +117,11 @@ export class BatchTable {
   }
 
   /**
-   * Replaces rows that the transaction has read by others, as one operation (TB-7).
+   * Replaces rows that the transaction has read with new rows, as one operation (TB-7).
    *
    * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
    * @param before complete rows, none with a null key
-   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. Nothing has changed then.
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */
   async replace(head: TableHead, keyColumn: string, before: RecordBatch, after: RecordBatch): Promise<void> {
     const name = this.#name;
@@ -135,7 +136,7 @@ export class BatchTable {
     let deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
     const type = rowTypeOf(name, { ...head, keyColumn }, undefined);
     if (deletions.some(({ key, plainKey }) => type.keyOfStored(plainKey) !== key)) {
-      // A deletion travels as a plain key, which cannot hold every timestamp exactly (TB-4).
+      // A deletion is sent as a plain key, which cannot hold every timestamp exactly (TB-4).
       const table = tableBy((await this.#access.readAll())!, keyColumn, name);
       this.#tx.write(name, table.apply(deletions, name).toBatch());
       deletions = [];

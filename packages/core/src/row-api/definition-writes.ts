@@ -1,4 +1,4 @@
-/** Puts changes of a table's definition into the write set of a transaction of an embedded store (TB-1). */
+/** Adds changes to a table's definition to the write set of an embedded transaction (TB-1). */
 
 import { KhonsuError } from "../errors.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
@@ -12,8 +12,9 @@ import { definingValue, wholeBaseline } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
 
 /**
- * @throws KhonsuError as `applyTableChange`; `KHONSU_STORAGE_FORMAT` if the storage keeps no definitions. A
- *   duplicate in a new key or unique index is found by the commit, or by an earlier use of the table.
+ * @throws KhonsuError as `applyTableChange`; `KHONSU_STORAGE_FORMAT` if the storage does not support
+ * definitions. A duplicate in a new key or unique index is found by the commit, or by an earlier use of the
+ * table.
  */
 export function changeDefinition(state: TransactionState, key: string, change: TableChange): void {
   const { host } = state;
@@ -39,7 +40,7 @@ export function changeDefinition(state: TransactionState, key: string, change: T
       change,
     );
   }
-  // A change of the definition alone applies to whatever rows are committed by then (TB-13).
+  // A change of the definition alone applies to the rows that exist at commit time (TB-13).
   const entry = new WriteEntry<StoredValue, ConflictPolicy>(
     key,
     operation,
@@ -52,7 +53,7 @@ export function changeDefinition(state: TransactionState, key: string, change: T
   state.writes.set(entry);
 }
 
-/** @throws KhonsuError `KHONSU_STORAGE_FORMAT` if the storage keeps no definitions */
+/** @throws KhonsuError `KHONSU_STORAGE_FORMAT` if the storage does not support definitions */
 export function requireDefinitions({ host }: TransactionState, key: string): void {
   if (!host.takesDefinitions) {
     const why = "the storage does not set takesDefinitions";

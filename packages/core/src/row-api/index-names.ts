@@ -51,7 +51,7 @@ export function keepDefinitionsAndTouch(entries: readonly Entry[]): readonly Ent
     );
     const count = changes === undefined ? 0 : changes.changed.length + result.places - changes.addedFrom;
     if (changes === undefined || (!isByRow && count > ROWS_BY_NAME_MAX)) {
-      // The rows got new places. Readers of ranges learn of that as of a write of the whole table.
+      // The rows have new row ids. To range readers this looks like a write of the whole table.
       if (isByRow) touched.push(new WriteEntry(anyRowOf(key), TOUCH, undefined, policy));
       continue;
     }

@@ -1,4 +1,4 @@
-/** The rows of one table, as `tx.table` of an embedded store gives them. All methods are synchronous. */
+/** Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. */
 
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
@@ -89,14 +89,14 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * The row with this key, with the transaction's own changes. The caller may change the object.
+   * Returns the row with this key, including the transaction's own changes. The caller may modify the object.
    *
    * @example
    * ```ts
    * const order = tx.table("orders", Order).get(7);
    * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold the key;
-   *   `KHONSU_SCHEMA_MISMATCH` if the table lacks a required column or has it with other values.
+   * `KHONSU_SCHEMA_MISMATCH` if the table lacks a required column or has it with an incompatible type.
    */
   get(key: Key): R | undefined {
     this.#state.checkUsable(this.#scope);
@@ -104,7 +104,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * All rows as of now, with the transaction's own changes.
+   * Returns all rows as of the call, including the transaction's own changes.
    *
    * @example
    * ```ts
@@ -116,13 +116,14 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Adds the row. `onConflict` never resolves a conflict of it.
+   * Inserts the row. `onConflict` never resolves the conflict of an insert.
    *
    * @example
    * ```ts
    * tx.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 });
    * ```
-   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken; as `upsert`.
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists; the errors
+   * of `upsert`.
    */
   insert(row: R | NewRow<R>): void {
     const state = this.#state;
@@ -144,7 +145,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    * tx.table("orders", Order).upsert({ id: 7, customer: 42, total: 1050 });
    * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
-   *   column; `KHONSU_SCHEMA_MISMATCH`. Nothing has changed then.
+   * column; `KHONSU_SCHEMA_MISMATCH`. The table is left unchanged.
    */
   upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
@@ -154,8 +155,8 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Changes some columns of a row, and returns whether the row was there. A column whose value is undefined
-   * stays as it is. The key does not change: delete the row, and insert another one.
+   * Updates the given columns of a row, and returns whether the row existed. A column whose value is
+   * undefined is left unchanged. The key cannot be updated: delete the row and insert a new one.
    *
    * @example
    * ```ts
@@ -179,7 +180,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Deletes the row with this key, which need not be there.
+   * Deletes the row with this key, if it exists.
    *
    * @example
    * ```ts
@@ -192,7 +193,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Rows in the order of their keys. In a declared table the read conflicts only with changes in its range.
+   * Returns rows in primary key order. In a declared table the read conflicts only with changes in its range.
    *
    * @example
    * ```ts
@@ -205,7 +206,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * The number of rows in a range of keys. Default: all.
+   * Counts the rows in a key range. Default: all rows.
    *
    * @example
    * ```ts
@@ -217,7 +218,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * Deletes the rows in a range of keys, and returns their number.
+   * Deletes the rows in a key range, and returns how many were deleted.
    *
    * @example
    * ```ts
@@ -229,7 +230,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /**
-   * A secondary index of the table.
+   * Returns a handle for a secondary index of the table.
    *
    * @example
    * ```ts

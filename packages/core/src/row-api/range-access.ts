@@ -1,4 +1,6 @@
-/** Reads ranges of a table for a transaction of an embedded store, and records what they depend on (TB-8). */
+/**
+ * Reads ranges of a table for a transaction of an embedded store, and records their read dependencies (TB-8).
+ */
 import type { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import { type IndexQuery, type IndexRange, rangeRead } from "../table-index/index-range.ts";
@@ -27,7 +29,8 @@ export class EmbeddedRanges implements RangeAccess {
   }
 
   /**
-   * The read that follows records the dependency. Without a table none follows, so its absence is recorded.
+   * The read that follows records the dependency. If the table is absent no read follows, so its absence is
+   * recorded.
    */
   head(): TableHead | undefined {
     return headOf(definingValue(this.#state, this.#name) ?? this.#view());

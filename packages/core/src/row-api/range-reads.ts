@@ -42,7 +42,7 @@ export interface Selection {
 }
 
 /**
- * The reads of one table in one transaction, with its own writes. The store records what they depend on.
+ * The reads of one table in one transaction, with its own writes. The store records their read dependencies.
  *
  * @internal
  */
@@ -107,7 +107,7 @@ export class RangeReads<R extends object> {
     const type = this.#type;
     return andThen(this.#select(index, range), (selection) => {
       if (selection === undefined) return [];
-      // Reading the rows refuses keys that are not exact.
+      // Reading the rows rejects keys that are not exact.
       if (type.mayRoundKeys) this.#rowsOf(selection);
       const { format } = type.bind(selection.table.schema);
       return selection.places.flatMap((place) => {
@@ -119,7 +119,8 @@ export class RangeReads<R extends object> {
   }
 
   /**
-   * Refuses a row that has the values of another one in a unique index. The commit checks that again (TB-6).
+   * Rejects a row that duplicates another row's values in a unique index. The commit checks that again
+   * (TB-6).
    *
    * @param changed the columns that the write has changed; undefined for all
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
@@ -144,14 +145,14 @@ export class RangeReads<R extends object> {
     return checked;
   }
 
-  /** The error for an `insert` of a key that is taken. */
+  /** The error for an `insert` of a key that already exists. */
   takenKey({ key }: RowWrite): KhonsuError {
     const { schema, keyColumn } = this.#type;
     const column = keyColumnIndex(schema, keyColumn, this.#name);
     return constraintViolated(this.#name, PRIMARY_KEY, describeKey(schema, column, key!));
   }
 
-  /** Null also for a column that the row type lacks, which only the commit can check. */
+  /** Also null for a column that the row type lacks, which only the commit can check. */
   #valueIn({ row: { source, row } }: RowWrite, name: string): SortValue {
     const { schema, format } = this.#type;
     const position = format.names.indexOf(name);
@@ -210,7 +211,7 @@ export class RangeReads<R extends object> {
     option: string,
   ): SortValue[] {
     if (!Array.isArray(given) || given.length > columns.length || given.includes(undefined)) {
-      throw invalidRange(`${option} is an array with values of the first of`, columns);
+      throw invalidRange(`${option} must be an array with values for a prefix of`, columns);
     }
     return given.map((value, i) => {
       if (value === null) return null;

@@ -14,7 +14,7 @@ import { noteRowRead } from "./row-names.ts";
 import { visibleValue } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
 
-/** The row with this key; undefined if it is not there, or the table is absent. */
+/** The row with this key; undefined if the row or the table is absent. */
 export function readRow<R extends object>(
   state: TransactionState,
   table: string,
@@ -28,7 +28,7 @@ export function readRow<R extends object>(
   return binding.present(stored) as R;
 }
 
-/** As `readRow`, in a form that keeps the exact bits of all columns. */
+/** Like `readRow`, in a form that keeps the exact bits of all columns. */
 export function readExactRow<R extends object>(
   state: TransactionState,
   table: string,
@@ -61,7 +61,7 @@ function locate<R extends object>(
     operation instanceof MergeOperation &&
     operation.lastChanges?.continuesWith(type.keyColumn, type.schema)
   ) {
-    // To merge all changes for each read would cost the square of their number.
+    // Merging all changes for each read would take quadratic time.
     entry!.isReadBack = true;
     const before = operation.mergeBeforeChanges(readCommitted(state, table)?.value);
     if (before !== undefined) type.bind(before.schema);
@@ -121,7 +121,7 @@ export function tableBy(value: StoredValue, keyColumn: string, table: string): R
   return tableOver(value, keyColumnIndex(value.schema, keyColumn, table));
 }
 
-/** All rows as of now, in the order of the table. The objects are made one by one. */
+/** All rows as of the call, in table order. The objects are created lazily. */
 export function readRows<R extends object>(
   state: TransactionState,
   scope: number,

@@ -24,7 +24,7 @@ export interface FoundRow {
   readonly binding: RowBinding;
   /** A new object with the stored values of all columns. */
   readonly stored: Record<string, unknown>;
-  /** The row alone in a batch, if `stored` does not have its exact bits. */
+  /** The row as a single-row batch, if `stored` does not have its exact bits. */
   readonly exact: RecordBatch | undefined;
 }
 

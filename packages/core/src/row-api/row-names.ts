@@ -1,7 +1,7 @@
 /**
  * Looks up the names of the rows that a transaction has read and written, when it commits or begins to wait.
- * Most transactions never need it, since nobody else is open (RW-10 in docs/internals/spec/isolation.md). The
- * rules that are named here stand there too.
+ * Most transactions skip this, because no other transaction is open (RW-10 in
+ * docs/internals/spec/isolation.md). That document also defines the other rules cited here.
  */
 
 import { appended, NONE } from "../isolation/growing-list.ts";
@@ -21,8 +21,8 @@ const PUT = { kind: "touch", isDeletion: false } as const;
 const DELETE = { kind: "touch", isDeletion: true } as const;
 
 /**
- * Notes that the row with this key was read, there or not (RW-1, RW-2). Without a key: the definition, and
- * the names in `range` if there is one (TB-8).
+ * Records a read of the row with this key, whether or not it exists (RW-1, RW-2). Without a key: the
+ * definition, and the names in `range` if there is one (TB-8).
  */
 export function noteRowRead(
   state: TransactionState,
@@ -55,7 +55,7 @@ function readName({ active, host }: TransactionState, name: string): void {
   else reads.read(active, newest);
 }
 
-/** Notes that all rows of a table were read. */
+/** Records that all rows of a table were read. */
 export function readAllNames({ active, host, writes }: TransactionState, table: string): void {
   const own = writes.get(table)?.operation;
   // The transaction has seen its own changes in place of the committed rows.
@@ -65,7 +65,7 @@ export function readAllNames({ active, host, writes }: TransactionState, table: 
 }
 
 /**
- * Looks up the names of all rows that the transaction has read and of the tables that it has read whole
+ * Looks up the names of all rows that the transaction has read and of the tables that it has read in full
  * (RW-6).
  */
 export function lookUpReads(state: TransactionState): void {
@@ -93,7 +93,7 @@ export function certifiedEntries(state: TransactionState): readonly Entry[] {
     }
   }
   // Rows whose names are dropped are left out of their tables, so names come before them. `any` depends on
-  // what becomes of the table.
+  // the outcome of the table's write.
   return rowNames.length + tableNames.length === 0 ? entries : [...rowNames, ...entries, ...tableNames];
 }
 

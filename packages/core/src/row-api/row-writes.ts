@@ -19,7 +19,7 @@ import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { type Baselines, RowChange, RowsOperation } from "./rows-operation.ts";
 
-/** More rows at once are written as a whole, which costs less than so many names. */
+/** Larger sets of rows are written as a whole table, which is cheaper than one name per row. */
 export const ROWS_BY_NAME_MAX = 4096;
 
 /** The committed value that the transaction sees. It does not count as read. */
@@ -34,7 +34,7 @@ export function namedTable(state: TransactionState, key: string, keyColumn: stri
   return value instanceof Rows && value.keyColumn === keyColumn ? value : undefined;
 }
 
-/** As `changeRows`, with less allocation for a row that continues the changes of the same table. */
+/** Like `changeRows`, with less allocation for a row that continues the changes of the same table. */
 export function changeRow(
   state: TransactionState,
   key: string,
@@ -64,7 +64,7 @@ function fitsAsItIs(state: TransactionState, key: string, schema: Schema): boole
 }
 
 /**
- * @param schema that of the rows
+ * @param schema the schema of the rows
  * @param writes at least one
  */
 export function changeRows(
@@ -80,7 +80,7 @@ export function changeRows(
   const isNamed = former === undefined || former.operation.kind === "ensure" || old?.keyColumn === keyColumn;
   let table = isNamed ? namedTable(state, key, keyColumn) : undefined;
   if (table !== undefined && !(table.fits(schema) && (old === undefined || table.fits(old.schema)))) {
-    // This refuses rows that do not fit. The commit converts them again, with the rows that they replace.
+    // This rejects rows that do not fit. The commit converts them again, with the rows that they replace.
     if (old === undefined || old.hasSchema(schema)) conformWrites(table, writes, schema, keyColumn, key);
     else table = undefined;
   } else if (state.host.hasDefinitions && table === undefined) {
@@ -143,7 +143,7 @@ function wasReadWithoutName(
   return key !== null && old?.find(key) === undefined && host.manager.baseline(active, table) !== ANY_COMMIT;
 }
 
-/** The operation of `former`, which writes the whole key, with changes of rows behind it. */
+/** The operation of `former`, which writes the whole key, followed by row changes. */
 function wholeWrite(
   state: TransactionState,
   former: Entry | undefined,

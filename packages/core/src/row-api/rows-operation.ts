@@ -1,6 +1,6 @@
 /**
  * The rows of one table that a transaction changes. They are merged into the table at the commit. Each row
- * keeps its conflict policy, and conflicts by itself (RW-3 in docs/internals/spec/isolation.md).
+ * keeps its conflict policy, and conflicts independently (RW-3 in docs/internals/spec/isolation.md).
  */
 
 import type { Schema } from "apache-arrow";
@@ -59,16 +59,16 @@ export class RowChange implements RowWrite {
   }
 }
 
-/** The result of `viewOver` after some changes. */
+/** The result of `viewOver` after a number of changes. */
 interface View {
   readonly base: StoredValue | undefined;
   readonly value: StoredValue | undefined;
   readonly length: number;
-  /** Tells whether a return to a savepoint has replaced these changes. */
+  /** Detects whether a rollback to a savepoint has replaced these changes. */
   readonly last: RowChange;
 }
 
-/** From this many changes on, they are found by a map and no longer by a search. */
+/** At this many changes, lookups switch from a linear search to a map. */
 const SEARCHED_MAX = 8;
 
 /** @internal */
@@ -76,11 +76,11 @@ export class RowsOperation {
   readonly kind = "rows";
   readonly #table: string;
   readonly #keyColumn: string;
-  /** Of the rows that were written. */
+  /** The schema of the written rows. */
   readonly #schema: Schema;
   /**
-   * The changes in the order of the calls. Of several changes of a row the last one counts. Later operations
-   * of the transaction share the list, and each has its own length: a savepoint goes back to a shorter one.
+   * The changes in call order. The last change of a row wins. Later operations of the transaction share the
+   * list, and each has its own length: a savepoint rolls back to a shorter one.
    */
   readonly #changes: RowChange[];
   #length: number;
@@ -106,21 +106,21 @@ export class RowsOperation {
     return this.#schema;
   }
 
-  /** @param schema fits that of the rows before. */
+  /** @param schema must fit the schema of the earlier rows. */
   with(changes: readonly RowChange[], schema: Schema): RowsOperation {
     const isLast = this.#changes.length === this.#length;
     const all = isLast ? this.#changes : this.#changes.slice(0, this.#length);
     for (const change of changes) all.push(this.#following(change));
     const next = new RowsOperation(this.#table, this.#keyColumn, schema, all);
     next.#view = this.#view;
-    // The map goes to the next operation. This one needs it again only after a return to a savepoint.
+    // The map moves to the next operation. This one needs it again only after a rollback to a savepoint.
     next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
     this.#lastByKey = undefined;
     return next;
   }
 
   /**
-   * Adds a change to this operation itself. Only allowed if no savepoint can return to its present state.
+   * Adds a change to this operation itself. Only allowed if no savepoint can roll back to its current state.
    *
    * @internal
    */
@@ -167,8 +167,9 @@ export class RowsOperation {
   }
 
   /**
-   * The rows of `merge`, for reading by key or by index. A later call applies only the changes since, so
-   * reads between writes cost no more than the writes. The order of rows may differ from that of `merge`.
+   * The rows of `merge`, for reading by key or by index. A later call applies only the changes made since the
+   * last one, so reads between writes cost no more than the writes. The order of rows may differ from that of
+   * `merge`.
    *
    * @internal
    */
@@ -195,7 +196,7 @@ export class RowsOperation {
 
   /**
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`
-   *   if the rows do not fit the table that is there now.
+   * if the rows do not fit the current table.
    */
   merge(base: StoredValue | undefined): StoredValue | undefined {
     const changes = this.effective();
@@ -232,11 +233,11 @@ export class RowsOperation {
       ? changes
       : conformWrites(table, changes, this.#schema, this.#keyColumn, this.#table).writes;
     const result = table.apply(fitting, this.#table);
-    // Nothing has changed, whatever form the value has.
+    // Nothing has changed, regardless of the value's representation.
     return result === table && base !== undefined ? base : result;
   }
 
-  /** A change inherits from an earlier one of its row that the row is new, or was inserted. */
+  /** A change inherits the "new" and "inserted" flags from an earlier change of the same row. */
   #following(change: RowChange): RowChange {
     const earlier = change.key === null ? undefined : this.find(change.key);
     if (earlier === undefined) return change;
@@ -278,7 +279,7 @@ function withChanges(
   return byKey;
 }
 
-/** Whether all have keys, and no two the same. */
+/** Whether all changes have keys, and the keys are distinct. */
 function areOfDifferentRows(changes: readonly RowChange[]): boolean {
   for (let i = 0; i < changes.length; i++) {
     const { key } = changes[i]!;

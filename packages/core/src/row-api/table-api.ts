@@ -7,14 +7,13 @@ export type RowChanges<R extends object, K extends keyof R> = {
   [N in Exclude<keyof R, K>]?: R[N] | undefined;
 };
 
-/** A row in which optional columns may be left out. They become null. */
+/** A row in which optional columns may be omitted. They become null. */
 export type NewRow<R extends object> = {
   [N in keyof R as null extends R[N] ? never : N]: R[N];
 } & { [N in keyof R as null extends R[N] ? N : never]?: R[N] | undefined };
 
 /**
- * A range of an index. Each list has values of the indexed columns, from the first one on. The conditions
- * that are given all apply.
+ * A range of an index. Each array has values for a prefix of the indexed columns. All given conditions apply.
  */
 export interface RangeOptions {
   /** Rows that start with these values. */
@@ -26,9 +25,9 @@ export interface RangeOptions {
 }
 
 export interface PageOptions extends RangeOptions {
-  /** From the last row of the range to the first. Default: false. */
+  /** Returns the rows in descending order. Default: false. */
   readonly reverse?: boolean | undefined;
-  /** The largest number of rows. Default: no limit. */
+  /** The maximum number of rows. Default: no limit. */
   readonly limit?: number | undefined;
   /** The cursor of the previous page. */
   readonly after?: string | undefined;
@@ -42,42 +41,42 @@ export interface Page<R> {
 
 /** The rows of a table in the order of one index. */
 export interface IndexContext<R extends object> {
-  /** The first row with this value, or these values for an index of several columns. */
+  /** Returns the first row with this value. For an index on several columns, pass an array of values. */
   get(value: unknown): MaybePromise<R | undefined>;
   page(options?: PageOptions): MaybePromise<Page<R>>;
   count(range?: RangeOptions): MaybePromise<number>;
-  /** Deletes the rows in the range, and returns their number. */
+  /** Deletes the rows in the range, and returns how many were deleted. */
   delete(range: RangeOptions): MaybePromise<number>;
 }
 
 /**
- * The rows of a table by their keys. A body that awaits the results it uses runs in every kind of store.
- * Operations take effect in the order of their calls, and the commit waits for those that were not awaited.
+ * Row access to a table by primary key. A body that awaits the results it uses runs in every kind of store.
+ * Operations take effect in call order, and the commit waits for those that were not awaited.
  */
 export interface RowTableContext<R extends object, K extends keyof R, Key = R[K], I extends string = string> {
-  /** The row with this key; undefined if it is not there. */
+  /** Returns the row with this key, or undefined if it does not exist. */
   get(key: Key): MaybePromise<R | undefined>;
-  /** All rows as of now. */
+  /** Returns all rows as of the call. */
   rows(): MaybePromise<Iterable<R>>;
-  /** Adds the row. Fails with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value is taken. */
+  /** Adds the row. Fails with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists. */
   insert(row: R | NewRow<R>): MaybePromise<void>;
   /** Adds the row, or replaces the one with its key. */
   upsert(row: R | NewRow<R>): void;
-  /** Changes some columns of a row, and returns whether the row was there. */
+  /** Updates the given columns of a row, and returns whether the row existed. */
   update(key: Key, changes: RowChanges<R, K>): MaybePromise<boolean>;
-  /** Deletes the row with this key, which need not be there. */
+  /** Deletes the row with this key, if it exists. */
   delete(key: Key): MaybePromise<void>;
-  /** Rows in the order of their keys. */
+  /** Returns rows in primary key order. */
   page(options?: PageOptions): MaybePromise<Page<R>>;
-  /** The number of rows in a range of keys. Default: all. */
+  /** Counts the rows in a key range. Default: all rows. */
   count(range?: RangeOptions): MaybePromise<number>;
-  /** Deletes the rows in a range of keys, and returns their number. */
+  /** Deletes the rows in a key range, and returns how many were deleted. */
   deleteRange(range: RangeOptions): MaybePromise<number>;
-  /** A secondary index of the table. */
+  /** Returns a handle for a secondary index of the table. */
   by(index: I): IndexContext<R>;
 }
 
-/** What `describeTable` gives. */
+/** The result of `describeTable`. */
 export interface TableDescription {
   readonly columns: readonly { readonly name: string; readonly type: DataType; readonly nullable: boolean }[];
   /** The primary key. Without a definition: the column by which rows were last changed, if any. */

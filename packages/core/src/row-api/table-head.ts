@@ -1,4 +1,4 @@
-/** What a transaction knows of a table without its rows, and the row type that follows from it. */
+/** A table's metadata as a transaction sees it, and the row type derived from it. */
 import { Field, Schema } from "apache-arrow";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { KhonsuError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /**
- * RW-10: while the other readers of a store are all parked, a change of rows has nobody to conflict with. It
- * wakes the readers of the names that it touches, and leaves no versions of these names.
+ * RW-10: while the other readers of a store are all parked, a change of rows cannot conflict. It wakes the
+ * readers of the names that it touches, and leaves no versions of these names.
  */
 import { nameOfRow } from "../isolation/row-names.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";

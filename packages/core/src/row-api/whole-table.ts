@@ -1,6 +1,6 @@
 /**
  * Rows of a table in a transaction that can only read and write tables as a whole. It gives the same results
- * as a store that certifies rows, and more conflicts. Such a store keeps no definitions.
+ * as a store that certifies rows, but more conflicts. Such a store does not support definitions.
  */
 import { KhonsuError } from "../errors.ts";
 import { DEFAULT_POLICY } from "../store/options.ts";
@@ -41,6 +41,6 @@ export function wholeTableAccess(
 }
 
 export function keepsNoDefinitions(table: string): KhonsuError {
-  const message = `Cannot define the table ${JSON.stringify(table)}: this kind of store keeps no definitions`;
+  const message = `Cannot define the table ${JSON.stringify(table)}: this kind of store does not support definitions`;
   return new KhonsuError("KHONSU_STORAGE_FORMAT", message);
 }

@@ -1,6 +1,6 @@
 /**
- * Writes and reads the values of text and binary columns. Arrow stores their bytes one after the other in one
- * buffer, and the position of each value in another.
+ * Writes and reads the values of text and binary columns. Arrow stores their bytes contiguously in one
+ * buffer, and the offset of each value in another.
  */
 import { type Data, type DataType, Type } from "apache-arrow";
 import { assertAddressable } from "../arrow/copy-buffers.ts";
@@ -34,12 +34,12 @@ export function bytesCodec(type: DataType): ValueCodec {
   };
 }
 
-/** Up to here a loop over the bytes is faster than the platform's decoder. */
+/** Up to this length a loop over the bytes is faster than the platform's decoder. */
 const SHORT_TEXT_MAX = 24;
-/** A list of each length, for the characters of the text that is being read. */
+/** A reusable array for each length, for the character codes of the string being read. */
 const CODES = Array.from({ length: SHORT_TEXT_MAX + 1 }, (_, length) => Array.from({ length }, () => 0));
 
-/** A short text of ASCII characters; undefined for any other. */
+/** Decodes a short ASCII string; undefined for any other string. */
 function textAt({ values, valueOffsets }: Data, row: number): string | undefined {
   const from = Number(valueOffsets[row]);
   const to = Number(valueOffsets[row + 1]);
@@ -53,7 +53,7 @@ function textAt({ values, valueOffsets }: Data, row: number): string | undefined
   return String.fromCharCode.apply(null, codes);
 }
 
-/** Offsets and bytes of the pieces, one after the other; bytes that were given are copied. */
+/** The offsets and the concatenated bytes of the pieces. The caller's bytes are copied. */
 function joined(
   type: DataType,
   pieces: readonly (Uint8Array | undefined)[],
@@ -76,7 +76,7 @@ function joined(
   return [hasLargeOffsets(type) ? BigInt64Array.from(offsets, BigInt) : offsets, bytes];
 }
 
-/** Up to here a loop over the characters is faster than the platform's encoder. */
+/** Up to this length a loop over the characters is faster than the platform's encoder. */
 const LOOP_MAX = 48;
 
 export function utf8(text: string): Uint8Array {

@@ -1,5 +1,5 @@
 /**
- * Column types for `rowType` whose values are everyday JavaScript values, and the TypeScript types of rows.
+ * Column types for `rowType` whose values are ordinary JavaScript values, and the TypeScript types of rows.
  */
 import {
   type DataType,
@@ -19,7 +19,10 @@ import { KhonsuError } from "../errors.ts";
 /** An Arrow type whose values a row holds as `T`. */
 export interface ColumnType<T = unknown> {
   readonly arrowType: DataType;
-  /** The plain value of `arrowType`. It throws a `TypeError` that says what the column holds. */
+  /**
+   * Converts to the plain value of `arrowType`. Throws a `TypeError` that describes the values the column
+   * accepts.
+   */
   toStored(value: T): unknown;
   fromStored(value: unknown): T;
 }
@@ -33,7 +36,7 @@ export type Column = DataType | ColumnType | OptionalColumn<DataType | ColumnTyp
 
 export type Columns = Readonly<Record<string, Column>>;
 
-/** The value that a row has for a column. */
+/** The type of a column's value in a row. */
 export type ValueOf<C> =
   C extends OptionalColumn<infer T>
     ? ValueOf<T> | null
@@ -43,7 +46,7 @@ export type ValueOf<C> =
         ? PlainValue<C>
         : never;
 
-/** The value of a bare Arrow type. Arrow's types do not tell whether children are nullable. */
+/** The value of a bare Arrow type. Arrow's types do not express whether children are nullable. */
 export type PlainValue<T extends DataType> = 0 extends 1 & T["TValue"]
   ? T["TValue"]
   : T extends Dictionary<infer V>
@@ -76,15 +79,15 @@ export function date(): ColumnType<Date> {
 const DECIMAL_DIGITS_MAX = 38;
 
 /**
- * An exact decimal number as a string, such as "10.50". A value with more digits than fit is refused.
+ * An exact decimal number as a string, such as "10.50". A value with too many digits is rejected.
  *
- * @param precision all digits, from 1 to 38
- * @param scale the digits after the point
+ * @param precision the total number of digits, from 1 to 38
+ * @param scale the number of digits after the decimal point
  */
 export function decimal(precision: number, scale = 0): ColumnType<string> {
   const isWhole = Number.isInteger(precision) && Number.isInteger(scale);
   if (!isWhole || precision < 1 || precision > DECIMAL_DIGITS_MAX || scale < 0 || scale > precision) {
-    const why = `precision is from 1 to ${DECIMAL_DIGITS_MAX}, and scale from 0 to the precision`;
+    const why = `precision must be from 1 to ${DECIMAL_DIGITS_MAX}, and scale from 0 to the precision`;
     throw new KhonsuError("KHONSU_INVALID_OPTION", `Cannot make decimal(${precision}, ${scale}): ${why}`);
   }
   return {
@@ -147,7 +150,7 @@ export function vector(length: number): ColumnType<Float32Array> {
   if (!Number.isInteger(length) || length < 1) {
     throw new KhonsuError(
       "KHONSU_INVALID_OPTION",
-      `The length of a vector is a whole number from 1: ${length}`,
+      `The length of a vector must be a positive integer: ${length}`,
     );
   }
   return {

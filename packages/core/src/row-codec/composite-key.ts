@@ -1,6 +1,6 @@
 /**
- * Keys of several columns. Wherever a key column is named, such a key has the names of its columns joined by
- * a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
+ * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
+ * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 
@@ -16,7 +16,9 @@ export function columnsOfKey(keyName: string): string[] {
   return keyName.split(SEPARATOR);
 }
 
-/** Null if a part is null. Each part has its length in front, so different parts give different keys. */
+/**
+ * Null if a part is null. Each part is prefixed with its length, so different parts produce different keys.
+ */
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
   let key = "";
   for (const part of parts) {

@@ -1,15 +1,14 @@
 /**
- * Batches that hold plain rows and make their Arrow columns when somebody asks for them. For a record of a
- * few fields the columns cost ten times as much as the record, in time and in memory, and most are only read
- * back as records.
+ * Batches that hold plain rows and build their Arrow columns lazily. For a record of a few fields the columns
+ * cost ten times as much as the record, in time and in memory, and most are only read back as records.
  *
- * To apache-arrow such a batch is one like any other: its `data` is a `Data` whose children appear at the
- * first access. The rows go then, so a batch never holds both.
+ * To apache-arrow such a batch looks like any other: its `data` is a `Data` whose children are built on first
+ * access. The rows are then released, so a batch never holds both.
  */
 import { Data, RecordBatch, type Schema, type Struct } from "apache-arrow";
 import { CHECKED } from "../arrow/make-batch.ts";
 
-/** The values of a row by the names of their columns, as a codec reads them from the columns. */
+/** The values of a row by column name, as a codec reads them from the columns. */
 export type KeptRow = Readonly<Record<string, unknown>>;
 
 /** Makes the columns that hold the rows. */
@@ -73,7 +72,7 @@ class KeptBatch {
 
 Object.setPrototypeOf(KeptBatch.prototype, RecordBatch.prototype);
 
-/** A checked batch of rows that nobody changes any more. */
+/** A validated batch of rows that are no longer modified. */
 export function keptBatch(
   schema: Schema,
   struct: Struct,

@@ -1,6 +1,6 @@
 /**
  * Writes and reads the plain values of columns that are not flat. A list is an array, a struct an object and
- * a map a `Map`. A dictionary, a view and a union give the value that they hold.
+ * a map a `Map`. A dictionary, a view and a union return the value that they hold.
  */
 import {
   Binary,
@@ -136,7 +136,7 @@ function dictionaries(field: Field, entries: ColumnCodec): Layout {
       const known = new Map<unknown, number>();
       const positions = values.map((value) => {
         if (isNull(value)) return 0;
-        // A `Map` takes -0 for 0.
+        // A `Map` treats -0 as 0.
         const identity = Object.is(value, -0) ? known : value;
         if (!known.has(identity)) known.set(identity, distinct.push(value) - 1);
         return known.get(identity)!;
@@ -277,7 +277,7 @@ function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
       const child = type.typeIdToChildIndex[column.typeIds[row]]!;
       return owned(codecs[child]!.read(column.children[child]!, isDense ? column.valueOffsets[row] : row));
     },
-    // The value does not tell which child held it.
+    // The value does not reveal which child held it.
     isExact: () => false,
   };
 }

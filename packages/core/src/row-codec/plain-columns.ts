@@ -1,6 +1,5 @@
 /**
- * The columns of plain rows, and the keys of plain rows. Every schema has its codecs once, whoever asks for
- * them.
+ * The columns of plain rows, and the keys of plain rows. The codecs of a schema are created once and shared.
  */
 import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
@@ -33,7 +32,7 @@ export function columnsOf(schema: Schema, rows: readonly KeptRow[]): Data[] {
   });
 }
 
-/** The key of a plain value: the one that `keyReader` reads once the value stands in its column. */
+/** The key of a plain value: the one that `keyReader` reads once the value is stored in its column. */
 export type PlainKeyReader = (value: unknown) => KeyValue | null;
 
 const keyReadersOfSchema = new WeakMap<Schema, PlainKeyReader[]>();
@@ -71,7 +70,7 @@ function quickKeyReader(type: DataType): ((value: unknown) => KeyValue) | undefi
 
 const encoder = new TextEncoder();
 
-/** Text of ASCII characters is its own key. */
+/** An ASCII string is its own key. */
 function textKey(text: string): string {
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 127) {

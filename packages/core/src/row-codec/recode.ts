@@ -16,7 +16,7 @@ const FAMILIES: ReadonlyMap<Type, Type> = new Map([
   [Type.LargeList, Type.List],
 ]);
 
-/** Whether two types hold the same values, whatever their encodings and nullable flags. */
+/** Whether two types hold the same values, regardless of their encodings and nullable flags. */
 export function haveSameValues(a: DataType, b: DataType): boolean {
   if (DataType.isDictionary(a)) return haveSameValues(a.dictionary, b);
   if (DataType.isDictionary(b)) return haveSameValues(a, b.dictionary);
@@ -49,7 +49,7 @@ export function hasForbiddenNull(column: Data, field: Field): boolean {
   if (!field.nullable && nulls > 0) return true;
   const children: Field[] = DataType.isDictionary(field.type) ? [] : (field.type.children ?? []);
   const declared: Field[] = column.type.children ?? [];
-  // The children of a null row may be null, so only flags that differ need a look at the values.
+  // The children of a null row may be null, so the values are only checked where the flags differ.
   if (children.every((child, i) => doesFieldFit(child, declared[i]!))) return false;
   const [source, target] = [columnCodec(new Field(field.name, column.type, true)), columnCodec(field)];
   try {

@@ -25,7 +25,8 @@ export class RowBinding {
   /**
    * @param own the format of the row type
    * @param types the conversions of its columns
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a column has other values, or a required one is absent
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a column has an incompatible type, or a required one is
+   * absent
    */
   constructor(own: RowFormat, types: readonly (ColumnType | undefined)[], schema: Schema) {
     const { fields } = own.schema;
@@ -47,7 +48,7 @@ export class RowBinding {
   }
 
   /**
-   * The row that the caller gets.
+   * The row that is returned to the caller.
    *
    * @param stored a new object from `format`, which may become the result
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` for a null in a column that is not optional

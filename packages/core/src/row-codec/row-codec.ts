@@ -1,7 +1,8 @@
 /**
- * Converts plain objects to the rows of a batch, and back. It is for small records, whose batches have one
- * row or a few. For them apache-arrow is slow: its builders make a dozen objects for each column, and reading
- * a value makes a vector. A batch of a few rows holds plain copies of them until its columns are needed.
+ * Converts plain objects to the rows of a batch, and back. It is meant for small records, with one or a few
+ * rows per batch. apache-arrow is slow for these: its builders create a dozen objects for each column, and
+ * reading a value creates a vector. A batch of a few rows holds plain copies of them until its columns are
+ * needed.
  */
 import { type Data, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
@@ -13,19 +14,22 @@ import { type KeptRow, keptBatch, keptRowsOf } from "./kept-rows.ts";
 import { columnsOf } from "./plain-columns.ts";
 import { RowFormat } from "./row-format.ts";
 
-/** A batch with more rows gets its columns at once, since they take less memory than objects. */
+/** A batch with more rows builds its columns immediately, since they use less memory than objects. */
 const KEPT_ROWS_MAX = 64;
 
-/** So does one with a longer text or more bytes in a value: what does not fit is refused at once. */
+/**
+ * So does a batch with a longer string or binary value, so that a value that does not fit is rejected
+ * immediately.
+ */
 const KEPT_LENGTH_MAX = 2 ** 16;
 
-/** The values of a row by the names of their columns. */
+/** The values of a row by column name. */
 export type Row = Readonly<Record<string, unknown>>;
 
 /**
- * Makes and reads batches of one schema. Values have the same types as in apache-arrow's vectors: numbers,
- * bigints for integers of 64 bits, booleans, strings, milliseconds for dates and timestamps, `Uint8Array`s
- * for bytes (views of the batch), and null.
+ * Builds and reads batches of one schema. Values have the same types as in apache-arrow's vectors: numbers,
+ * bigints for 64-bit integers, booleans, strings, milliseconds for dates and timestamps, `Uint8Array`s for
+ * bytes (views of the batch), and null.
  *
  * @example
  * const accounts = new RowCodec<{ owner: string; cents: number }>(
@@ -39,19 +43,19 @@ export class RowCodec<R extends object = Row> {
   protected readonly format: RowFormat;
   readonly #struct: Struct;
   readonly #isFlat: boolean;
-  /** The names of the columns whose values differ in size. */
+  /** The names of the columns with variable-size values. */
   readonly #variable: readonly string[];
   readonly #makeColumns = (rows: readonly KeptRow[]): Data[] => columnsOf(this.schema, rows);
 
   /**
-   * @param schema at least one column, of different names, each flat: of fixed width, booleans, text or bytes
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` for columns of one name, or none; `KHONSU_UNSUPPORTED_TYPE`
-   *   for another type
+   * @param schema one or more uniquely named, flat columns: fixed-width, boolean, text or binary
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` for duplicate column names or no columns;
+   * `KHONSU_UNSUPPORTED_TYPE` for any other type
    */
   constructor(schema: Schema) {
     const nested = schema.fields.find(({ type }) => flatLayoutOf(type) === undefined);
     if (nested !== undefined && new.target === RowCodec) {
-      const why = `${nested.type} is not flat; rowType takes every type`;
+      const why = `${nested.type} is not flat; rowType supports every type`;
       throw new KhonsuError(
         "KHONSU_UNSUPPORTED_TYPE",
         `Cannot make rows with the column ${JSON.stringify(nested.name)}: ${why}`,
@@ -69,8 +73,8 @@ export class RowCodec<R extends object = Row> {
    * A batch with one row for each object, in order. An undefined property becomes null. Properties without a
    * column are ignored.
    *
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` where a value is not one of its column's type, or null and the
-   *   column not nullable
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if a value does not match its column's type, or is null in a
+   * non-nullable column
    */
   toBatch(rows: readonly R[]): RecordBatch {
     if (!this.#isFlat) return batchOfColumns(this.schema, this.#makeColumns(rows as readonly Row[]));
@@ -89,7 +93,8 @@ export class RowCodec<R extends object = Row> {
   /**
    * Row `index` of `batch`, which has the columns of the schema in the same order. Default: the first.
    *
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if it has others; RangeError if it has no such row
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if it has different columns; RangeError if it has no such
+   * row
    */
   row(batch: RecordBatch, index = 0): R {
     if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);

@@ -1,6 +1,6 @@
 /**
- * Turns the rows of one schema into plain objects that are kept as they are, and reads rows out of columns as
- * the same kind of objects.
+ * Converts the rows of one schema to plain objects that are stored in that form, and reads rows from columns
+ * as the same kind of objects.
  */
 
 import { type Data, DataType, type Schema } from "apache-arrow";
@@ -10,7 +10,7 @@ import { codecsOf } from "./plain-columns.ts";
 import { compiledMakers, loopingMakers, type RowMakers, type ValueSource } from "./row-makers.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
-/** Compiling costs as much as some hundred rows, so a format that makes fewer does without. */
+/** Compiling costs as much as a few hundred rows, so it is skipped for formats that build fewer. */
 const COMPILED_FROM_ROWS = 256;
 
 export class RowFormat {
@@ -25,15 +25,18 @@ export class RowFormat {
   #lastSchema: Schema;
 
   /**
-   * @throws KhonsuError `KHONSU_INVALID_BATCH` for columns of one name, or none; `KHONSU_UNSUPPORTED_TYPE`
-   *   for a type that Arrow does not have
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` for duplicate column names or no columns;
+   * `KHONSU_UNSUPPORTED_TYPE` for a type that Arrow does not have
    */
   constructor(schema: Schema) {
     this.schema = schema;
     this.#lastSchema = schema;
     this.names = schema.fields.map(({ name }) => name);
     if (this.names.length === 0 || new Set(this.names).size < this.names.length) {
-      throw new KhonsuError("KHONSU_INVALID_BATCH", "Cannot make rows: columns have names, one each");
+      throw new KhonsuError(
+        "KHONSU_INVALID_BATCH",
+        "Cannot make rows: there must be at least one column, and column names must be unique",
+      );
     }
     this.columns = codecsOf(schema);
     this.#arrayColumns = schema.fields.filter(({ type }) => hasArrayValues(type)).map(({ name }) => name);
@@ -41,7 +44,7 @@ export class RowFormat {
   }
 
   /**
-   * A copy of the row, with the values that its columns would give back.
+   * A copy of the row, with the values that its columns would return.
    *
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value
    */
@@ -54,7 +57,7 @@ export class RowFormat {
     return this.#makersForRow().fill(source);
   }
 
-  /** Row `index` of the columns, which are those of a schema that was checked. */
+  /** Row `index` of the columns, whose schema must have been checked. */
   read(columns: readonly Data[], index: number): Record<string, unknown> {
     return this.#makersForRow().read(columns, index);
   }
@@ -75,7 +78,7 @@ export class RowFormat {
     return row;
   }
 
-  /** Whether writing a row that was read gives the same bits again. */
+  /** Whether writing a row that was read reproduces the same bits. */
   isExact(row: KeptRow): boolean {
     const { names, columns } = this;
     for (let i = 0; i < names.length; i++) if (!columns[i]!.isExact(row[names[i]!])) return false;
@@ -119,7 +122,7 @@ function hasArrayValues(type: DataType): boolean {
 
 const formats = new WeakMap<Schema, RowFormat>();
 
-/** The format of a schema. It is made once. */
+/** The format of a schema. It is cached. */
 export function formatOf(schema: Schema): RowFormat {
   let format = formats.get(schema);
   if (format === undefined) {

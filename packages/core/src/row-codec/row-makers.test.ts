@@ -11,7 +11,7 @@ test.each([
   [["__proto__", "constructor"]],
   [many(120)],
   [many(121)],
-])("the thousandth row is as plain and as checked as the first (%#)", (names) => {
+])("the thousandth row is as plain and as strictly validated as the first (%#)", (names) => {
   const codec = new RowCodec(new Schema(names.map((name) => new Field(name, new Int32(), false))));
   const row = Object.fromEntries(names.map((name, i) => [name, i]));
   for (let i = 0; i < 1000; i++) codec.toBatch([row]);

@@ -1,19 +1,19 @@
 /**
- * Makes the plain rows of one schema. A loop over the columns meets another name and codec in each round, so
- * that V8 looks each of them up again. Functions that are compiled for the schema need no look-up.
+ * Builds the plain rows of one schema. A loop over the columns sees a different name and codec in each
+ * iteration, so V8 has to look each of them up. Functions compiled for the schema avoid these lookups.
  */
 import type { Data } from "apache-arrow";
 import type { KeptRow } from "./kept-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
-/** Returns the kept values of a row one after the other, in the order of the columns. */
+/** Returns the kept values of a row one at a time, in column order. */
 export interface ValueSource {
   value(): unknown;
 }
 
 export interface RowMakers {
   fill(source: ValueSource): KeptRow;
-  /** A copy of a caller's row, with the values that its columns would give back. */
+  /** A copy of a caller's row, with the values that its columns would return. */
   keep(row: KeptRow): KeptRow;
   read(columns: readonly Data[], index: number): Record<string, unknown>;
   /** A copy of the named columns of a row that was kept. */
@@ -54,18 +54,19 @@ let mayCompile = true;
 let compiled = 0;
 
 /**
- * The same functions without loops; undefined where the platform compiles no text, as under a content
- * security policy. The text has only the positions of the columns. Their names are passed as values.
+ * The same functions without loops; undefined where the platform forbids compiling source text, as under a
+ * content security policy. The source contains only the positions of the columns. Their names are passed as
+ * values.
  */
 export function compiledMakers(
   names: readonly string[],
   codecs: readonly ColumnCodec[],
 ): RowMakers | undefined {
-  // An assignment to an inherited name, such as `__proto__`, need not make a property.
+  // An assignment to an inherited name, such as `__proto__`, may not create a property.
   const isInherited = names.some((name) => name in Object.prototype);
   if (!mayCompile || isInherited || names.length > COLUMNS_MAX) return undefined;
   const each = (part: (i: number) => string) => names.map((_, i) => part(i)).join(", ");
-  // V8 shares what it has learned between functions of equal text, so each text has a number.
+  // V8 shares type feedback between functions with identical source, so each source gets a unique number.
   const text = `"use strict"; // ${++compiled}
     const ${each((i) => `name${i} = names[${i}], codec${i} = codecs[${i}]`)};
     function Row(${each((i) => `value${i}`)}) { ${each((i) => `this[name${i}] = value${i}`)}; }

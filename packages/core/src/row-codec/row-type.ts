@@ -11,7 +11,7 @@ import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
 
-/** The row of a row type, or of a table with these columns. */
+/** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns
   ? RowOfColumns<T>
   : T extends { row(batch: RecordBatch): infer R }
@@ -25,12 +25,15 @@ export type RowOfColumns<C> = { -readonly [N in keyof C]: ValueOf<C[N]> };
 export interface IndexOptions<N extends string = string> {
   /** The indexed columns, in order. */
   readonly on: readonly N[];
-  /** Refuses two rows with the same values. Rows with a null among them are distinct. Default: false. */
+  /**
+   * Rejects two rows with the same values. Rows with a null in an indexed column count as distinct. Default:
+   * false.
+   */
   readonly unique?: boolean | undefined;
 }
 
 export interface RowTypeOptions<N extends string, K, I extends string> {
-  /** The column, or the columns, whose values identify a row. They hold no null. */
+  /** The column, or the columns, whose values identify a row. They cannot be null. */
   readonly key: K;
   readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
 }
@@ -88,7 +91,7 @@ export class RowType<
   Key = R[K],
   I extends string = string,
 > extends RowCodec<R> {
-  /** The key column. For a key of several columns it is an internal name of them all. */
+  /** The key column. For a composite key it is an internal name that covers all key columns. */
   readonly keyColumn: K;
   readonly keyColumns: readonly K[];
   readonly indexes: Readonly<Record<string, Required<IndexOptions>>>;
@@ -122,7 +125,7 @@ export class RowType<
     super(schema);
     const names = Array.isArray(key) && key.length > 0 ? [...key] : [key as string];
     this.#positions = names.map((name) => keyPosition(schema, name));
-    if (new Set(names).size < names.length) throw invalidOption("The key has a column twice");
+    if (new Set(names).size < names.length) throw invalidOption("The key lists a column twice");
     this.keyColumns = names as K[];
     this.keyColumn = keyNameOf(names) as K;
     this.#isKeyArray = Array.isArray(key);
@@ -157,7 +160,7 @@ export class RowType<
   }
 
   /**
-   * The rows of the batches, made one by one. Each loop over the result starts at the first row.
+   * The rows of the batches, created lazily. Each loop over the result starts at the first row.
    *
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; during the loop `KHONSU_UNSUPPORTED_TYPE` for a key that a
    *   number cannot hold exactly
@@ -260,7 +263,7 @@ export class RowType<
     const positions = this.#positions;
     if (!this.#isKeyArray) return this.#storedPart(positions[0]!, key);
     if (!Array.isArray(key) || key.length !== positions.length) {
-      const message = `Cannot use the key: it is an array with the values of ${this.keyColumns.join(", ")}`;
+      const message = `Cannot use the key: it must be an array with the values of ${this.keyColumns.join(", ")}`;
       throw new KhonsuError("KHONSU_INVALID_BATCH", message);
     }
     const parts = positions.map((position, i) => this.#storedPart(position, key[i]));
@@ -274,7 +277,7 @@ export class RowType<
   }
 
   /**
-   * The stored key of a stored row, as `storedKey` gives it.
+   * The stored key of a stored row, as `storedKey` returns it.
    *
    * @internal
    */
@@ -320,10 +323,10 @@ function keyPosition({ fields }: Schema, column: string): number {
   if (field === undefined)
     throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", `Cannot find the key column ${name}`);
   if (field.nullable) {
-    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot tell rows apart by ${name}: it may hold null`);
+    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot identify rows by ${name}: it may hold null`);
   }
   if (!isKeyType(field.type)) {
-    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot tell rows apart by ${name}: ${field.type}`);
+    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot identify rows by ${name}: ${field.type}`);
   }
   return position;
 }
@@ -341,7 +344,7 @@ export function checkedIndex({ fields }: Schema, name: string, index: IndexOptio
     typeof unique !== "boolean"
   ) {
     throw invalidOption(
-      `Cannot make ${what}: it needs a name, and { on: [different columns], unique?: boolean }`,
+      `Cannot make ${what}: it needs a name, and { on: [distinct columns], unique?: boolean }`,
     );
   }
   for (const column of on) {

@@ -5,17 +5,17 @@
 import { type Data, type DataType, type Float, Precision } from "apache-arrow";
 import { isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
 
-/** How the values of a type are set in buffers of zeros, and read where they are not null. */
+/** Writes the values of a type into zeroed buffers, and reads non-null values. */
 export interface ValueCodec {
-  /** What a value is, for messages. */
+  /** A description of the accepted values, for error messages. */
   readonly name: string;
   accepts(value: unknown): boolean;
-  /** What `read` gives once the value has been written; of bytes a copy. */
+  /** The value that `read` would return after writing. Bytes are copied. */
   keep(value: unknown): unknown;
-  /** The offsets, where the layout has some, and the values; those of nulls are undefined. */
+  /** The offsets, if the layout has any, and the values. Nulls are passed as undefined. */
   fill(values: readonly unknown[]): readonly [offsets: unknown, values: unknown];
   read(column: Data, row: number): unknown;
-  /** Whether writing a value that was read gives the same bits again. Default: it always does. */
+  /** Whether writing a value that was read reproduces the same bits. Default: it always does. */
   isExact?(value: unknown): boolean;
 }
 
@@ -51,7 +51,7 @@ function fixed(type: DataType, values: readonly unknown[], zero: unknown): reado
 export function integers(type: DataType, bitWidth: number, isSigned: boolean): ValueCodec {
   const low = isSigned ? -(2 ** (bitWidth - 1)) : 0;
   const high = isSigned ? 2 ** (bitWidth - 1) - 1 : 2 ** bitWidth - 1;
-  const name = `whole numbers of ${bitWidth} bits${isSigned ? "" : ", from 0 on"}`;
+  const name = `whole numbers of ${bitWidth} bits${isSigned ? "" : ", not negative"}`;
   if (bitWidth === 64) {
     const clamp = isSigned ? BigInt.asIntN : BigInt.asUintN;
     const accepts = (value: unknown) => typeof value === "bigint" && clamp(64, value) === value;
@@ -103,15 +103,15 @@ export interface ColumnCodec {
   /** Whether the size of its values differs from row to row. */
   readonly isVariable: boolean;
   /**
-   * What `read` gives once the value has been written.
+   * The value that `read` would return after writing.
    *
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if the column cannot hold the value
    */
   keep(value: unknown): unknown;
   /** The column that holds `values`; null or undefined is null. */
   write(values: readonly unknown[]): Data;
-  /** The value of a row, null where it is null. */
+  /** The value of a row, or null. */
   read(column: Data, row: number): unknown;
-  /** Whether writing a value that was read gives the same bits again. */
+  /** Whether writing a value that was read reproduces the same bits. */
   isExact(value: unknown): boolean;
 }

@@ -7,7 +7,7 @@ import type { ValueCodec } from "./value-codec.ts";
 
 const HALF_FLOAT_MAX = 65_504;
 const INT64_END = 2 ** 63;
-/** How many of a timestamp's units a millisecond has. */
+/** The number of timestamp units per millisecond. */
 const UNITS_IN_MS: Readonly<Record<TimeUnit, number>> = {
   [TimeUnit.SECOND]: 1 / 1000,
   [TimeUnit.MILLISECOND]: 1,
@@ -15,7 +15,7 @@ const UNITS_IN_MS: Readonly<Record<TimeUnit, number>> = {
   [TimeUnit.NANOSECOND]: 1_000_000,
 };
 
-/** What is seldom in small records: set and read as apache-arrow's vectors do. */
+/** Types that are rare in small records are written and read through apache-arrow's vectors. */
 export function byVector(type: DataType): ValueCodec {
   const { stride } = new Data(type, 0, 0, 0);
   const columnOf = (values: readonly unknown[]): Data => {

@@ -9,7 +9,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { CommitRecord, RowsCommitRecord, Storage } from "./storage.ts";
 
 /**
- * Commits that are written together. All callers that wait for one of them share one promise, made for the
+ * Commits that are written together. All callers that wait for one of them share one promise, created for the
  * first caller.
  */
 class Group {
@@ -32,7 +32,7 @@ class Group {
   }
 }
 
-/** A rejection of `Storage.write` that reaches the waiting commits as it is. */
+/** A rejection of `Storage.write` that reaches the waiting commits unchanged. */
 export class StorageFailure extends KhonsuError {
   constructor(message: string, cause?: unknown) {
     super("KHONSU_STORAGE_FAILED", message, { cause });
@@ -71,7 +71,7 @@ export class CommitLog {
     return this.#failure;
   }
 
-  /** Adds a commit to the next group. Timestamps rise from call to call. */
+  /** Adds a commit to the next group. Timestamps must increase with each call. */
   append(record: RowsCommitRecord): void {
     this.#gathering.records.push(record);
     if (!this.#isPumping) {
@@ -97,7 +97,7 @@ export class CommitLog {
       this.#gathering = new Group();
       this.#writing = group;
       try {
-        // Mutations of kind `rows` are only made for a storage that takes them.
+        // Mutations of kind `rows` are only created for a storage that supports them.
         await this.#storage.write(group.records as readonly CommitRecord[]);
       } catch (cause) {
         this.#fail(cause);
@@ -127,9 +127,9 @@ export class CommitLog {
 
 function failureOf(cause: unknown): KhonsuError {
   if (cause instanceof StorageFailure) return cause;
-  // The refused commits are visible already, so the store has to stop for a full storage too.
+  // The rejected commits are already visible, so the store must stop even if the storage is merely full.
   if (isKhonsuError(cause, "KHONSU_STORAGE_FULL"))
     return new KhonsuError(cause.code, `${cause.message}. The store has stopped: open it again`, { cause });
-  const message = "The storage failed and the store has stopped: what was not acknowledged may be lost";
+  const message = "The storage failed and the store has stopped: unacknowledged commits may be lost";
   return new StorageFailure(message, cause);
 }

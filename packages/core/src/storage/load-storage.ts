@@ -10,7 +10,8 @@ import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 
 /**
  * @returns the timestamp of the last commit.
- * @throws KhonsuError that of the storage's `load`; `KHONSU_STORAGE_FAILED` if `load` throws anything else.
+ * @throws KhonsuError the error of the storage's `load`; `KHONSU_STORAGE_FAILED` if `load` throws anything
+ * else.
  */
 export async function loadStorage(
   { storage, onLoadProgress }: OpenOptions,

@@ -1,6 +1,6 @@
 /**
- * A storage in memory: the reference implementation for `storageSuite`, and for stores that need no disk. A
- * store that was closed can be opened on it again. It throws if a store breaks the contract of `Storage`.
+ * An in-memory storage: the reference implementation for `storageSuite`, and for stores that need no disk. A
+ * closed store can be reopened on it. It throws if a store breaks the contract of `Storage`.
  */
 import type { RecordBatch } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
@@ -36,7 +36,7 @@ export class MemoryStorage implements Storage {
     }
   }
 
-  /** Visits all values, and opens the storage again if it was closed. */
+  /** Visits all values, and reopens the storage if it was closed. */
   load(visit: (entry: StoredEntry) => void, options: LoadOptions = {}): CommitTimestamp {
     this.#closed = false;
     for (const [key, value] of this.#values) visit({ key, ...value, chunks: [...value.chunks] });

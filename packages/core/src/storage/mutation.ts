@@ -10,7 +10,7 @@ import { definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
-/** @param takesRows whether the storage takes mutations of kind `rows` */
+/** @param takesRows whether the storage supports mutations of kind `rows` */
 export function mutationsOf(entries: readonly Entry[], takesRows: boolean): (Mutation | RowsMutation)[] {
   const mutations: (Mutation | RowsMutation)[] = [];
   for (const { key, base, result, isDropped, isDerived } of entries) {
@@ -39,7 +39,7 @@ function mutationOf(
     const definition = result instanceof Rows ? result.definition : undefined;
     return definition === undefined ? { kind: "put", key, chunks } : { kind: "put", key, chunks, definition };
   }
-  // Where no row is new, the storage still learns of the commit that wrote the key.
+  // Even if no row is new, the storage must record the commit that wrote the key.
   const chunks = added.length > 0 ? added : [chunksOf(result)[0]!.slice(0, 0)];
   return { kind: "append", key, chunks };
 }

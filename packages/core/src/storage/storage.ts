@@ -1,6 +1,6 @@
 /**
- * The interface between a store and its disk. It is made for group commit: the commits that arrive during one
- * `write` go to the storage together in the next. A minimal storage has only `write`.
+ * The interface between a store and its disk. It is designed for group commit: the commits that arrive during
+ * one `write` go to the storage together in the next. A minimal storage implements only `write`.
  *
  * `storageSuite` of `@khonsu/testkit` tests an implementation.
  */
@@ -16,7 +16,10 @@ export type Mutation =
       readonly kind: "put";
       readonly key: string;
       readonly chunks: readonly RecordBatch[];
-      /** Of a declared table, as in `RowTable`. It replaces the stored one, also when it is undefined. */
+      /**
+       * The definition of a declared table, as in `RowTable`. It replaces the stored definition, even if
+       * undefined.
+       */
       readonly definition?: string | undefined;
     }
   /** Adds the rows of `chunks` at the end. The key exists and has the same schema. */
@@ -25,15 +28,16 @@ export type Mutation =
   | { readonly kind: "delete"; readonly key: string };
 
 /**
- * Changes rows of a table by key. Each row of a table has a place. The place of a row that came by `put` or
- * `append` is its position. After this mutation the key gets no `append` until the next `put`.
+ * Changes rows of a table by key. Each row has a row id (called `place` in this API). A row that was written
+ * by `put` or `append` has its position as its id. After this mutation the key gets no `append` until the
+ * next `put`.
  */
 export interface RowsMutation {
   readonly kind: "rows";
   readonly key: string;
   /**
-   * What is new since the last mutation of the key. Undefined: the whole table is, and its rows may have new
-   * places.
+   * The changes since the key's last mutation. Undefined if the whole table is new, in which case its rows
+   * may have new ids.
    */
   readonly changes: ChangedPlaces | undefined;
   /** The table after the commit. The storage may keep it. */
@@ -48,7 +52,7 @@ export interface CommitRecord {
   readonly mutations: readonly Mutation[];
 }
 
-/** The changes of one committed transaction, for a storage that takes single rows. */
+/** The changes of one committed transaction, for a storage that supports row-level mutations. */
 export interface RowsCommitRecord {
   readonly timestamp: CommitTimestamp;
   readonly mutations: readonly (Mutation | RowsMutation)[];
@@ -57,19 +61,19 @@ export interface RowsCommitRecord {
 /** A key with its newest committed value, as `load` returns it. */
 export interface StoredEntry {
   readonly key: string;
-  /** The commit that changed the key last. */
+  /** The last commit that changed the key. */
   readonly timestamp: CommitTimestamp;
   /**
-   * The rows in order, in at least one chunk, with one schema. The storage decides how rows are divided into
+   * The rows in order, in at least one chunk, with one schema. The storage decides how rows are split into
    * chunks.
    */
   readonly chunks: readonly RecordBatch[];
   /**
-   * The same rows as a table, with every row at the place that the last mutation gave it. Needed if the last
-   * mutation was of kind `rows`.
+   * The same rows as a table, with the row ids that the last mutation assigned. Required if the last mutation
+   * was of kind `rows`.
    */
   readonly table?: RowTable | undefined;
-  /** That of the last `put`, if it had one. With `table` it is not needed. */
+  /** The definition of the last `put`, if it had one. Not needed with `table`. */
   readonly definition?: string | undefined;
 }
 
@@ -82,20 +86,20 @@ export interface LoadProgress {
 }
 
 export interface LoadOptions {
-  /** Called from time to time during the load, and once at its end. */
+  /** Called periodically during the load, and once at its end. */
   readonly onProgress?: (progress: LoadProgress) => void;
 }
 
 export interface Storage {
   /**
-   * Whether `write` takes each `RowsCommitRecord`, with mutations of kind `rows` for tables whose rows are
+   * Whether `write` accepts `RowsCommitRecord`, with mutations of kind `rows` for tables whose rows are
    * changed by key. Otherwise it gets the whole table after each change. Default: false.
    */
   readonly takesRows?: boolean | undefined;
 
   /**
-   * Whether the storage keeps the `definition` of a `put` and of a `RowTable`, and returns it from `load`.
-   * Otherwise `defineTable` is refused. Default: false.
+   * Whether the storage stores the `definition` of a `put` and of a `RowTable`, and returns it from `load`.
+   * Otherwise `defineTable` is rejected. Default: false.
    */
   readonly takesDefinitions?: boolean | undefined;
 
@@ -104,23 +108,23 @@ export interface Storage {
    *
    * - When the call resolves, the commits are durable: they survive a crash of the process and of the
    *   machine.
-   * - The store passes commits in commit order, over all calls, and makes no call before the previous one has
-   *   settled.
-   * - After a crash at any moment the storage holds a prefix of all commits, each of them whole. The prefix
-   *   has every commit of each call that resolved.
-   * - Nobody changes the batches. The storage may keep references to them.
+   * - The store passes commits in commit order, across all calls, and makes no call before the previous one
+   *   has settled.
+   * - After a crash at any moment the storage holds a prefix of all commits, each of them complete. The
+   *   prefix includes every commit of each call that resolved.
+   * - The batches are never modified. The storage may keep references to them.
    * - After a rejection the store stops, and calls only `close`. The storage may or may not hold commits of
    *   the failed group.
    */
   write(commits: readonly CommitRecord[]): Promise<void> | void;
 
   /**
-   * Visits every key once, in any order, and returns the timestamp of the last commit, or 0 without one. The
-   * store calls it at most once, before the first `write`. With a storage that lacks `load`, a store starts
-   * empty each time.
+   * Visits every key once, in any order, and returns the timestamp of the last commit, or 0 if there is none.
+   * The store calls it at most once, before the first `write`. With a storage that lacks `load`, a store
+   * always starts empty.
    *
-   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`, with the place of the damage. `load` never visits a damaged
-   *   value.
+   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`, with the location of the corruption. `load` never visits a
+   * corrupt value.
    */
   load?(
     visit: (entry: StoredEntry) => void,
@@ -128,9 +132,9 @@ export interface Storage {
   ): Promise<CommitTimestamp> | CommitTimestamp;
 
   /**
-   * Why the storage takes no more data at the moment, such as `KHONSU_STORAGE_FULL`. The store asks before
-   * each commit that adds data. If there is a reason, it rolls the transaction back, and continues. Without
-   * this method all commits are passed to `write`.
+   * Returns the reason why the storage currently accepts no more data, such as `KHONSU_STORAGE_FULL`. The
+   * store calls it before each commit that adds data. If there is a reason, the store rolls that transaction
+   * back and keeps running. Without this method all commits are passed to `write`.
    */
   refusal?(): KhonsuError | undefined;
 

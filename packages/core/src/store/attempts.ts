@@ -62,7 +62,7 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
     const isWanted = () => abort?.error === undefined;
     const begun = this.#store.beginDeferrable(options, true, isTracked, isWanted);
     if (abort === undefined) return begun;
-    // The transaction may begin at the moment at which the signal or the timeout ends the wait for it.
+    // The transaction may begin just as the signal or the timeout cancels the wait.
     begun.then(
       (state) => abort.error !== undefined && state.rollback(abort.error),
       () => {},
@@ -79,8 +79,8 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
   }
 
   waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
-    // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and waits
-    // then.
+    // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and then
+    // waits.
     if (state.active.reads === undefined || state.status !== "open") {
       state.rollback(undefined);
       return Promise.resolve();
@@ -111,8 +111,8 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
   }
 
   /**
-   * In each round of attempts at least one of the conflicting transactions commits, so the first retries
-   * follow at once. Later ones wait for a random time below a limit that doubles: 1, 2, 4 … ms.
+   * In each round of attempts at least one of the conflicting transactions commits, so the first retries are
+   * immediate. Later ones wait for a random time below a limit that doubles: 1, 2, 4 … ms.
    */
   pauseBefore(retry: number): number {
     if (retry <= IMMEDIATE_RETRIES) return 0;

@@ -12,7 +12,7 @@ export class CommitCounters {
   #serialization = 0;
   #version = 0;
 
-  /** Counts a commit that was refused with `error`. */
+  /** Counts a commit that was rejected with `error`. */
   refused(error: unknown): void {
     this.rollbacks++;
     if (error instanceof CommitConflict) {

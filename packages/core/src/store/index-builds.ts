@@ -1,7 +1,7 @@
 /**
- * Builds the new indexes of a large table in slices before the commit that defines them (TB-13). The build
- * works on one version of the table. Meanwhile it collects the rows that other commits change, and its own
- * commit then changes only the entries of these rows.
+ * Builds the new indexes of a large table incrementally before the commit that defines them (TB-13). The
+ * build works on one version of the table. Meanwhile it collects the rows that other commits change, and its
+ * own commit then updates only the entries of those rows.
  */
 import { Rows } from "../table/rows.ts";
 import { placesSince, type StoredValue } from "../table/stored-value.ts";
@@ -52,7 +52,7 @@ class TableBuild {
 export interface IndexBuild {
   /** @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
   run(isWanted: () => boolean): Promise<void>;
-  /** Gives the indexes to the writes. The commit must follow without a pause. */
+  /** Attaches the indexes to the writes. The commit must follow synchronously. */
   handOver(): void;
   end(): void;
 }

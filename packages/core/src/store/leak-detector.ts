@@ -1,6 +1,7 @@
 /**
- * Finds transactions that a caller has begun by hand and forgotten. When the garbage collector frees the
- * handle of an open transaction, the detector rolls the transaction back and reports where it began.
+ * Detects leaked transactions, which a caller began manually and never ended. When the garbage collector
+ * frees the handle of an open transaction, the detector rolls the transaction back and reports where it
+ * began.
  */
 
 import type { Transaction } from "../transaction/transaction.ts";
@@ -22,7 +23,7 @@ export class LeakDetector {
       try {
         state.rollback(undefined);
       } catch {
-        // A rollback hook has thrown, and no caller is left that could handle the error.
+        // A rollback hook has thrown, and there is no caller left to handle the error.
       }
       onLeak({ transactionId, begunAt: begunAt.stack ?? "" });
     });

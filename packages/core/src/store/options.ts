@@ -1,4 +1,4 @@
-/** The options of a store, a transaction, a scan and a write, and the checks of their values. */
+/** The options of a store, a transaction, a scan and a write, and their validation. */
 
 import { KhonsuError } from "../errors.ts";
 import type { IsolationLevel } from "../isolation/active-transaction.ts";
@@ -16,10 +16,10 @@ import type { Runtime } from "./runtime.ts";
 export interface TransactionOptions {
   readonly isolation?: IsolationLevel | undefined;
   readonly onConflict?: ConflictResolution | undefined;
-  /** The column by which `append` and `upsert` tell rows apart; `null`: none. */
+  /** The column by which `append` and `upsert` identify rows; `null`: none. */
   readonly keyColumn?: string | null | undefined;
   /**
-   * Refuses writes. Such a transaction often needs no tracking, and then its commit cannot fail. Default:
+   * Rejects writes. Such a transaction often needs no tracking, and then its commit cannot fail. Default:
    * false.
    */
   readonly readOnly?: boolean | undefined;
@@ -31,15 +31,15 @@ export interface TransactOptions extends TransactionOptions {
    * tracking. Default: false.
    */
   readonly deferrable?: boolean | undefined;
-  /** How often the body may run again after a conflict. Default: 100. Calls of `retry` do not count. */
+  /** How many times the body may be retried after a conflict. Default: 100. Calls of `retry` do not count. */
   readonly maxRetries?: number | undefined;
-  /** Milliseconds for all attempts together, with all pauses and waits. Default: no limit. */
+  /** The time limit in milliseconds for all attempts, including pauses and waits. Default: no limit. */
   readonly timeout?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface OpenOptions {
-  /** Where commits are stored. Default: nowhere, the store is only in memory. */
+  /** Where commits are stored. Default: none, so the store is in memory only. */
   readonly storage?: Storage | undefined;
   /** Default: "serializable". */
   readonly isolation?: IsolationLevel | undefined;
@@ -47,15 +47,16 @@ export interface OpenOptions {
   readonly onConflict?: ConflictResolution | undefined;
   /** Default: "id", for batches that have such a column. `null`: none. */
   readonly keyColumn?: string | null | undefined;
-  /** Default of `transact`: 100. */
+  /** The default for `transact`. Default: 100. */
   readonly maxRetries?: number | undefined;
   /** How many commits the store keeps for a `watch` that begins in the past. Default: 1024. */
   readonly watchHistoryCommits?: number | undefined;
   /**
-   * Reports transactions that were begun by hand and never ended. Default: unless NODE_ENV is "production".
+   * Reports transactions that were begun manually and never ended. Default: true unless NODE_ENV is
+   * "production".
    */
   readonly detectLeaks?: boolean | undefined;
-  /** Called for each such transaction. Default: a warning on the console. */
+  /** Called for each leaked transaction. Default: a warning on the console. */
   readonly onLeak?: ((leak: LeakReport) => void) | undefined;
   readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
   /** The clock, timers and random numbers. Default: those of the platform. */
@@ -67,7 +68,7 @@ export interface OpenOptions {
 /** A transaction that was open when the garbage collector freed its handle. It has been rolled back. */
 export interface LeakReport {
   readonly transactionId: string;
-  /** The stack of the call that began it. */
+  /** The stack trace of the call that began it. */
   readonly begunAt: string;
 }
 
@@ -134,7 +135,7 @@ export function rowPolicy(
   if (typeof policy.onConflict !== "function") return policy;
   throw new KhonsuError(
     "KHONSU_INVALID_OPTION",
-    "A resolver function decides about whole tables; give the rows another onConflict",
+    "A resolver function applies to whole tables; use another onConflict for rows",
   );
 }
 

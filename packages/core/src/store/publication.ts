@@ -1,5 +1,5 @@
 /**
- * Publishes the commits of a store: writes them to the storage, if there is one, and shows them to watches
+ * Publishes the commits of a store: writes them to the storage, if there is one, and delivers them to watches
  * once they are durable. Both happen in commit order (IS-12 in docs/internals/spec/isolation.md).
  */
 
@@ -13,7 +13,7 @@ import { WatchHub, type WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 
 export interface PublicationOptions {
-  /** Undefined: commits count as durable at once. */
+  /** Without a storage, commits count as durable immediately. */
   readonly storage: Storage | undefined;
   /** How many commits are kept for watches that begin in the past. */
   readonly historyCommits: number;
@@ -26,7 +26,7 @@ export class Publication {
   readonly #log: CommitLog | undefined;
   readonly #takesRows: boolean;
   readonly #hub: WatchHub;
-  /** Commits that transactions see already and that are not yet durable, in commit order. */
+  /** Commits that are visible to transactions but not yet durable, in commit order. */
   #unpublished: { readonly timestamp: CommitTimestamp; readonly entries: readonly Entry[] }[] = [];
 
   constructor({ storage, historyCommits, lastCommit, onFailure }: PublicationOptions) {
@@ -55,7 +55,7 @@ export class Publication {
     return this.#log === undefined ? Promise.resolve() : this.#log.whenDurable(timestamp);
   }
 
-  /** Publishes a commit and its writes. Timestamps rise from call to call. */
+  /** Publishes a commit and its writes. Timestamps must increase with each call. */
   committed(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
     if (this.#log === undefined) {
       this.#hub.publish(timestamp, entries);

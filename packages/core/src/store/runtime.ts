@@ -4,15 +4,15 @@
  */
 
 export interface Runtime {
-  /** Milliseconds since any fixed moment. The clock never goes back. */
+  /** Milliseconds since an arbitrary origin. The clock is monotonic. */
   now(): number;
-  /** A number from 0 (included) to 1 (excluded). */
+  /** A number from 0 (inclusive) to 1 (exclusive). */
   random(): number;
   /** Calls `run` once after `milliseconds`. The returned function cancels the timer. */
   schedule(milliseconds: number, run: () => void): () => void;
 }
 
-/** The platform's timers run at once if their time is longer than this. */
+/** The platform's timers fire immediately if their delay exceeds this. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /** The clock, timers and random numbers of the platform. */

@@ -1,4 +1,4 @@
-/** The figures that `db.stats()` returns. */
+/** The statistics that `db.stats()` returns. */
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 
 export interface Stats {
@@ -27,11 +27,11 @@ export interface Stats {
   /** All commits up to this one are durable. */
   readonly durable: CommitTimestamp;
   readonly watchers: number;
-  /** Counted, like the figures below, since the store was opened. */
+  /** This counter and those below start at 0 when the store is opened. */
   readonly commits: number;
   readonly readOnlyCommits: number;
   readonly rollbacks: number;
-  /** How often `transact` has run a body again after a conflict. */
+  /** How many times `transact` has retried a body after a conflict. */
   readonly retries: number;
   readonly conflicts: ConflictCounts;
 }

@@ -1,6 +1,6 @@
 /**
- * The core of an embedded store. It begins transactions and carries out their commits. Certification makes a
- * commit visible to other transactions. The caller gets its acknowledgement once the storage has written it.
+ * The core of an embedded store. It begins transactions and executes their commits. Certification makes a
+ * commit visible to other transactions. The commit is acknowledged once the storage has written it.
  */
 
 import { KhonsuError } from "../errors.ts";
@@ -101,7 +101,7 @@ export class StoreHost implements TransactionHost {
     });
   }
 
-  /** Set once the store is closed or its storage has failed: no transaction can go on then. */
+  /** Set once the store is closed or its storage has failed, after which no transaction can continue. */
   get stopped(): KhonsuError | undefined {
     return this.ending.error;
   }
@@ -120,7 +120,9 @@ export class StoreHost implements TransactionHost {
     return this.stateOf(active, policy, isManaged);
   }
 
-  /** A replica may be unable to begin or commit for a while. This tells when to try again after `error`. */
+  /**
+   * A replica may be unable to begin or commit temporarily. The result signals when to retry after `error`.
+   */
   whenReady(_error: unknown): Promise<void> | undefined {
     return undefined;
   }
@@ -192,7 +194,7 @@ export class StoreHost implements TransactionHost {
     this.counters.rollbacks++;
   }
 
-  /** @param after a watch without `fromTimestamp` leaves out the commits up to this one */
+  /** @param after a watch without `fromTimestamp` omits the commits up to this one */
   watch(options: WatchOptions, after?: CommitTimestamp): Watch {
     if (this.stopped !== undefined) throw this.stopped;
     return this.publication.watch(options, after);
@@ -236,7 +238,7 @@ export class StoreHost implements TransactionHost {
     // Under read committed the transaction may have read commits that are newer than its snapshot.
     const observed = active.level === "read-committed" ? manager.lastCommit : active.snapshot.timestamp;
     let written: CommitTimestamp | undefined;
-    // This status keeps a conflict resolver, which is the caller's code, from changing the transaction.
+    // This status prevents a conflict resolver, which is user code, from changing the transaction.
     state.status = "committing";
     try {
       if (entries.length === 0) this.commitReads(state);
@@ -288,7 +290,7 @@ export class StoreHost implements TransactionHost {
     return this.manager.isAlone(active) ? keepDefinitions : keepDefinitionsAndTouch;
   }
 
-  /** Refuses a commit that adds data while the storage takes none. */
+  /** Rejects a commit that adds data while the storage accepts none. */
   #requireRoom({ writes }: TransactionState): void {
     if (this.#storage?.refusal === undefined) return;
     const addsData = ({ operation }: Entry) =>

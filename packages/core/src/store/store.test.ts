@@ -1,4 +1,6 @@
-/** Tests the main promises of the store in short examples, from reading one's own writes to group commit. */
+/**
+ * Tests the main guarantees of the store in short examples, from reading one's own writes to group commit.
+ */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { type CommitRecord, Khonsu, orElse, type Storage, type Transaction } from "../index.ts";
@@ -19,14 +21,14 @@ test("a transaction sees its own writes, and others see them once it has committ
   expect(await db.transact((later) => valueIn(later.read("a")))).toBe(1);
 });
 
-test("a batch is handed out as it was handed in", async () => {
+test("read returns the same batch that was written", async () => {
   await using db = await Khonsu.open();
   const original = batch(7);
   await db.transact((tx) => tx.write("a", original));
   expect(await db.transact((tx) => tx.read("a"))).toBe(original);
 });
 
-test("a key that was read while it was absent, and then written, is there", async () => {
+test("a key that was read while it was absent, and then written, exists", async () => {
   await using db = await Khonsu.open();
   for (const value of [1, 2]) {
     await db.transact((tx) => {
@@ -38,7 +40,7 @@ test("a key that was read while it was absent, and then written, is there", asyn
   }
 });
 
-test("a deleted key that waits to be forgotten can be written again", async () => {
+test("a deleted key that awaits garbage collection can be written again", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => tx.write("a", batch(1)));
   const writer = db.begin();
@@ -62,7 +64,7 @@ test("a snapshot does not change while others commit, and costs nothing once it 
   expect(db.stats()).toMatchObject({ versions: 1, openTransactions: 0, trackedTransactions: 0 });
 });
 
-test("write skew is refused under serializable and happens under repeatable read", async () => {
+test("write skew is rejected under serializable and possible under repeatable read", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => {
     tx.write("a", batch(1));
@@ -85,7 +87,7 @@ test("write skew is refused under serializable and happens under repeatable read
   await skew("repeatable-read");
 });
 
-test("concurrent increments all count", async () => {
+test("no concurrent increment is lost", async () => {
   await using db = await Khonsu.open();
   await db.transact((tx) => tx.write("counter", batch(0)));
   const increment = () =>
@@ -98,7 +100,7 @@ test("concurrent increments all count", async () => {
   expect(await db.transact((tx) => valueIn(tx.read("counter")))).toBe(20);
 });
 
-test("retry waits for a change to what was read, orElse takes the other way", async () => {
+test("retry waits for a change to the read set, and orElse runs the alternative", async () => {
   await using db = await Khonsu.open();
   const take = db.transact((tx) => {
     const item = tx.read("item");
@@ -119,7 +121,7 @@ test("retry waits for a change to what was read, orElse takes the other way", as
   expect(db.stats()).toMatchObject({ keys: 0, versions: 0, parkedTransactions: 0 });
 });
 
-test("a commit is acknowledged once it is durable, commits of one turn in one group", async () => {
+test("a commit is acknowledged once it is durable, and commits of one event loop turn form one group", async () => {
   const groups: (readonly CommitRecord[])[] = [];
   const gate: (() => void)[] = [];
   const storage: Storage = {

@@ -80,7 +80,8 @@ export class Khonsu implements AsyncDisposable {
 
   /**
    * Runs `body` in a transaction and commits it. After a conflict the body runs again. It may be synchronous
-   * or not, and must have no effects but those on the transaction, because it may run more than once.
+   * or asynchronous, and must have no side effects outside the transaction, because it may run more than
+   * once.
    *
    * @example
    * ```ts
@@ -92,7 +93,7 @@ export class Khonsu implements AsyncDisposable {
    * ```
    * @returns the result of the body, once the transaction is durable.
    * @throws the error of the body, after a rollback; KhonsuError `KHONSU_RETRIES_EXHAUSTED`,
-   *   `KHONSU_TIMEOUT`, `KHONSU_ABORTED`; errors of `Transaction.commit` that are no conflicts.
+   * `KHONSU_TIMEOUT`, `KHONSU_ABORTED`; errors of `Transaction.commit` that are not conflicts.
    */
   transact<R>(body: (tx: Transaction) => R | Promise<R>, options: TransactOptions = NO_OPTIONS): Promise<R> {
     return transact(this.#attempts, body, options);
@@ -115,7 +116,7 @@ export class Khonsu implements AsyncDisposable {
   }
 
   /**
-   * Iterates over commits in commit order, from now on or after `fromTimestamp`, with one event for each
+   * Iterates over commits in commit order, starting now or after `fromTimestamp`, with one event for each
    * commit.
    *
    * @example
@@ -145,8 +146,8 @@ export class Khonsu implements AsyncDisposable {
   }
 
   /**
-   * Refuses new transactions, ends open ones without a commit, waits for commits that are on their way to the
-   * storage, and closes the storage. Later calls return the same promise.
+   * Rejects new transactions, rolls back open ones, waits for pending commits to reach the storage, and
+   * closes the storage. Later calls return the same promise.
    *
    * @example
    * ```ts
@@ -163,7 +164,5 @@ export class Khonsu implements AsyncDisposable {
 }
 
 function warnOfLeak({ transactionId, begunAt }: LeakReport): void {
-  console.warn(
-    `Khonsu: the transaction ${transactionId} was forgotten while open, and was rolled back.\n${begunAt}`,
-  );
+  console.warn(`Khonsu: the transaction ${transactionId} was left open, and was rolled back.\n${begunAt}`);
 }

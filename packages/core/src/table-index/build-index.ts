@@ -9,19 +9,19 @@ import type { SortValue } from "./sort-value.ts";
 
 const SLICE_ROWS = 1 << 14;
 const RUN_ROWS = 8;
-/** So many digits of base 257 fit the 53 bits of a number. The digit 0 means that the text has ended. */
+/** This many base-257 digits fit in the 53 bits of a number. The digit 0 means that the text has ended. */
 const BYTES_PER_KEY = 6;
 
 export interface SortedPlaces {
-  /** The places that have rows, in the order of their entries. */
+  /** The ids of the existing rows, in index order. */
   readonly places: Int32Array;
-  /** A place whose row has the same values as another in all unique columns, none of them null. */
+  /** The id of a row that has the same non-null values as another row in all unique columns. */
   readonly duplicate: number | undefined;
 }
 
 /**
  * @param parts how many values an entry has
- * @param uniqueParts how many of the first values must differ between rows; 0 if none must
+ * @param uniqueParts how many leading values must be unique across rows; 0 for a non-unique index
  */
 export function* sortedPlaces(
   entries: IndexEntries,
@@ -35,7 +35,7 @@ export function* sortedPlaces(
     if (table.has(place)) places[row++] = place;
     if (place % SLICE_ROWS === 0) yield;
   }
-  // Reading a column in the order of its places is much faster than reading it in sorted order.
+  // Reading a column in row id order is much faster than reading it in sorted order.
   const columns: SortValue[][] = [];
   const pending = places.length > 1 ? [{ from: 0, to: places.length, part: 0, depth: 0 }] : [];
   let work = 0;
@@ -93,7 +93,7 @@ function abbreviatedKey(value: SortValue, depth: number): number {
     return key;
   }
   if (typeof value === "bigint") return Number(remainderOf(value, depth));
-  // Infinity, NaN and null share the first key, and follow each other in this order.
+  // Infinity, NaN and null share the first key, and sort in this order.
   if (value === null) return depth === 0 ? Number.POSITIVE_INFINITY : 2;
   if (Number.isNaN(value)) return depth === 0 ? Number.POSITIVE_INFINITY : 1;
   return depth === 0 ? Number(value) : 0;
@@ -105,12 +105,12 @@ function continuesAfter(value: SortValue, depth: number): boolean {
   return depth === 0 && (value === null || Number.isNaN(value));
 }
 
-/** What the rounding of the earlier keys has taken away. */
+/** The remainder that was lost by rounding the earlier keys. */
 function remainderOf(value: bigint, depth: number): bigint {
   return depth === 0 ? value : remainderOf(value - BigInt(Number(value)), depth - 1);
 }
 
-/** A stable merge sort of places by their keys. */
+/** A stable merge sort of row ids by their keys. */
 class Sorter {
   readonly places: Int32Array;
   readonly keys: Float64Array;
@@ -140,7 +140,7 @@ class Sorter {
     }
   }
 
-  /** Sorts each `RUN_ROWS` rows by insertion. */
+  /** Sorts each run of `RUN_ROWS` rows with insertion sort. */
   sortRuns(from: number, to: number): void {
     const { places, keys } = this;
     for (let row = from + 1; row < to; row++) {

@@ -82,7 +82,7 @@ export class IndexEntries implements Entries {
     return 0;
   }
 
-  /** @param place has a row */
+  /** @param place the id of an existing row */
   valueAt(place: number, part: number): SortValue {
     const { name, position, read, readPlain } = this.#columns[part]!;
     const { chunks, stamp } = this.#contents;

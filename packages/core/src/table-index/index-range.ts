@@ -19,7 +19,7 @@ export interface IndexRange {
 /** @internal */
 export interface IndexQuery extends IndexRange {
   readonly isReverse: boolean;
-  /** The largest number of rows. It may be infinite. */
+  /** The maximum number of rows. It may be infinite. */
   readonly limit: number;
 }
 
@@ -56,14 +56,14 @@ export function rangeRead(query: IndexQuery, last: readonly SortValue[] | undefi
   return isReverse ? { index, low: end, high } : { index, low, high: end };
 }
 
-/** Entries and bounds of one index have the order of these strings. */
+/** Entries and bounds of one index sort like these strings. */
 export function orderedName(index: string, values: readonly SortValue[], isAfter = false): string {
   let name = `${index.length}:${index}`;
   for (const value of values) name += orderedText(value);
   return isAfter ? `${name}\uffff` : name;
 }
 
-/** The values as JSON, which has no bigints and not all numbers. */
+/** The values as JSON, which cannot represent bigints or all numbers. */
 function toJson(values: readonly SortValue[]): unknown[] {
   return values.map((value) => {
     if (typeof value === "bigint") return { integer: String(value) };
@@ -71,7 +71,7 @@ function toJson(values: readonly SortValue[]): unknown[] {
   });
 }
 
-/** @throws TypeError, SyntaxError if `toJson` cannot have made the list */
+/** @throws TypeError, SyntaxError if the list is not valid output of `toJson` */
 function fromJson(values: unknown): SortValue[] {
   return (values as unknown[]).map((value) => {
     if (value === null || typeof value !== "object") return value as SortValue;
@@ -80,7 +80,7 @@ function fromJson(values: unknown): SortValue[] {
   });
 }
 
-/** A cursor holds the entry of the last row, so it stays valid when that row is gone (TB-9). */
+/** A cursor holds the entry of the last row, so it stays valid when that row is deleted (TB-9). */
 export function encodeCursor(index: string, entry: readonly SortValue[]): string {
   const json = JSON.stringify([encodeURIComponent(index), ...toJson(entry)]);
   return btoa(json).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");

@@ -1,5 +1,5 @@
 /**
- * An immutable B+ tree of row places. A change copies the path to one leaf. Leaves hold only places, so an
+ * An immutable B+ tree of row ids. A change copies the path to one leaf. Leaves hold only row ids, so an
  * entry takes 8 bytes; its values are read from the version of the table that the tree belongs to. Inner
  * nodes hold copies of values, which stay valid when their row changes, and the sizes of their children.
  */
@@ -8,7 +8,7 @@ import { compareValues, type SortValue } from "./sort-value.ts";
 
 /** The entries of one index in one version of a table. */
 export interface Entries {
-  /** The values of the indexed columns and the key. They differ from row to row. */
+  /** The values of the indexed columns and the key. They are unique per row. */
   at(place: number): SortValue[];
   /** Compares the entry with as many values as are given. */
   compare(place: number, values: readonly SortValue[]): number;
@@ -19,8 +19,8 @@ type Leaf = readonly number[];
 
 class Branch {
   /**
-   * The first entry of each child but the first, one after the other. One array for all saves a cache miss in
-   * each comparison.
+   * The first entry of each child except the first, concatenated. A single array saves a cache miss in each
+   * comparison.
    */
   readonly separators: readonly SortValue[];
   /** The number of values in an entry. */
@@ -61,9 +61,9 @@ export function rankOf(tree: IndexTree, bound: Bound, entries: Entries): number 
 }
 
 /**
- * Adds the places of the entries that follow a bound, until there are `limit`.
+ * Adds the row ids of the entries that follow a bound, until there are `limit`.
  *
- * @param bound undefined to take the entries from the first one on
+ * @param bound undefined to start at the first entry
  * @param step 1 for ascending order, and -1 for the entries before the bound in descending order
  */
 export function collect(
@@ -93,21 +93,23 @@ export function collect(
   return places;
 }
 
-/** The tree with another entry. `entries` has it, and all entries of the tree. */
+/** Returns the tree with an entry added. `entries` must contain it and all entries of the tree. */
 export function withEntry(tree: IndexTree, entry: SortValue[], place: number, entries: Entries): IndexTree {
   const grown = insert(tree, { values: entry, isAfter: true }, place, entries);
   const split = splitIfFull(grown, entries);
   return split === undefined ? grown : new Branch(split.separator, entry.length, [split.left, split.right]);
 }
 
-/** The tree without an entry that it has. Empty nodes are removed, and others are not merged. */
+/**
+ * Returns the tree with an existing entry removed. Empty nodes are removed, but other nodes are not merged.
+ */
 export function withoutEntry(tree: IndexTree, entry: SortValue[], place: number): IndexTree {
   let root = remove(tree, { values: entry, isAfter: true }, place);
   while (root instanceof Branch && root.children.length <= 1) root = root.children[0] ?? [];
   return root;
 }
 
-/** The tree of sorted places. It yields now and then, so that a caller can pause. */
+/** Builds the tree from sorted row ids. It yields periodically, so that a caller can pause. */
 export function* treeOf(sorted: Int32Array, entries: Entries): Generator<void, IndexTree, void> {
   let nodes: IndexTree[] = [];
   let firsts: SortValue[][] = [];
@@ -213,7 +215,7 @@ function splitIfFull(node: IndexTree, entries: Entries): Split | undefined {
 function remove(node: IndexTree, bound: Bound, place: number): IndexTree {
   if (!(node instanceof Branch)) {
     const at = node.indexOf(place);
-    if (at < 0) throw new Error(`Invariant TB-11: the index has an entry for the row at ${place}`);
+    if (at < 0) throw new Error(`Invariant TB-11: the index has an entry for the row ${place}`);
     const leaf = new Array<number>(node.length - 1);
     for (let i = 0; i < leaf.length; i++) leaf[i] = node[i < at ? i : i + 1]!;
     return leaf;

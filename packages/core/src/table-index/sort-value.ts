@@ -22,7 +22,7 @@ export function compareValues(a: SortValue, b: SortValue): number {
   return Number(Number.isNaN(a)) - Number(Number.isNaN(b));
 }
 
-/** Compares the values that both lists have. */
+/** Compares the common prefix of two lists. */
 export function comparePrefixes(a: readonly SortValue[], b: readonly SortValue[]): number {
   for (let i = 0; i < a.length && i < b.length; i++) {
     const order = compareValues(a[i]!, b[i]!);
@@ -82,7 +82,7 @@ function valueReader(type: DataType): SortReader {
   return (column, row) => keyReader(column)(row);
 }
 
-/** Gives the sort value of a plain value of a column. */
+/** Returns the sort value of a plain value of a column. */
 export function plainSortReader(schema: Schema, position: number): (value: unknown) => SortValue {
   const { type } = schema.fields[position]!;
   const isKey = !DataType.isDecimal(DataType.isDictionary(type) ? type.dictionary : type);
@@ -93,7 +93,7 @@ export function plainSortReader(schema: Schema, position: number): (value: unkno
 
 const bits = new DataView(new ArrayBuffer(8));
 
-/** A string whose order among such strings is that of the values. No result is a prefix of another. */
+/** Encodes a value as a string that sorts like the value. No result is a prefix of another. */
 export function orderedText(value: SortValue): string {
   if (value === null) return "\u0003";
   if (typeof value === "string") return `\u0001${value.replaceAll("\u0000", "\u0000\u0100")}\u0000\u0000`;
@@ -102,7 +102,7 @@ export function orderedText(value: SortValue): string {
   bits.setFloat64(0, number + 0);
   const mask = number < 0 ? 0xffff : 0;
   const words = [0, 2, 4, 6].map((at) => bits.getUint16(at) ^ (at === 0 ? mask | 0x8000 : mask));
-  // Large integers that round to one number differ in what the rounding took away.
+  // Large integers that round to the same number differ in their remainder.
   const rest = typeof value === "bigint" ? value - BigInt(number) : 0n;
   const suffix =
     rest === 0n ? "1" : `${rest < 0n ? 0 : 2}${BigInt.asUintN(256, rest).toString(16).padStart(64, "0")}`;

@@ -17,7 +17,7 @@ import type { IndexQuery, IndexRange } from "./index-range.ts";
 import { collect, type IndexTree, rankOf, treeOf, withEntry, withoutEntry } from "./index-tree.ts";
 import type { SortValue } from "./sort-value.ts";
 
-/** If more than one row in so many has changed, sorting all rows is faster than changing entries. */
+/** If more than one in this many rows has changed, sorting all rows is faster than updating entries. */
 const ROWS_PER_CHANGE_MIN = 8;
 const CHANGES_MIN = 64;
 const SHORT_PAGE_ROWS = 32;
@@ -44,7 +44,7 @@ export class TableIndexes {
   /** By position in `plans`. Undefined: not built yet. */
   readonly #trees: (IndexTree | undefined)[];
 
-  /** @param plans those of the shape, if the caller knows them */
+  /** @param plans the plans of the shape, if the caller already has them */
   constructor(shape: TableShape, contents: Contents, plans = plansOf(shape)) {
     this.plans = plans;
     this.#shape = shape;
@@ -70,13 +70,13 @@ export class TableIndexes {
     return chunks[place >>> chunkBits]?.has(place & ((1 << chunkBits) - 1), stamp) === true;
   }
 
-  /** Builds the missing trees in slices. @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
+  /** Builds the missing trees incrementally. @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
   *completing(table: string): Generator<void, void, void> {
     for (let number = 0; number < this.plans.length; number++) yield* this.#building(number, table);
   }
 
   /**
-   * The indexes of a later version with the same places. Those that are not built here are not built there.
+   * The indexes of a later version with the same row ids. Indexes that are not built yet stay unbuilt.
    *
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
    */
@@ -95,7 +95,7 @@ export class TableIndexes {
   /**
    * Takes the trees of the same rows under another definition or other column names.
    *
-   * @param nameOf gives the new name of a column
+   * @param nameOf returns the new name of a column
    */
   adopt(other: TableIndexes, nameOf: (column: string) => string = (column) => column): void {
     for (const [number, { columns, definition }] of this.plans.entries()) {
@@ -110,13 +110,13 @@ export class TableIndexes {
     }
   }
 
-  /** The places of the rows that the query selects, in its order. */
+  /** The ids of the rows that the query selects, in its order. */
   select(query: IndexQuery, table: string): number[] {
     const number = this.numberOf(query.index, table);
     const tree = this.#orderedTree(number, table);
     const entries = this.#entries(number);
     const { low, high, isReverse } = query;
-    // A short page is read from its start and then cut, which saves the search for its other end.
+    // A short page is read from its start and then truncated, which saves the search for its other end.
     const isShort = query.limit <= SHORT_PAGE_ROWS;
     const limit = isShort ? query.limit : Math.min(query.limit, this.count(query, table));
     const places = collect(tree, isReverse ? high : low, isReverse ? -1 : 1, limit, entries, []);
@@ -135,7 +135,7 @@ export class TableIndexes {
     return Math.max(0, rankOf(tree, range.high, entries) - rankOf(tree, range.low, entries));
   }
 
-  /** The entry of the row at a place, in the index with this number. */
+  /** The entry of a row, by row id, in the index with this number. */
   entryAt(number: number, place: number): SortValue[] {
     return this.#entries(number).at(place);
   }
@@ -172,7 +172,10 @@ export class TableIndexes {
     this.#trees[number] = yield* treeOf(places, entries);
   }
 
-  /** All old entries go before the new ones come, so one operation may swap two unique values (TB-7). */
+  /**
+   * All old entries are removed before the new ones are added, so one operation may swap two unique values
+   * (TB-7).
+   */
   #changed(
     number: number,
     next: TableIndexes,
@@ -184,7 +187,7 @@ export class TableIndexes {
     let tree = this.#trees[number]!;
     for (const place of changed) {
       const isThere = next.has(place);
-      // A row keeps its key, so the order of keys changes only when rows come or go.
+      // A row keeps its key, so the order of keys changes only when rows are inserted or deleted.
       if (isThere && number === 0) continue;
       const entry = before.at(place);
       if (isThere && after.compare(place, entry) === 0) continue;

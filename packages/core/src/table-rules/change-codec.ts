@@ -1,4 +1,4 @@
-/** A change of a definition as text and a batch without rows, for logs. */
+/** Encodes a definition change as text plus an empty batch, for logs. */
 
 import { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";

@@ -1,4 +1,4 @@
-/** What a change of rows means for other transactions, for a store that certifies by comparing versions. */
+/** The effects of a row change on other transactions, for a store that certifies by comparing versions. */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Rows } from "../table/rows.ts";
@@ -30,7 +30,7 @@ export function hasRowInRange(
  * Names for the unique values that a change removes and adds (TB-6).
  *
  * @internal
- * @param keys of the rows that are replaced or deleted
+ * @param keys the keys of the rows that are replaced or deleted
  * @param added rows with the columns of the table
  */
 export function uniqueValuesOf(

@@ -1,6 +1,6 @@
 /**
  * Converts incoming rows to the schema of a table (TB-3). Columns match by name, and a column fits if its
- * values fit, whatever its nullable flag or encoding.
+ * values fit, regardless of its nullable flag or encoding.
  */
 import { type Data, DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
@@ -12,7 +12,7 @@ import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { hasForbiddenNull, haveSameValues, recode } from "../row-codec/recode.ts";
 
-/** The rows that incoming rows replace, whose values stay in the columns that those lack. */
+/** The rows that incoming rows replace. They supply the values of columns that the incoming rows lack. */
 export interface Replaced {
   readonly rows: RecordBatch;
   /** For each incoming row its position in `rows`, or -1 if it is new. */
@@ -97,7 +97,7 @@ function refusal(key: string, { name }: Field, why: string): KhonsuError {
 
 /**
  * Whether rows that follow others in a transaction have to be kept apart from them until the table is known.
- * Otherwise they are combined at once, which refuses them if they have other columns.
+ * Otherwise they are combined immediately, which rejects them if their columns differ.
  *
  * @internal
  */

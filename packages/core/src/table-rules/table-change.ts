@@ -17,9 +17,9 @@ import { definitionOf, keyMismatch } from "./table-writes.ts";
 
 /** The options of `alterTable`. Indexes are dropped first, then columns are dropped, and then renamed. */
 export interface AlterOptions {
-  /** New names of columns, by their old names. */
+  /** New column names, keyed by the old names. */
   readonly rename?: Readonly<Record<string, string>> | undefined;
-  /** Columns to remove. They must not be part of the key or of an index that stays. */
+  /** Columns to remove. They must not be part of the key or of a remaining index. */
   readonly drop?: readonly string[] | undefined;
   readonly dropIndexes?: readonly string[] | undefined;
 }
@@ -45,7 +45,7 @@ export interface Alter {
 /** @internal */
 export type TableChange = Define | Alter;
 
-/** What `defineTable` takes in place of a row type, for programs that learn the columns at run time. */
+/** An alternative to a row type for `defineTable`, for programs that learn the columns at run time. */
 export interface TableOptions {
   /** Default: the columns that the table has. */
   readonly schema?: Schema | undefined;
@@ -70,7 +70,7 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   if ("keyColumns" in type) return { kind: "define", schema: type.schema, key: type.keyColumns, indexes };
   refuseUnknownOptions("defineTable", type, ["schema", "key", "indexes", "reuseNames"]);
   const key = typeof type.key === "string" ? [type.key] : type.key;
-  if (!isNames(key) || key.length === 0) throw invalid("key is a column, or an array of columns");
+  if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");
   const schema = type.schema === undefined ? new Schema([]) : ownSchema(type.schema);
   return { kind: "define", schema, key: [...key], indexes, reusesNames: type.reuseNames === true };
 }
@@ -81,7 +81,7 @@ export function alterOf(options: AlterOptions): Alter {
   const { rename = {}, drop = [], dropIndexes = [] } = options;
   const isRenaming = typeof rename === "object" && !Array.isArray(rename) && isNames(Object.values(rename));
   if (!isRenaming || !isNames(drop) || !isNames(dropIndexes)) {
-    throw invalid("rename is an object of names, and drop and dropIndexes are arrays of names");
+    throw invalid("rename must be an object of names, and drop and dropIndexes must be arrays of names");
   }
   return { kind: "alter", rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
 }
@@ -103,7 +103,7 @@ function define(base: StoredValue | undefined, change: Define, name: string): Ro
   const { retiredColumns = [], retiredIndexes = [] } = old ?? {};
   const isRetired = (names: readonly string[], each: string) =>
     change.reusesNames !== true && names.includes(each);
-  if (new Set(change.key).size < change.key.length) throw invalid("the key has a column twice");
+  if (new Set(change.key).size < change.key.length) throw invalid("the key lists a column twice");
   if (old !== undefined && keyNameOf(old.key) !== keyNameOf(change.key))
     throw keyMismatch(name, old.key, change.key);
   const value = base ?? emptyBatch(change.schema, name);
@@ -123,7 +123,7 @@ function define(base: StoredValue | undefined, change: Define, name: string): Ro
   const isGone = (column: string) =>
     !fields.some((field) => field.name === column) && isRetired(retiredColumns, column);
   if (new Set(change.indexes.map((index) => index.name)).size < change.indexes.length)
-    throw invalid("two indexes have one name");
+    throw invalid("two indexes have the same name");
   const indexes = change.indexes.filter(
     (index) =>
       !isRetired(retiredIndexes, index.name) && !index.on.some(isGone) && isNewIndex(old, index, name),

@@ -1,4 +1,4 @@
-/** What tools that load, list and restore whole tables need of a transaction, in every kind of store. */
+/** The transaction methods that tools need to load, list and restore whole tables, in every kind of store. */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
@@ -13,7 +13,7 @@ import type { ScanOptions, TransactionContext, WriteOptions } from "../transacti
 export interface TableSummary {
   readonly key: string;
   readonly rows: number;
-  /** About the memory that the rows take. */
+  /** The approximate memory size of the rows. */
   readonly bytes: number;
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
@@ -22,7 +22,7 @@ export interface TableSummary {
 /** @internal */
 export interface ListOptions {
   readonly prefix?: string | undefined;
-  /** In place of `prefix`: this key alone. */
+  /** An alternative to `prefix` that selects only this key. */
   readonly key?: string | undefined;
   /** Smaller values are listed only if they are declared. Default: 0. */
   readonly bytesMin?: number | undefined;
@@ -43,7 +43,7 @@ export interface TableTransfer {
     definition: TableDefinition | undefined,
     options?: WriteOptions,
   ): void;
-  /** In the order of keys. For a transaction that has not written. */
+  /** Lists tables in key order. Only for a transaction that has not written anything. */
   listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
 }
 
@@ -54,8 +54,8 @@ export function transferOf(tx: TransactionContext): TableTransfer {
 
 export interface LoadOptions extends WriteOptions {
   /**
-   * "write", "append" and "upsert" act as the methods of these names. "replace" is a write that also replaces
-   * the definition. Default: "write".
+   * "write", "append" and "upsert" behave like the methods with these names. "replace" is a write that also
+   * replaces the definition. Default: "write".
    */
   readonly mode?: "write" | "append" | "upsert" | "replace" | undefined;
   /** With "replace": the stored form of a definition, for the tools of this project. Default: none. */
@@ -74,7 +74,7 @@ export function loadRows(
   else
     throw new KhonsuError(
       "KHONSU_INVALID_OPTION",
-      `mode is write, append, upsert or replace: ${String(mode)}`,
+      `mode must be write, append, upsert or replace: ${String(mode)}`,
     );
 }
 
@@ -82,7 +82,7 @@ export function loadRows(
 export interface StagedRows {
   readonly numRows: number;
   readonly schema: Schema;
-  /** @param tx of the store for which the rows were staged */
+  /** @param tx a transaction of the store for which the rows were staged */
   writeIn(tx: TransactionContext, options: LoadOptions): void;
   /** Frees rows that were not committed. Never rejects. */
   drop(): Promise<void>;
@@ -97,7 +97,7 @@ export interface UploadingStore {
 }
 
 /**
- * Uploads the rows if the store can, and gathers them in memory otherwise.
+ * Uploads the rows if the store supports it, and collects them in memory otherwise.
  *
  * @param batches at least one, all with the same columns
  * @internal

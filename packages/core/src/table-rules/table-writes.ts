@@ -1,6 +1,6 @@
 /**
- * The rules that every write of a table obeys, whatever its entry point and its kind of store (TB-2, TB-3).
- * The embedded store, a thread's replica and a shard all call these functions.
+ * The rules that every write of a table obeys, regardless of entry point and kind of store (TB-2, TB-3). The
+ * embedded store, a thread's replica and a shard all call these functions.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -39,7 +39,7 @@ export function declaredTable(rows: StoredValue, definition: TableDefinition, ke
 }
 
 /**
- * As `declaredTable`, for rows that are known to obey the definition. Indexes are built when they are needed.
+ * Like `declaredTable`, for rows that are known to obey the definition. Indexes are built lazily.
  *
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_OPTION` if the rows lack one of its
  * columns
@@ -71,7 +71,7 @@ export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string
 }
 
 /**
- * The result of `append` or `upsert`. A table that was changed by key refuses a key that it has already.
+ * The result of `append` or `upsert`. A table that was changed by key rejects a duplicate key.
  *
  * @param keyColumn undefined to append
  * @throws KhonsuError as `appendRows`; `KHONSU_CONSTRAINT_VIOLATED`
@@ -97,7 +97,7 @@ export function mergeRows(
  * The rows of an `append` or `upsert` with the columns of `base`. Rows of a row type, and rows for a declared
  * table, may lack columns: those keep their values, or are null in a new row.
  *
- * @param isNew tells the rows that keep no values
+ * @param isNew identifies the rows that inherit no values
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`
  * @internal
  */
@@ -126,7 +126,9 @@ export function conformRows(
   return conformBatch(base.schema, rows, key, { isPartial, replaced });
 }
 
-/** The writes of a row type, with rows that have the columns of `base`. @param schema that of the writes */
+/**
+ * The writes of a row type, with rows that have the columns of `base`. @param schema the schema of the writes
+ */
 export function conformWrites<W extends RowWrite>(
   base: StoredValue,
   writes: readonly W[],
@@ -174,7 +176,7 @@ export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): Reco
 }
 
 /**
- * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a declared table is written by another key than its own
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a declared table is written by a key other than its own
  * @internal
  */
 export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string, key: string): void {

@@ -1,8 +1,8 @@
 /**
  * Checks whether the chunks of a value still fit into one batch. One column holds at most 2^31 - 1 bytes or
- * items, because of its 32-bit offsets, and a dictionary holds no more values than its type of index can
- * number. Chunks are combined later, at a read, so an append that would exceed a limit has to be noticed at
- * once: too many bytes or items are refused, and a dictionary gets wider indices.
+ * items, because of its 32-bit offsets, and a dictionary holds no more values than its index type can
+ * address. Chunks are combined later, at a read, so an append that would exceed a limit has to be detected
+ * immediately: too many bytes or items are rejected, and a dictionary gets wider indices.
  *
  * The check adds up the sizes of the chunks, which gives an upper bound: dictionaries may share values, or
  * have unused ones. If the bound is too large, the caller combines the chunks to find out.
@@ -21,17 +21,17 @@ import { indexCapacity } from "../arrow/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 
-/** The amount in each limited place of a schema. */
+/** The amount used in each size-limited part of a schema. */
 export type Load = readonly number[];
 
 /** A part of a column that has a limit: a buffer of bytes, the items of a list, or a dictionary. */
 interface Place {
   readonly limit: number;
-  /** Places with one dictionary id share one dictionary. */
+  /** Parts with the same dictionary id share one dictionary. */
   readonly dictionaryId: number | undefined;
 }
 
-/** The most bytes that a UTF-16 unit takes in UTF-8. */
+/** The maximum number of bytes that a UTF-16 unit takes in UTF-8. */
 const UTF8_BYTES_MAX = 3;
 
 const placesOfSchema = new WeakMap<Schema, readonly Place[]>();
@@ -77,7 +77,7 @@ export function loadOf(chunk: RecordBatch, previous?: RecordBatch, row?: number)
 
 const limitedColumnsOfSchema = new WeakMap<Schema, readonly string[]>();
 
-/** The columns of text and bytes whose offsets have 32 bits, for a flat schema. */
+/** The text and binary columns with 32-bit offsets, for a flat schema. */
 function limitedColumnsOf(schema: Schema): readonly string[] {
   let names = limitedColumnsOfSchema.get(schema);
   if (names === undefined) {
@@ -88,7 +88,7 @@ function limitedColumnsOf(schema: Schema): readonly string[] {
   return names;
 }
 
-/** The most that a plain row of a flat schema can add to any place. */
+/** The most that a plain row of a flat schema can add to any size-limited part. */
 export function loadOfPlain(schema: Schema, row: KeptRow): number {
   const names = limitedColumnsOf(schema);
   let most = 0;
@@ -101,7 +101,7 @@ export function loadOfPlain(schema: Schema, row: KeptRow): number {
   return most;
 }
 
-/** How much each place can take beside the load; below 0 if one is beyond its limit. */
+/** The remaining capacity of the size-limited parts given the load; negative if one exceeds its limit. */
 export function roomBeside(schema: Schema, load: Load): number {
   const shared = new Map<number, number>();
   let room = Number.POSITIVE_INFINITY;
@@ -118,7 +118,7 @@ export function fits(schema: Schema, load: Load): boolean {
   return roomBeside(schema, load) >= 0;
 }
 
-/** Whether no bytes or items are beyond their limit. The number of dictionary values does not count. */
+/** Whether bytes and items are within their limits. The number of dictionary values is ignored. */
 export function fitsOffsets(schema: Schema, load: Load): boolean {
   return placesOf(schema).every(
     ({ dictionaryId, limit }, i) => dictionaryId !== undefined || load[i]! <= limit,
@@ -169,7 +169,7 @@ function viewedBytes(data: Data, from: number, to: number): number {
   return bytes;
 }
 
-/** Several rows of a dense union may refer to one row of a child, which a copy then has several times. */
+/** Several rows of a dense union may refer to one row of a child, which a copy then duplicates. */
 function measureVariant(
   type: DataType,
   union: Data,

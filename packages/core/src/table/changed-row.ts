@@ -1,9 +1,9 @@
-/** A row on its way into a table, or stored beside the columns of a chunk. */
+/** A row that is being written to a table, or is stored beside the columns of a chunk. */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 
-/** A plain row, or a row of the batch in which it came. */
+/** A plain row, or a row of the batch that it was written in. */
 export class ChangedRow {
   readonly key: KeyValue | null;
   readonly source: KeptRow | RecordBatch;

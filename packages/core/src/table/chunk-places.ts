@@ -1,11 +1,11 @@
-/** Which places of a chunk have rows, in the newest state of a generation. */
+/** Finds the row ids of a chunk that are in use, in the newest state of a generation. */
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import type { Chunk } from "./row-chunk.ts";
 
 /**
  * Visits the rows in order: runs of rows in the columns, and rows beside them.
  *
- * @param from a place before which all rows are left out
+ * @param from rows with a lower id are skipped
  */
 export function visitRows(
   chunk: Chunk,
@@ -39,7 +39,7 @@ export function countRows(chunk: Chunk): number {
 /**
  * `ChunkBase.ranks` once all rows are in columns.
  *
- * @param places how many places a chunk has
+ * @param places the number of row ids in a chunk
  */
 export function ranksOf(chunk: Chunk, places: number): Uint16Array | undefined {
   if (chunk.besideCount === 0 || isDense(chunk)) return chunk.ranks;
@@ -53,7 +53,7 @@ export function ranksOf(chunk: Chunk, places: number): Uint16Array | undefined {
   return ranks[rows] === rows ? undefined : ranks;
 }
 
-/** The places without a row that have a row after them. */
+/** The unused row ids that are followed by a used one. */
 export function missingPlaces(chunk: Chunk, places: number): readonly number[] {
   const ranks = ranksOf(chunk, places);
   const missing: number[] = [];
@@ -64,7 +64,7 @@ export function missingPlaces(chunk: Chunk, places: number): readonly number[] {
   return missing;
 }
 
-/** Whether the rows fill the first places without a gap. */
+/** Whether the rows occupy the first row ids without a gap. */
 function isDense(chunk: Chunk): boolean {
   let dense = chunk.ranks === undefined;
   let end = chunk.rows;

@@ -1,13 +1,13 @@
 /**
- * A value as a list of chunks with one schema, so that an append costs no more than its rows. A value never
- * changes: an append makes a new one that shares the chunks of the old one, like a persistent list. Any
- * number of versions may exist side by side. A value remembers its combined batch. Once rows are merged in by
- * key, the value becomes a table of rows (`rows.ts`).
+ * A value as a list of chunks with one schema, so that an append costs no more than its rows. A value is
+ * immutable: an append creates a new one that shares the chunks of the old one, like a persistent list. Any
+ * number of versions may exist at the same time. A value caches its combined batch. Once rows are merged in
+ * by key, the value becomes a table of rows (`rows.ts`).
  *
  * Two rules keep the list short after many appends:
  * - `FAN_OUT` chunks of similar size are merged into one (the logarithmic method of Bentley and Saxe 1980).
- *   So each row is copied at most three times, and n rows that came in small appends are in about 200 chunks
- *   and one more for each 2^18 rows.
+ *   So each row is copied at most three times, and n rows from small appends take about 200 chunks plus one
+ *   per 2^18 rows.
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
@@ -31,7 +31,7 @@ export class ChunkedValue {
   /** Invariant: every chunk has exactly these fields (see `retypeBatch`). */
   readonly schema: Schema;
   readonly numRows: number;
-  /** One object for all values that came from each other by adding rows. */
+  /** Shared by all values that derive from each other by appending rows. */
   readonly #lineage: object;
   /** The rows before `#last`. */
   #parent: ChunkedValue | undefined;
@@ -77,7 +77,7 @@ export class ChunkedValue {
     return isConverted ? this.#link(converted) : this.#combinedWith(batch);
   }
 
-  /** An upper bound of the bytes, items and dictionary values in each limited place. */
+  /** An upper bound on the bytes, items and dictionary values in each size-limited part. */
   get load(): Load {
     this.#load ??= loadOf(this.#last);
     return this.#load;
@@ -91,7 +91,9 @@ export class ChunkedValue {
     return chunks.reverse();
   }
 
-  /** The rows after those of `base` if this value came from `base` by adding rows; otherwise undefined. */
+  /**
+   * The rows after those of `base` if this value derives from `base` by appending rows; otherwise undefined.
+   */
   chunksAddedTo(base: ChunkedValue): readonly RecordBatch[] | undefined {
     if (base.#lineage !== this.#lineage || base.numRows > this.numRows) return undefined;
     const added: RecordBatch[] = [];
@@ -128,7 +130,7 @@ export class ChunkedValue {
     return linked.#run < FAN_OUT || chunk.numRows > MERGED_ROWS_MAX ? linked : linked.#mergeRun();
   }
 
-  /** A value with wider indices starts a new lineage, because its former rows have changed their type. */
+  /** A value with wider indices starts a new lineage, because its earlier rows have changed their type. */
   #combinedWith(batch: RecordBatch): ChunkedValue {
     const combined = concatWidening([...this.chunks(), batch]);
     if (haveSameIndexTypes(this.schema, combined.schema)) lineageOfBatch.set(combined, this.#lineage);

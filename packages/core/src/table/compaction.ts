@@ -1,7 +1,7 @@
 /**
  * Writes the rows of chunks to new Arrow columns. Each function replaces entries of a directory that its
- * caller owns, and whose chunks hold the wanted version as their newest state. The old generations stay as
- * they are for the versions that still use them.
+ * caller owns, and whose chunks hold the wanted version as their newest state. The old generations are left
+ * unchanged for the versions that still use them.
  */
 
 import type { Data, RecordBatch } from "apache-arrow";
@@ -38,8 +38,8 @@ export function compactAll(shape: TableShape, directory: Directory): RecordBatch
 }
 
 /**
- * Gives a chunk columns of its own. For each chunk that leaves a shared batch, another one leaves it too.
- * Otherwise one chunk that is never changed would keep the whole batch in memory.
+ * Copies a chunk into its own columns. Whenever a chunk is moved out of a shared batch, a second one is moved
+ * out too. Otherwise one chunk that is never changed would keep the whole batch in memory.
  */
 export function compactChunk(shape: TableShape, directory: Directory, number: number): void {
   const { source } = directory[number]!.base;
@@ -81,7 +81,7 @@ export function batchesOf(shape: TableShape, directory: Directory): readonly Rec
   return batches.length === 0 ? [narrowed(rebuildBatch(shape, []))] : batches;
 }
 
-/** All rows in one batch, with the index types that a read gives (AV-24). */
+/** All rows in one batch, with the index types that a read returns (AV-24). */
 export function readAll(shape: TableShape, directory: Directory): RecordBatch {
   const batch = compactAll(shape, directory);
   return narrowed(batch.numRows === 0 ? rebuildBatch(shape, []) : batch);

@@ -7,7 +7,7 @@ export interface IndexDefinition {
   readonly unique: boolean;
 }
 
-/** Plain data that never changes. It is versioned with the rows (TB-1). */
+/** Immutable plain data. It is versioned with the rows (TB-1). */
 export interface TableDefinition {
   /** The columns of the primary key. */
   readonly key: readonly string[];
@@ -33,7 +33,7 @@ export function encodeDefinition(definition: TableDefinition): string {
 }
 
 /**
- * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`; `KHONSU_STORAGE_FORMAT` for a definition of a later release
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`; `KHONSU_STORAGE_FORMAT` for a definition from a newer release
  * @internal
  */
 export function decodeDefinition(text: string): TableDefinition {

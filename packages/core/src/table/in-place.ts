@@ -1,6 +1,6 @@
 /**
- * Decides whether a plain row can be written over the row in the columns. That needs every column to be a
- * number of fixed width or unchanged, and no value to become null or stop being null.
+ * Decides whether a plain row can be written in place, over the row in the columns. Every column must be a
+ * fixed-width number or unchanged, and no value may change to or from null.
  */
 
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
@@ -39,7 +39,7 @@ function isNumber(type: DataType): boolean {
   return DataType.isInt(type) || DataType.isTime(type) || DataType.isDuration(type);
 }
 
-/** Whether `row` differs from row `index` of the columns in numbers alone. */
+/** Whether `row` differs from row `index` of the columns only in numeric columns. */
 export function fitsInPlace(
   plan: readonly InPlaceColumn[],
   columns: readonly Data[],

@@ -1,4 +1,4 @@
-/** The rows of a batch on their way into a table. A batch of plain rows keeps them plain. */
+/** The rows of a batch that is being written to a table. Plain rows stay plain. */
 
 import type { RecordBatch } from "apache-arrow";
 import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
@@ -15,7 +15,7 @@ export class IncomingRows {
 
   /**
    * @param column the position of the key column
-   * @param plain the rows of the batch as plain ones. Default: those that it holds
+   * @param plain the rows of the batch as plain rows. Default: the plain rows that it holds
    */
   constructor(batch: RecordBatch, column: KeyColumns, plain = keptRowsOf(batch)) {
     this.batch = batch;

@@ -1,11 +1,11 @@
-/** Finds the key column of a schema, and makes the errors about missing, unsuitable or duplicate keys. */
+/** Finds the key column of a schema, and builds the errors for missing, unsuitable or duplicate keys. */
 import { type Data, type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
 import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { layoutOf } from "../arrow/layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, joinKey, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
 
-/** The position of the key column, or those of several. Equal positions are the same array. */
+/** The position of the key column, or the positions of a composite key. Equal positions share one array. */
 export type KeyColumns = number | readonly number[];
 
 const knownPositions = new Map<string, readonly number[]>();
@@ -55,11 +55,11 @@ export function duplicateKey(schema: Schema, column: KeyColumns, value: KeyValue
   const names = positionsOf(column).map((position) => JSON.stringify(schema.fields[position]!.name));
   return new KhonsuError(
     "KHONSU_KEY_COLUMN_DUPLICATE",
-    `Cannot merge rows of ${JSON.stringify(key)}: ${describeKey(schema, column, value)} stands twice in its key column ${names.join(", ")}`,
+    `Cannot merge rows of ${JSON.stringify(key)}: ${describeKey(schema, column, value)} appears twice in its key column ${names.join(", ")}`,
   );
 }
 
-/** A key for messages. */
+/** Formats a key for messages. */
 export function describeKey({ fields }: Schema, column: KeyColumns, value: KeyValue): string {
   if (typeof column === "number") return showKey(fields[column]!.type, value);
   const parts = splitKey(value as string).map((part, i) => {
@@ -69,7 +69,7 @@ export function describeKey({ fields }: Schema, column: KeyColumns, value: KeyVa
   return `[${parts.join(", ")}]`;
 }
 
-/** Whether `keyReader` gives the bytes of a value. */
+/** Whether `keyReader` returns the bytes of a value. */
 function hasBytesKey(type: DataType): boolean {
   if (type.typeId === Type.Dictionary) return hasBytesKey((type as Dictionary).dictionary);
   const layout = layoutOf(type);
@@ -81,7 +81,10 @@ function hasBytesKey(type: DataType): boolean {
   );
 }
 
-/** A key for messages: text is quoted, decimals have digits and an exponent, other bytes are hexadecimal. */
+/**
+ * Formats a key for messages: text is quoted, decimals have digits and an exponent, other bytes are
+ * hexadecimal.
+ */
 export function showKey(type: DataType, value: KeyValue): string {
   if (type.typeId === Type.Dictionary) return showKey((type as Dictionary).dictionary, value);
   if (typeof value !== "string") return String(value);

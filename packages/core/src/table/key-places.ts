@@ -1,11 +1,11 @@
 /**
- * Finds the place of a row by its key. The places stand in many small hash tables, of which each splits in
- * two when it is full (extendible hashing, Fagin et al. 1979). So no change waits until a large table has
- * grown.
+ * A hash index from key to row id. The ids are stored in many small hash tables, each of which splits in two
+ * when it is full (extendible hashing, Fagin et al. 1979). So no change has to wait for a large table to be
+ * resized.
  *
- * All versions of a value share the tables. A table may therefore hold places that a version does not have,
- * or that have another key there: whoever finds a place compares the key of the version's row. Places of
- * deleted rows stay in a table until it is full; what is left out then is left out of the new table only.
+ * All versions of a value share the hash tables. A table may therefore hold row ids that a version does not
+ * have, or that have a different key in that version, so each lookup compares the key of the version's row.
+ * Ids of deleted rows stay in a table until it is full, and are then omitted only from the new table.
  *
  * Invariant: for every version that uses the index, each of its indexed rows with a key is in it.
  */
@@ -13,22 +13,22 @@ import type { KeyValue } from "../arrow/key-value.ts";
 
 /** The rows of one version. */
 export interface KeyedPlaces {
-  /** The key of a row: null if it has none, undefined if no row is there. */
+  /** The key of a row: null if it has none, undefined if the row does not exist. */
   keyAt(place: number): KeyValue | null | undefined;
 }
 
 const SLOTS_MIN = 16;
-/** A table with more slots splits, unless most of its keys have one hash. */
+/** A table with more slots splits, unless most of its keys have the same hash. */
 const SLOTS_MAX = 2048;
 const SPLITS_MAX = 20;
 
 class HashTable {
-  /** By how many leading bits of the hash its keys agree. */
+  /** The number of leading hash bits that its keys share. */
   readonly depth: number;
   entries = 0;
-  /** Each place is stored plus one. Zero is an empty slot. */
+  /** Each row id is stored plus one. Zero is an empty slot. */
   readonly places: Int32Array;
-  /** Eight bits of each key's hash, so that most other keys are not looked at. */
+  /** Eight bits of each key's hash, so that most other keys need no comparison. */
   readonly tags: Uint8Array;
 
   constructor(depth: number, slots: number) {
@@ -41,7 +41,7 @@ class HashTable {
     return 4 * this.entries >= 3 * this.places.length;
   }
 
-  /** Adds a place unless the table has it. */
+  /** Adds a row id unless the table already has it. */
   add(hash: number, place: number): void {
     const { places, tags } = this;
     const mask = places.length - 1;
@@ -57,15 +57,15 @@ class HashTable {
 }
 
 export class KeyPlaces {
-  /** By the first `#bits` bits of the hash. Neighbours may be one table. */
+  /** Indexed by the first `#bits` bits of the hash. Adjacent entries may be the same table. */
   readonly #tables: readonly HashTable[];
   readonly #bits: number;
-  /** The last key that was found: a row that is changed has mostly just been read. */
+  /** The last key that was found: a row that is changed has usually just been read. */
   #lastKey: KeyValue | undefined = undefined;
   #lastPlace = 0;
   /**
-   * Place minus key, while the last keys that were found agree on it; otherwise NaN. Serial keys are
-   * then found without the hash tables, which saves a cache miss.
+   * Row id minus key, while the last keys that were found agree on it; otherwise NaN. Serial keys are then
+   * found without the hash tables, which saves a cache miss.
    */
   #offset = Number.NaN;
 
@@ -74,7 +74,7 @@ export class KeyPlaces {
     this.#bits = bits;
   }
 
-  /** An empty index with room for so many rows. */
+  /** An empty index with room for this many rows. */
   static for(rows: number): KeyPlaces {
     const bits = Math.max(0, Math.ceil(Math.log2(Math.max(1, rows) / (SLOTS_MAX / 2))));
     const slots = bits > 0 ? SLOTS_MAX : slotsFor(rows);
@@ -84,7 +84,7 @@ export class KeyPlaces {
     );
   }
 
-  /** The place of the version's row with this key, or -1. */
+  /** The id of the version's row with this key, or -1. */
   find(key: KeyValue, version: KeyedPlaces): number {
     if (this.#lastKey === key && version.keyAt(this.#lastPlace) === key) return this.#lastPlace;
     if (typeof key === "number") {
@@ -111,8 +111,8 @@ export class KeyPlaces {
   }
 
   /**
-   * Whether the version has the key at another place than `place`. `find` cannot tell: which of two places it
-   * returns depends on earlier searches and on other versions.
+   * Whether the version has the key in a row other than `place`. `find` cannot determine this: which of two
+   * row ids it returns depends on earlier searches and on other versions.
    */
   hasOther(key: KeyValue, place: number, version: KeyedPlaces): boolean {
     const hash = hashOf(key);
@@ -127,9 +127,9 @@ export class KeyPlaces {
   }
 
   /**
-   * The index with another place: itself, unless a table was full.
+   * Returns the index with a row id added: the same object, unless a table was full.
    *
-   * @param version the rows that the result has to have beside the new one
+   * @param version the rows that the result must contain in addition to the new one
    */
   add(key: KeyValue, place: number, version: KeyedPlaces): KeyPlaces {
     const hash = hashOf(key);
@@ -143,7 +143,7 @@ export class KeyPlaces {
     return this.#bits === 0 ? 0 : hash >>> (32 - this.#bits);
   }
 
-  /** The index with the table of `hash` made again, from the rows that the version has. */
+  /** The index with the table of `hash` rebuilt from the version's rows. */
   #grow(hash: number, version: KeyedPlaces): KeyPlaces {
     const at = this.#tableOf(hash);
     const old = this.#tables[at]!;
@@ -153,7 +153,7 @@ export class KeyPlaces {
       const key = stored === 0 ? undefined : version.keyAt(stored - 1);
       if (key === undefined || key === null) continue;
       const found = hashOf(key);
-      // The place may have been added for the key that another version has there.
+      // The row id may have been added for the key that this row has in another version.
       if (this.#tables[this.#tableOf(found)] !== old) continue;
       hashes.push(found);
       places.push(stored - 1);
@@ -176,7 +176,7 @@ export class KeyPlaces {
   }
 }
 
-/** A power of two of which `entries` and as many again fill half. */
+/** The smallest power of two that `entries` fills less than half. */
 function slotsFor(entries: number): number {
   return Math.max(SLOTS_MIN, 2 ** Math.ceil(Math.log2(2 * entries + 1)));
 }
@@ -192,7 +192,7 @@ export function isSameKey(a: KeyValue | null | undefined, b: KeyValue): boolean 
 const double = new Float64Array(1);
 const halves = new Int32Array(double.buffer);
 
-/** Equal keys have equal hashes; so 0 has that of -0. */
+/** Equal keys have equal hashes; in particular, 0 and -0 do. */
 function hashOf(key: KeyValue): number {
   switch (typeof key) {
     case "number": {

@@ -1,6 +1,6 @@
 /**
  * The ordered dictionaries of one version of a table (AV-24). They keep every value that was ever written, in
- * the order of arrival. The rows cannot tell that order: a row may be replaced before its value reaches a
+ * the order of arrival. The rows do not preserve that order: a row may be replaced before its value reaches a
  * shared column, and shared columns may have values of another version.
  */
 import { type Data, DataType, type RecordBatch, type Schema, type Vector } from "apache-arrow";

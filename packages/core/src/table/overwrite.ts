@@ -1,7 +1,7 @@
 /**
- * Copies the columns of a chunk, with plain rows in place of some of the old ones. It is several times as
- * fast as gathering the rows one by one, and does for columns of numbers and text, where no row comes or
- * goes. Most changes leave most columns of a row as they were, so buffers with the right values are shared.
+ * Copies the columns of a chunk, with plain rows replacing some of the old ones. It is several times as fast
+ * as gathering the rows one by one, and works for numeric and text columns if no row is inserted or deleted.
+ * Most changes leave most columns of a row unchanged, so buffers with the right values are shared.
  */
 
 import { type Data, DataType, Precision, type Schema } from "apache-arrow";
@@ -17,7 +17,7 @@ import type { Chunk } from "./row-chunk.ts";
 
 const NONE = new Uint8Array(0);
 
-/** Rows and their places, which rise. */
+/** Rows and their ids, in ascending order. */
 interface Changes {
   readonly places: readonly number[];
   readonly rows: readonly KeptRow[];

@@ -13,7 +13,7 @@ const rowOf = (...bytes: number[]) =>
   });
 
 test.each([[[0x62]], [[0xef, 0xbb, 0xbf, 0x62]], [[0xe9, 0x62]], [[0xed, 0xa0, 0x80]]])(
-  "a row that is merged in keeps the bytes of its text: %j",
+  "a merged row keeps the bytes of its text: %j",
   (bytes) => {
     const merged = toBatch(appendRows(rowOf(0x61), rowOf(...bytes), "id", "t"));
     const { values, valueOffsets } = merged.data.children[1]!;

@@ -1,6 +1,6 @@
 /**
- * Turns the rows of a small batch into plain ones. A changed row would otherwise keep its whole batch, which
- * has several objects for each column, for as long as any version of the table has the row.
+ * Turns the rows of a small batch into plain ones. A changed row would otherwise retain its whole batch,
+ * which has several objects for each column, for as long as any version of the table has the row.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
@@ -10,7 +10,7 @@ import { isSimple } from "./overwrite.ts";
 const ROWS_MAX = 8;
 
 /**
- * The rows as plain ones; undefined if there are many, or if they would not give the same columns again.
+ * The rows as plain ones; undefined if there are many, or if they would not reproduce the same columns.
  *
  * @param batch has passed `checkRows`, and fits the schema
  */
@@ -26,7 +26,7 @@ export function plainCopies(batch: RecordBatch, schema: Schema): readonly KeptRo
   return rows;
 }
 
-/** A NaN may have lost bits, and U+FFFD may stand for bytes that are not UTF-8. */
+/** A NaN may have lost bits, and U+FFFD may have replaced bytes that are not UTF-8. */
 function isExact(value: unknown, isNullable: boolean): boolean {
   if (value === null) return isNullable;
   return typeof value === "string" ? !value.includes("\ufffd") : !Number.isNaN(value);

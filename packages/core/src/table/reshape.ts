@@ -1,4 +1,4 @@
-/** Adds, renames and drops columns of a table without copying the others (TB-12). Rows keep their places. */
+/** Adds, renames and drops columns of a table without copying the others (TB-12). Rows keep their ids. */
 import type { Data, RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { batchOf } from "../arrow/concat.ts";

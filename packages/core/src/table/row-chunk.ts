@@ -1,14 +1,15 @@
 /**
- * One generation of a chunk: the rows of some thousand neighbouring places of a table.
+ * One generation of a chunk: a few thousand rows of a table, with consecutive row ids.
  *
  * The columns hold the newest values. A write changes numbers in place, and puts any other row beside the
- * columns. Either way it adds the old state to the undo log, under the stamp of the version that it makes. So
- * all versions of the table can share the chunk, and each reads it as of its own stamp (Neumann, Mühlbauer
+ * columns. Either way it adds the old state to the undo log, under the stamp of the version that it creates.
+ * So all versions of the table can share the chunk, and each reads it as of its own stamp (Neumann, Mühlbauer
  * and Kemper, SIGMOD 2015).
  *
  * - RW-16: the rows that a version reads never change.
- * - RW-17: a generation writes only to arrays that it has allocated, and that nothing else refers to. Handing
- *   the columns out or sharing them with another generation freezes them: the next write copies that column.
+ * - RW-17: a generation writes only to arrays that it has allocated, and that nothing else refers to.
+ *   Exposing the columns or sharing them with another generation freezes them: the next write copies that
+ *   column.
  *
  * Nothing points to a later generation, so a version that is kept holds one generation of each chunk.
  */
@@ -22,11 +23,11 @@ import { fitsInPlace, type InPlaceColumn } from "./in-place.ts";
 import { type KeyColumns, keysReader } from "./key-column.ts";
 import { BESIDE, UndoLog } from "./undo-log.ts";
 
-/** A batch in which several chunks have their rows. It does not refer to the batch, which may be freed. */
+/** A batch that holds the rows of several chunks. It does not refer to the batch, which may be freed. */
 export class Source {
   /** An estimate of how many chunks of the newest version have rows here. */
   users: number;
-  /** Chunks with lower numbers have no rows here any more. */
+  /** Chunks with lower numbers no longer have rows here. */
   next = 0;
 
   constructor(users: number) {
@@ -40,7 +41,7 @@ export interface ChunkBase {
   /** The position of the chunk's first row in the batch. */
   readonly start: number;
   readonly rows: number;
-  /** How many of the rows come before each place; undefined if the first places have one each. */
+  /** The number of rows before each row id; undefined if the rows occupy the first ids without a gap. */
   readonly ranks: Uint16Array | undefined;
 }
 
@@ -53,12 +54,12 @@ const noKey: KeyReader = () => null;
 export class Chunk {
   /** The stamp of the last write, or of the version that made this generation. */
   lastWrite = 0;
-  /** The rows that replace those in the columns or follow them, by place. */
+  /** The rows that replace those in the columns or follow them, by row id. */
   #beside: Map<number, ChangedRow> | undefined = undefined;
   readonly ranks: Uint16Array | undefined;
   /** The position of the chunk's first row in `columns`. */
   readonly first: number;
-  /** How many rows it has in the columns. */
+  /** The number of its rows in the columns. */
   readonly rows: number;
   #columns: readonly Data[];
   readonly #keyAt: KeyReader;
@@ -110,7 +111,7 @@ export class Chunk {
     return this.#origins;
   }
 
-  /** The number of places whose row is beside the columns, or deleted. */
+  /** The number of rows that are stored beside the columns, or deleted. */
   get besideCount(): number {
     return this.#beside?.size ?? 0;
   }
@@ -174,7 +175,9 @@ export class Chunk {
     return false;
   }
 
-  /** The position of a place's row in the columns, or -1. A row beside the columns takes precedence. */
+  /**
+   * The position in the columns of the row with this id, or -1. A row beside the columns takes precedence.
+   */
   indexOf(place: number): number {
     const { ranks, first } = this;
     if (ranks === undefined) return place < this.rows ? first + place : -1;
@@ -192,7 +195,7 @@ export class Chunk {
     return beside === undefined ? this.indexOf(place) >= 0 : beside !== DELETED;
   }
 
-  /** Null if the row has no key, undefined if no row is there. */
+  /** Null if the row has no key, undefined if the row does not exist. */
   keyAt(place: number, stamp: number): KeyValue | null | undefined {
     const beside = this.besideAt(place, stamp);
     if (beside !== undefined) return beside === DELETED ? undefined : beside.key;
@@ -200,7 +203,7 @@ export class Chunk {
     return index < 0 ? undefined : this.#keyAt(index);
   }
 
-  /** The row as of a version, as a new plain object. Undefined if no row is there. */
+  /** The row as of a version, as a new plain object. Undefined if the row does not exist. */
   read(place: number, stamp: number, format: RowFormat): Record<string, unknown> | undefined {
     const beside = this.besideAt(place, stamp);
     if (beside !== undefined) {
@@ -235,7 +238,7 @@ export class Chunk {
     return this.lastWrite > stamp ? this.#undo?.oldValue(stamp, place, position) : undefined;
   }
 
-  /** Visits the newest rows beside the columns, in the order of their places. */
+  /** Visits the newest rows beside the columns, in row id order. */
   eachBeside(visit: (row: ChangedRow, place: number) => void): void {
     const beside = this.#beside;
     if (beside === undefined) return;

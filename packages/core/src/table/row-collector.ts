@@ -1,6 +1,6 @@
 /**
- * Collects rows that stand in columns, in batches or as plain objects, and writes them to one new batch.
- * It copies them in `write`, so no chunk may be written between `add` and that call.
+ * Collects rows from columns, batches or plain objects, and writes them to one new batch. It copies them in
+ * `write`, so no chunk may be written between `add` and that call.
  */
 import type { Data, Field, RecordBatch } from "apache-arrow";
 import { batchOf } from "../arrow/concat.ts";
@@ -31,8 +31,8 @@ export class RowCollector {
   /**
    * Adds the newest rows of a chunk.
    *
-   * @param from a place before which all rows are left out
-   * @returns how many rows it has
+   * @param from rows with a lower id are skipped
+   * @returns the number of rows in the chunk
    */
   addChunk(chunk: Chunk, from = 0): number {
     let rows = 0;
@@ -48,7 +48,7 @@ export class RowCollector {
     return rows;
   }
 
-  /** Adds the row at a place of a chunk as of a version, and returns whether there is one. */
+  /** Adds a chunk's row, by row id, as of a version, and returns whether the row exists. */
   addPlace(chunk: Chunk, place: number, stamp: number): boolean {
     const beside = chunk.besideAt(place, stamp);
     if (beside === DELETED) return false;
@@ -78,7 +78,7 @@ export class RowCollector {
   }
 
   /**
-   * The rows in new buffers, in the order in which they were added. Dictionaries keep only their values.
+   * The rows in new buffers, in the order in which they were added. Dictionaries keep only the values in use.
    *
    * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if they do not fit into one batch
    */

@@ -1,4 +1,4 @@
-/** A change of one row of a table, before the row has a place. */
+/** A change of one row of a table, before the row has a row id. */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ChangedRow } from "./changed-row.ts";
 
@@ -8,10 +8,10 @@ export interface RowWrite {
   readonly key: KeyValue | null;
   /** `DELETED` to delete the row. */
   readonly row: ChangedRow;
-  /** The key as a plain row has it. An array for a key of several columns. */
+  /** The key as it appears in a plain row. An array for a key of several columns. */
   readonly plainKey: unknown;
   /** Whether the transaction deleted the row before, so that columns which the write lacks become null. */
   readonly isNew?: boolean | undefined;
-  /** Whether no resolution of a conflict applies to it (TB-6). */
+  /** Whether conflict resolution must not apply to it (TB-6). */
   readonly isInsert?: boolean | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Single rows of a value, found by the keys that a batch holds. The batch may have other columns beside the
- * key column, which do not count.
+ * Single rows of a value, found by the keys that a batch holds. The batch may have columns other than the key
+ * column, which are ignored.
  */
 import type { RecordBatch } from "apache-arrow";
 import { narrowed } from "../arrow/concat.ts";
@@ -22,7 +22,7 @@ export function keyColumnOf(value: StoredValue): string | undefined {
 }
 
 /**
- * The keys of rows, null where a row has none. Equal keys are equal primitives, whatever the type.
+ * The keys of rows, null where a row has none. Equal keys are equal primitives, regardless of the type.
  *
  * @param key the key of the table, for messages
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
@@ -38,8 +38,8 @@ export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyV
 /**
  * The rows that have one of the keys, in the order of the keys.
  *
- * @param keys a batch with the key column, or keys as `keysIn` gives them
- * @throws KhonsuError as `keysIn`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows of the value have one key
+ * @param keys a batch with the key column, or keys as `keysIn` returns them
+ * @throws KhonsuError as `keysIn`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows of the value have the same key
  * @internal
  */
 export function findRows(

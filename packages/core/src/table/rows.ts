@@ -1,15 +1,15 @@
 /**
- * A table whose rows are found, changed and deleted by key, for the price of those rows.
+ * A table whose rows are found, changed and deleted by key, at a cost proportional to the rows involved.
  *
- * - Each row has a place, which never changes: its number, counted from the first row. Neighbouring places
- *   form a chunk, whose columns hold the newest values and whose undo log holds older ones (`row-chunk.ts`).
- *   A version is a directory of chunks and a stamp (`table-contents.ts`).
- * - An index gives the place of a key (`key-places.ts`). All versions of the table share it.
+ * - Each row has a row id (`place` in the code), counted from the first row, which never changes. Consecutive
+ *   ids form a chunk, whose columns hold the newest values and whose undo log holds older ones
+ *   (`row-chunk.ts`). A version is a directory of chunks and a stamp (`table-contents.ts`).
+ * - An index maps keys to row ids (`key-places.ts`). All versions of the table share it.
  * - A chunk in which one row in 32 is beside the columns is compacted (`compaction.ts`). So a change never
  *   pays for more than two chunks, and nothing runs in the background. Only a table with dictionaries is
  *   compacted as a whole, when one row in 32 of the table has changed: its chunks share the dictionaries.
  *
- * The rows of a version never change (RW-16). What it caches does: its index, and its directory.
+ * The rows of a version never change (RW-16). Only its caches do: its index, and its directory.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -48,7 +48,7 @@ import {
 import { isWithinLimits, type TableLoad, tableLoad, withBatch, withBatchRow } from "./table-load.ts";
 import { type Layout, layoutFor, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
-/** The keys of more rows are compared in an index, which takes less memory than a set. */
+/** Above this many rows, keys are compared in an index, which takes less memory than a set. */
 const SET_ROWS_MAX = 1024;
 const VERIFIED_PLACES = 8192;
 
@@ -59,16 +59,16 @@ export class Rows implements KeyedPlaces, RowTable {
   #shape: TableShape;
   #contents: Contents;
   #index: KeyPlaces;
-  /** The rows of the places before this one are in the index. */
+  /** The rows with lower ids than this are in the index. */
   #indexed: number;
   #batches: readonly RecordBatch[] | undefined = undefined;
   #origin: Origin | undefined = undefined;
-  /** As `#origin`, for a version that several steps of one transaction have made. */
+  /** Like `#origin`, for a version that several steps of one transaction have made. */
   #span: (ChangedPlaces & Pick<Origin, "base">) | undefined = undefined;
   #number = nextNumber();
   /** Undefined until the table is declared or a range of it is read. */
   #indexes: TableIndexes | undefined = undefined;
-  /** Of a declared table: whether its keys are known to be distinct and not null. */
+  /** For a declared table: whether its keys are known to be distinct and not null. */
   #areKeysChecked = false;
 
   private constructor(shape: TableShape, contents: Contents, index: KeyPlaces, indexed: number) {
@@ -79,7 +79,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The rows of a batch as a table, without a copy. The place of each row is its position.
+   * The rows of a batch as a table, without a copy. The id of each row is its position.
    *
    * @param column the position of the key column, which has a key type
    */
@@ -95,7 +95,7 @@ export class Rows implements KeyedPlaces, RowTable {
     return rows;
   }
 
-  /** A table whose rows have been at their places before. */
+  /** Restores a table whose rows already have row ids. */
   static restore(shape: TableShape, contents: Contents): Rows {
     return new Rows(shape, contents, KeyPlaces.for(contents.numRows), 0);
   }
@@ -153,7 +153,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The same rows at the same places with other columns. The columns that stay are shared (TB-12).
+   * The same rows and row ids with different columns. The remaining columns are shared (TB-12).
    *
    * @internal
    * @param sources for each field of `schema`, its position in this table; -1 for a new column of nulls
@@ -184,7 +184,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * As `verify`, in slices.
+   * Like `verify`, but incremental.
    *
    * @internal
    */
@@ -204,7 +204,7 @@ export class Rows implements KeyedPlaces, RowTable {
    * Takes the indexes of an earlier version under the same definition, which `verify` has built.
    *
    * @internal
-   * @param changes all places in which the two versions differ
+   * @param changes the ids of all rows in which the two versions differ
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
    */
   inheritIndexes(earlier: Rows, changes: ChangedPlaces, name: string): void {
@@ -225,7 +225,7 @@ export class Rows implements KeyedPlaces, RowTable {
     }
   }
 
-  /** Makes the indexes of this version, which was made from `base`, and enforces the definition (TB-2). */
+  /** Builds the indexes of this version, which derives from `base`, and enforces the definition (TB-2). */
   #follow(base: Rows, name: string): Rows {
     if (base.#indexes === undefined || this === base) return this;
     const changes = this.changesSince(base);
@@ -248,7 +248,7 @@ export class Rows implements KeyedPlaces, RowTable {
     return 1 << this.#shape.chunkBits;
   }
 
-  /** An upper bound of the bytes, items and dictionary values in each limited place. */
+  /** An upper bound on the bytes, items and dictionary values in each size-limited part. */
   get load(): Load {
     const { load, plain } = this.#contents.load;
     return load.map((amount) => amount + plain);
@@ -260,10 +260,10 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The place of the row with this key, or -1.
+   * The id of the row with this key, or -1.
    *
    * @param name the key of the table, for messages
-   * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have one key
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key
    */
   find(key: KeyValue, name: string): number {
     return this.#indexUpToDate(name).find(key, this);
@@ -276,13 +276,13 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The table with rows merged in: each replaces the row with its key, where that stands. The others follow
-   * at the end, in their order. So do rows without a key.
+   * The table with rows merged in: each replaces the row with the same key, at that row's position. The
+   * others, including rows without a key, are appended in order.
    *
    * @param name the key of the table, for messages
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit
-   * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows, or two rows of the table, have one
-   *   key
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows, or two rows of the table, have the
+   * same key
    * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows would no longer fit into one batch
    */
   upsert(batch: RecordBatch, name: string): Rows {
@@ -349,7 +349,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The table with the rows of the batch at its end. Their keys are looked at when the next row is searched.
+   * The table with the rows of the batch at its end. Their keys are indexed at the next lookup.
    *
    * @throws KhonsuError as `upsert`, except for keys
    */
@@ -372,7 +372,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * Whether rows of this schema can be added as they are.
+   * Whether rows of this schema can be added without conversion.
    *
    * @internal
    */
@@ -386,7 +386,7 @@ export class Rows implements KeyedPlaces, RowTable {
 
   /**
    * @internal
-   * @throws KhonsuError if two of the rows have one key, with the code that fits this table
+   * @throws KhonsuError if two of the rows have the same key, with the code that fits this table
    */
   assertUniqueAmong(rows: IncomingRows, name: string): void {
     if (this.#shape.definition === undefined) {
@@ -407,7 +407,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * Whether `apply` cannot refuse plain rows that have keys and at most so many bytes.
+   * Whether `apply` is certain to accept plain rows that have keys and at most this many bytes.
    *
    * @internal
    */
@@ -418,7 +418,7 @@ export class Rows implements KeyedPlaces, RowTable {
     return definition === undefined || !definition.indexes.some(({ unique }) => unique);
   }
 
-  /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have one key */
+  /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
   assertUniqueKeys(name: string): void {
     this.#indexUpToDate(name);
   }
@@ -434,7 +434,7 @@ export class Rows implements KeyedPlaces, RowTable {
 
   /** All rows in one batch. They are combined at the first call. */
   toBatch(): RecordBatch {
-    // A table with dictionaries may be one batch already, which only `batches` can tell.
+    // A table with dictionaries may be one batch already, which only `batches` can determine.
     const batches = this.#shape.hasDictionaries ? this.batches() : this.#batches;
     if (batches?.length === 1) return batches[0]!;
     const batch = compacting(this.#shape, this.#contents, readAll);
@@ -442,28 +442,30 @@ export class Rows implements KeyedPlaces, RowTable {
     return batch;
   }
 
-  /** The rows after those of `base` if this table came from `base` by adding rows; otherwise undefined. */
+  /**
+   * The rows after those of `base` if this table derives from `base` by appending rows; otherwise undefined.
+   */
   addedTo(base: Rows): readonly RecordBatch[] | undefined {
     const { lineage, places } = base.#contents;
     if (lineage !== this.#contents.lineage || places > this.places) return undefined;
     return places === this.places ? NONE : [rowsFrom(this.#shape, this.#contents, places)];
   }
 
-  /** What was changed in the version before to make this one. */
+  /** The changes from the previous version to this one. */
   get lastChanges(): TableChanges | undefined {
     return this.#origin;
   }
 
   /**
-   * What was changed in `base` to make this table. Undefined if this table did not come from `base` in one
-   * step, or if its rows have new places.
+   * The changes from `base` to this table. Undefined if this table does not derive from `base` in one step,
+   * or if its rows have new ids.
    */
   changesSince(base: Rows): TableChanges | undefined {
     return this.#origin?.base === base.#number ? this.#origin : undefined;
   }
 
   /**
-   * The places that differ from those of `base`, also after several steps that `cameThrough` knows.
+   * The ids of the rows that differ from `base`, even after several steps that `cameThrough` has recorded.
    *
    * @internal
    */
@@ -472,7 +474,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * Notes that this table came from `base` in several steps.
+   * Records that this table derives from `base` in several steps.
    *
    * @internal
    * @param steps the tables after each step; the last one is this table
@@ -493,7 +495,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * The row at a place as a plain object that the caller may change; undefined if no row is there.
+   * The row with this id as a plain object that the caller may modify; undefined if it does not exist.
    *
    * @internal
    */
@@ -517,11 +519,11 @@ export class Rows implements KeyedPlaces, RowTable {
     return chunkAt(this.#shape, this.#contents, number);
   }
 
-  /** This version with the new values that the batches bring to its ordered dictionaries. */
+  /** This version with the new values that the batches add to its ordered dictionaries. */
   #knowing(batches: readonly RecordBatch[]): Rows {
     const shape = this.#shape;
     if (!shape.hasDictionaries || batches.length === 0) return this;
-    // An empty value has no dictionaries once it is encoded, so an empty table starts again too.
+    // An empty value has no dictionaries once it is encoded, so an empty table resets them too.
     const ordered =
       this.numRows === 0 ? OrderedValues.of(batches, shape.schema) : shape.ordered?.with(batches);
     if (ordered === shape.ordered) return this;
@@ -557,10 +559,7 @@ export class Rows implements KeyedPlaces, RowTable {
     this.#indexed = Math.max(this.#indexed, places);
   }
 
-  /**
-   * The table with other rows at some places, and with rows at its end. The keys of all are known to the
-   * index, or will be.
-   */
+  /** The table with some rows replaced and others appended. All their keys are in the index, or will be. */
   #change(
     places: readonly number[],
     rows: readonly ChangedRow[],
@@ -612,7 +611,7 @@ export class Rows implements KeyedPlaces, RowTable {
     return this.#next(withColumns(this.#shape, this.#contents, batch, load));
   }
 
-  /** This table, or where places run out one with the same rows in new places. */
+  /** This table or, if its row ids would run out, a table with the same rows and new ids. */
   #withRoomFor(rows: number): Rows {
     const { placesMax, column, definition } = this.#shape;
     const isFull = this.places + rows > placesMax && this.places > this.numRows;
@@ -651,7 +650,7 @@ function batchesIn(writes: readonly RowWrite[]): RecordBatch[] {
   return [...new Set(writes.flatMap(({ row }) => (row.row < 0 ? [] : [row.source as RecordBatch])))];
 }
 
-/** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have one key */
+/** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have the same key */
 export function assertUnique(rows: IncomingRows, column: KeyColumns, name: string): void {
   if (rows.length < 2) return;
   if (rows.plain === undefined && rows.length > SET_ROWS_MAX) {

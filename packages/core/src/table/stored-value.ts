@@ -42,19 +42,19 @@ export function rowCount(value: StoredValue): number {
 
 /**
  * The value with rows added: merged by the key column if one is given, otherwise at the end. Without a value
- * the rows become the value, after a check that no two of them have one key.
+ * the rows become the value, after a check that no two of them have the same key.
  *
  * With a key column a row replaces the row of the value that has the same key. The other rows follow at the
  * end, in their order. Rows with a null key are always added. The first merge by a column reads all its keys.
  *
- * @param value undefined where the key is absent
+ * @param value undefined if the key is absent
  * @param rows a batch from `toRecordBatch`
  * @param keyColumn the name of the key column; undefined to add all rows at the end
  * @param key the key of the value, for messages
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit (see `assertRowsFit`)
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING` if the value or the rows lack the column
  * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows of the value, or two of the new rows, have
- *   one key
+ * the same key
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the value would no longer fit into one batch, or if the
  *   key column's type has no equality (lists, structs, maps, unions)
  * @internal
@@ -80,8 +80,8 @@ export function appendRows(
 }
 
 /**
- * The result of `appendRows` with a key column, in one new batch. Equal rows give equal buffers, whatever was
- * read or remembered before.
+ * The result of `appendRows` with a key column, in one new batch. Equal rows produce equal buffers,
+ * regardless of earlier reads and caches.
  *
  * @throws KhonsuError as `appendRows`
  * @internal
@@ -97,7 +97,7 @@ export function mergeToBatch(
   assertSchemaFits(value.schema, rows.schema, key);
   const incoming = new IncomingRows(rows, column);
   assertUnique(incoming, column, key);
-  // In a table over one batch, the places are the positions in it.
+  // In a table over one batch, row ids equal positions.
   const table = Rows.over(toBatch(value), column);
   const matches = Array.from({ length: rows.numRows }, (_, row) => {
     const found = incoming.keyAt(row);
@@ -108,8 +108,8 @@ export function mergeToBatch(
 }
 
 /**
- * Whether the value would still fit into one batch with all rows of `added` beside its own, which have its
- * columns. The answer depends on the rows alone, not on how the value holds them.
+ * Whether the value would still fit into one batch after adding all rows of `added`, which have the same
+ * columns. The result depends on the rows alone, not on how the value stores them.
  *
  * @param added is called only if the columns have limits
  * @internal
@@ -149,22 +149,22 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
 }
 
 /**
- * What was changed in `base` by key to make `value`. Undefined if it was more than one step, or if rows got
- * new places.
+ * The changes by key from `base` to `value`. Undefined if there was more than one step, or if rows got new
+ * ids.
  */
 export function changesSince(base: StoredValue, value: Rows): TableChanges | undefined {
-  // A table by another key column has given its rows other places.
+  // A table with a different key column has different row ids.
   if (base instanceof Rows && base.column !== value.column) return undefined;
   return value.changesSince(tableOver(base, value.column));
 }
 
-/** As `changesSince`, also after the steps of one transaction (see `noteSteps`). */
+/** Like `changesSince`, but also across the steps of one transaction (see `noteSteps`). */
 export function placesSince(base: StoredValue, value: Rows): ChangedPlaces | undefined {
   if (base instanceof Rows && base.column !== value.column) return undefined;
   return value.placesSince(tableOver(base, value.column));
 }
 
-/** Notes how the last of the values came from `base`, if they are tables that know their changes. */
+/** Records how the last of the values derives from `base`, if they are tables that track their changes. */
 export function noteSteps(base: StoredValue | undefined, values: readonly StoredValue[]): void {
   const last = values[values.length - 1];
   if (values.length < 2 || !(base instanceof Rows) || !(last instanceof Rows)) return;
@@ -172,7 +172,8 @@ export function noteSteps(base: StoredValue | undefined, values: readonly Stored
 }
 
 /**
- * The rows of `value` after those of `base` if `value` came from `base` by adding rows; otherwise undefined.
+ * The rows of `value` after those of `base` if `value` derives from `base` by appending rows; otherwise
+ * undefined.
  * @internal
  */
 export function chunksAddedTo(base: StoredValue, value: StoredValue): readonly RecordBatch[] | undefined {

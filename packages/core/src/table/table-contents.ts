@@ -1,4 +1,4 @@
-/** The rows of one version of a table by their places, and the steps from one version to the next. */
+/** The rows of one version of a table by row id, and the steps from one version to the next. */
 
 import type { RecordBatch } from "apache-arrow";
 import { haveSameIndexTypes } from "../arrow/index-types.ts";
@@ -14,22 +14,22 @@ import { type TableLoad, withPlainRow } from "./table-load.ts";
 import { changesMaxOf, type TableShape } from "./table-shape.ts";
 
 /**
- * The parts of a version are classes. The history of commits keeps each version for a moment, and V8 then
+ * The parts of a version are classes. The history of commits keeps each version briefly, and V8 then
  * allocates all later objects of the same literal in the old generation, where they cost far more.
  */
 export class Contents {
-  /** Versions share the array until a chunk gets a new generation. A whole read replaces it. */
+  /** Versions share the array until a chunk gets a new generation. A full read replaces it. */
   chunks: Readonly<Directory>;
-  /** The version reads the writes with stamps up to this one. Stamps only rise. */
+  /** The version reads the writes with stamps up to this one. Stamps only increase. */
   readonly stamp: number;
-  /** How many places there are, with those of deleted rows. */
+  /** The number of row ids, including those of deleted rows. */
   readonly places: number;
   readonly numRows: number;
-  /** One number for all versions that came from each other by adding rows. */
+  /** Shared by all versions that derive from each other by appending rows. */
   readonly lineage: number;
   /** Invariant: the rows fit into one batch. */
   load: TableLoad;
-  /** Changed rows since the last time that all chunks got new columns. It counts only with dictionaries. */
+  /** Changed rows since all chunks were last compacted. Only used for tables with dictionaries. */
   changes: number;
 
   constructor(
@@ -51,7 +51,7 @@ export class Contents {
   }
 }
 
-/** How a version came from the one before. */
+/** The changes from the previous version. */
 export class Origin implements TableChanges {
   /** The number of the version that was changed, which must not be kept in memory. */
   readonly base: number;
@@ -69,7 +69,7 @@ export class Origin implements TableChanges {
 
 let lastNumber = 0;
 
-/** Numbers versions, lineages and stamps. */
+/** Generates numbers for versions, lineages and stamps. */
 export function nextNumber(): number {
   return ++lastNumber;
 }
@@ -109,9 +109,9 @@ function branchFrom(shape: TableShape, before: Contents, stamp: number): Readonl
 }
 
 /**
- * The contents with other rows at some places.
+ * The contents with some rows replaced.
  *
- * @param at places that have a row, or the next ones after the last place
+ * @param at ids of existing rows, or the next unused ids
  * @param loadBefore already counts the rows that are not plain
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if new columns cannot hold their rows
  */
@@ -189,7 +189,7 @@ export function withColumns(
   return new Contents(chunks, stamp, places + added, numRows + added, lineage, load, changes);
 }
 
-/** The rows from a place on, in one new batch. */
+/** The rows starting at a row id, in one new batch. */
 export function rowsFrom(shape: TableShape, { chunks, stamp }: Contents, place: number): RecordBatch {
   const gathering = new RowCollector(shape);
   const first = place >>> shape.chunkBits;
@@ -201,7 +201,7 @@ export function rowsFrom(shape: TableShape, { chunks, stamp }: Contents, place: 
   return gathering.write();
 }
 
-/** As `RowTable.rowsAt`. It copies the rows, and freezes nothing. */
+/** Like `RowTable.rowsAt`. It copies the rows, and freezes nothing. */
 export function rowsAt(
   shape: TableShape,
   { chunks, stamp }: Contents,
@@ -212,13 +212,13 @@ export function rowsAt(
   for (const place of places) {
     const chunk = chunks[place >>> chunkBits];
     if (chunk === undefined || !gathering.addPlace(chunk, place & ((1 << chunkBits) - 1), stamp)) {
-      throw new RangeError(`no row at place ${place}`);
+      throw new RangeError(`no row with the id ${place}`);
     }
   }
   return gathering.write();
 }
 
-/** As `RowTable.chunk`. */
+/** See `RowTable.chunk`. */
 export function chunkAt(
   shape: TableShape,
   { chunks, stamp }: Contents,

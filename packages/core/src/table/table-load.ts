@@ -1,6 +1,6 @@
 /**
- * How much the columns of a table hold at most. Every version of a table must fit into one batch, so the
- * bound is kept for each. Most rows are plain, and add to one number.
+ * An upper bound on the size of a table's columns. Every version of a table must fit into one batch, so the
+ * bound is maintained for each. Most rows are plain, and add to one number.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
@@ -9,9 +9,9 @@ import type { ChangedRow } from "./changed-row.ts";
 
 export class TableLoad {
   readonly load: Load;
-  /** How much each column can take beside `load`. */
+  /** The remaining capacity of each column given `load`. */
   readonly room: number;
-  /** What plain rows have added to any column since `load` was measured. */
+  /** The amount that plain rows have added to any column since `load` was measured. */
   readonly plain: number;
 
   constructor(load: Load, room: number, plain: number) {
@@ -30,7 +30,7 @@ export function isWithinLimits({ plain, room }: TableLoad): boolean {
   return plain <= room;
 }
 
-/** The load with the rows of a batch. @param rows the same as plain rows, if they are known so */
+/** The load with the rows of a batch. @param rows the same rows in plain form, if available */
 export function withBatch(
   before: TableLoad,
   schema: Schema,

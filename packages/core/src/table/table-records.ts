@@ -1,4 +1,4 @@
-/** Puts a table together from the records of a storage, with every row at the place that it had. */
+/** Rebuilds a table from the records of a storage, preserving all row ids. */
 
 import type { RecordBatch } from "apache-arrow";
 import { concatWidening } from "../arrow/concat.ts";
@@ -22,7 +22,7 @@ import { PLACES_MAX, shapeOf, type TableShape, widenedShape } from "./table-shap
 
 /** Rows at neighbouring places. @internal */
 export interface TableSegment {
-  /** The place of the first row. */
+  /** The id of the first row. */
   readonly first: number;
   readonly rows: RecordBatch;
 }
@@ -37,15 +37,15 @@ export interface TableRow {
 /** @internal */
 export interface TableRecords {
   readonly keyColumn: string;
-  /** As `RowTable.definition`. */
+  /** See `RowTable.definition`. */
   readonly definition?: string | undefined;
   readonly chunkPlaces: number;
   readonly places: number;
   /** Ascending, and not overlapping. */
   readonly segments: readonly TableSegment[];
-  /** They count in place of what the segments have at their places. Ascending. */
+  /** They override the segments for their row ids. Ascending. */
   readonly chunks: readonly TableChunk[];
-  /** They count in place of what segments and chunks have at their places. One for each place. */
+  /** They override segments and chunks for their row ids. At most one per row id. */
   readonly rows: readonly TableRow[];
 }
 
@@ -53,7 +53,7 @@ export interface TableRecords {
  * The table that consists of the records. At least one of them has rows.
  *
  * @param key the key of the table, for messages
- * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if a place has no record; `KHONSU_KEY_COLUMN_MISSING`
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if a row id has no record; `KHONSU_KEY_COLUMN_MISSING`
  * @internal
  */
 export function tableOf(records: TableRecords, key: string): Rows {
@@ -78,7 +78,7 @@ export function tableOf(records: TableRecords, key: string): Rows {
       keyAt: keysReader(batch.data.children, shape.column),
     };
   });
-  // All changed rows stand in one batch, which takes less memory than a batch for each.
+  // All changed rows are stored in one batch, which takes less memory than a batch for each.
   const combined = rowBatches.length === 0 ? undefined : concatWidening(rowBatches);
   const rowBatch = shape.hasDictionaries ? combined : combined && retypeBatch(combined, shape);
   const changed = changedRows(shape, records.rows, rowBatch);
@@ -117,7 +117,7 @@ interface Segment {
   readonly keyAt: KeyReader;
 }
 
-/** Places without a row stand in the records of changed rows, so they may be missing here. */
+/** Unused row ids appear in the records of changed rows, so they may be missing here. */
 function fromSegments(shape: TableShape, sources: readonly Segment[], first: number, end: number): Chunk {
   const used: Segment[] = [];
   for (const source of sources) {
@@ -161,7 +161,7 @@ function chunkOver({ column }: TableShape, batch: RecordBatch, ranks: Uint16Arra
   return Chunk.over(batch, keysReader(batch.data.children, column), base);
 }
 
-/** The changed rows by the numbers of their chunks. */
+/** The changed rows by chunk number. */
 function changedRows(
   shape: TableShape,
   rows: readonly TableRow[],
@@ -183,6 +183,6 @@ function changedRows(
 function incomplete(key: string, place: number): KhonsuError {
   return new KhonsuError(
     "KHONSU_STORAGE_CORRUPT",
-    `Cannot put the table ${JSON.stringify(key)} together: no record has place ${place}`,
+    `Cannot rebuild the table ${JSON.stringify(key)}: no record has the row id ${place}`,
   );
 }

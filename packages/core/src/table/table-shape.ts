@@ -1,4 +1,6 @@
-/** What all versions of a table have in common: its schema, its key column, and how rows form chunks. */
+/**
+ * The properties that all versions of a table share: its schema, its key column, and how rows form chunks.
+ */
 
 import { type RecordBatch, type Schema, Struct } from "apache-arrow";
 import type { Model } from "../arrow/concat.ts";
@@ -14,8 +16,8 @@ import type { OrderedValues } from "./ordered-values.ts";
  */
 export interface TableShape extends Model {
   /**
-   * Versions with the same object here have the same rows in the same places, and may share chunks. It has
-   * the stamp of the last one that was made.
+   * Versions with the same object here have the same rows with the same ids, and may share chunks. It has the
+   * stamp of the newest such version.
    */
   readonly placement: { lastStamp: number };
   readonly ordered: OrderedValues | undefined;
@@ -26,9 +28,9 @@ export interface TableShape extends Model {
   readonly keyColumn: string;
   /** Undefined unless the table is declared. */
   readonly definition: TableDefinition | undefined;
-  /** A chunk has 2 to this power places. */
+  /** The base-2 logarithm of the number of row ids per chunk. */
   readonly chunkBits: number;
-  /** Before a table needs more places, its rows get new ones. Places are stored in 32 bits. */
+  /** Before a table exceeds this many row ids, its rows are renumbered. Row ids are stored in 32 bits. */
   readonly placesMax: number;
   /** A chunk with this many rows beside its columns is compacted. */
   readonly changesMax: number;
@@ -36,7 +38,7 @@ export interface TableShape extends Model {
   readonly undoMax: number;
   readonly inPlace: readonly InPlaceColumn[] | undefined;
   readonly hasDictionaries: boolean;
-  /** The schema of the rows that came last. It fits. */
+  /** The schema of the most recently added rows, which is known to fit. */
   lastSchema: Schema;
 }
 
@@ -45,11 +47,11 @@ export type Layout = Pick<TableShape, "chunkBits" | "placesMax">;
 
 const CHUNK_BITS_MIN = 6;
 export const CHUNK_BITS_MAX = 12;
-/** About as many bytes are copied when a chunk gets new columns. */
+/** The approximate number of bytes copied when a chunk is compacted. */
 const CHUNK_BYTES = 2 ** 17;
 export const PLACES_MAX = 2 ** 31 - 2 ** CHUNK_BITS_MAX;
 
-/** A chunk gets new columns when one row in so many has changed. */
+/** A chunk is compacted when one in this many rows has changed. */
 const ROWS_A_CHANGE = 32;
 const CHANGES_MIN = 16;
 const UNDO_PER_CHANGE = 2;
@@ -87,7 +89,7 @@ export function widenedShape(shape: TableShape, schema: Schema): TableShape {
     : { ...shape, schema, struct: new Struct(schema.fields) };
 }
 
-/** How many of so many rows may have changed before all get new columns. */
+/** How many of `rows` rows may change before all are compacted. */
 export function changesMaxOf(rows: number): number {
   return Math.max(CHANGES_MIN, rows / ROWS_A_CHANGE);
 }

@@ -4,7 +4,7 @@
  */
 import { CHUNK_BITS_MAX } from "./table-shape.ts";
 
-/** In place of a column: the record holds the row that was beside the columns, or undefined. */
+/** Used instead of a column position: the record holds the row that was beside the columns, or undefined. */
 export const BESIDE = -1;
 
 const PLACE_MASK = (1 << CHUNK_BITS_MAX) - 1;
@@ -14,7 +14,7 @@ const RECORD_LENGTH = 3;
 
 export class UndoLog {
   /**
-   * For each record: the stamp of the write, the place and column, and the old number or its position in
+   * For each record: the stamp of the write, the row id and column, and the old number or its position in
    * `#objects`. V8 stores an array of numbers unboxed, and the collector does not trace it.
    */
   readonly #records: number[] = [];

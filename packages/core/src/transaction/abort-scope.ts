@@ -1,4 +1,4 @@
-/** Ends a call of `transact` at its timeout or by its signal, whatever the call waits for at that moment. */
+/** Ends a call of `transact` at its timeout or by its signal, regardless of what the call is waiting for. */
 
 import { KhonsuError } from "../errors.ts";
 import type { Runtime } from "../store/runtime.ts";

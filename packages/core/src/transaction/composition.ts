@@ -5,7 +5,7 @@ import type { TransactionContext } from "./transaction-context.ts";
 
 /**
  * A body that runs `first`, and runs `second` if `first` calls `retry`. If both do, the transaction waits for
- * a change of what either has read.
+ * a change to the reads of either.
  *
  * @example
  * ```ts

@@ -1,8 +1,8 @@
 /**
  * Resolves write-write conflicts. A transaction has one if it writes a key that another transaction has
  * committed after its snapshot was taken. `fail` aborts the transaction, `ignore` drops its write, `replace`
- * keeps the write, and `append` merges its rows into the committed ones. A resolver function decides by
- * itself.
+ * keeps the write, and `append` merges its rows into the committed ones. A resolver function makes its own
+ * decision.
  */
 
 import type { RecordBatch } from "apache-arrow";
@@ -27,7 +27,7 @@ export function resolveConflict(
     if (resolution !== undefined) return resolution;
   }
   if (onConflict === "fail") return { kind: "abort" };
-  // Dropping the write or asking a resolver about its rows would lose the change of the definition.
+  // Dropping the write or passing its rows to a resolver would lose the change of the definition.
   const isDefining = entry.ownsDefinition && entry.operation.kind === "merge";
   if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
   if (onConflict === "ignore") return { kind: "drop" };
@@ -43,7 +43,7 @@ export function resolveConflict(
   return write(appendTo(entry, committed, operation.value), true);
 }
 
-/** The changed row wins over what was committed. A deleted row cannot append, as a deleted key cannot. */
+/** The changed row wins over the committed one. Like a deleted key, a deleted row cannot be appended. */
 function resolveRow(operation: Entry["operation"], onConflict: ConflictResolution): Resolution<StoredValue> {
   const isDeletion = operation.kind === "touch" && operation.isDeletion;
   return isDeletion && onConflict === "append" ? { kind: "abort" } : write(undefined, false);

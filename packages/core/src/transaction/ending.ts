@@ -20,7 +20,7 @@ export class Ending {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Settles as `promise` does, but rejects as soon as the end comes. */
+  /** Settles like `promise`, but rejects as soon as the end occurs. */
   race<T>(promise: PromiseLike<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const forget = this.listen(reject);

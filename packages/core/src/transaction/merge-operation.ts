@@ -1,7 +1,7 @@
 /**
- * Appends, upserts and other changes of rows that write a key as a whole. They are applied at the commit, to
- * the value that the key has then, so that the transaction need not read the key. Consecutive calls of one
- * kind are combined as they come, so that many small ones cost no more than their rows.
+ * Appends, upserts and other changes of rows that write a key as a whole. They are applied to the key's value
+ * at commit time, so that the transaction need not read the key. Consecutive calls of one kind are combined
+ * immediately, so that many small ones cost no more than their rows.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -26,7 +26,10 @@ interface DefinitionStep {
 
 export type MergeStep = AddedRows | RowsOperation | DefinitionStep;
 
-/** A table whose indexes were built before the commit, and the places that commits have changed since. */
+/**
+ * A table whose indexes were built before the commit, and the ids of the rows that commits have changed
+ * since.
+ */
 export interface Prebuilt {
   readonly table: Rows;
   readonly changes: ChangedPlaces;
@@ -41,10 +44,13 @@ export class MergeOperation {
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
   #last: { readonly base: StoredValue | undefined; readonly result: StoredValue } | undefined = undefined;
 
-  /** For changes of single rows alone: the value that the transaction saw when it made the first one. */
+  /**
+   * For operations with only single-row changes: the value that the transaction saw when it made the first
+   * one.
+   */
   seen: StoredValue | undefined = undefined;
 
-  /** The steps up to the last change of the definition; undefined without one. */
+  /** The steps up to the last change of the definition; undefined if there is none. */
   #throughDefinition: MergeOperation | undefined;
   /** Whether a step has an `insert` under a policy that would resolve its conflicts. */
   readonly hasInserts: boolean;
@@ -67,8 +73,8 @@ export class MergeOperation {
   }
 
   /**
-   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE` where the rows do not fit
-   *   the key column.
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE` if the rows do not fit the
+   * key column.
    */
   static of(key: string, rows: RecordBatch, keyColumn: string | undefined): MergeOperation {
     return new MergeOperation(key, [{ rows: appendRows(undefined, rows, keyColumn, key), keyColumn }]);
@@ -109,7 +115,7 @@ export class MergeOperation {
 
   /**
    * @param isDeclared whether the table is declared, so that rows may lack columns
-   * @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, where the rows do not fit the former ones.
+   * @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, if the rows do not fit the earlier ones.
    */
   followedBy(rows: RecordBatch, keyColumn: string | undefined, isDeclared = false): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
@@ -145,7 +151,7 @@ export class MergeOperation {
     return this.#steps.length === 1 ? this.lastChanges : undefined;
   }
 
-  /** As `merge`, up to the last change of the definition. New indexes are not built. */
+  /** Like `merge`, up to the last change of the definition. New indexes are not built. */
   mergeThroughDefinition(base: StoredValue | undefined): StoredValue | undefined {
     return this.#throughDefinition === undefined ? base : this.#throughDefinition.#unverified(base);
   }
@@ -155,7 +161,7 @@ export class MergeOperation {
     return this.#steps.every((step) => "change" in step);
   }
 
-  /** As `merge` without `lastChanges`. The result is remembered while more rows are changed. */
+  /** Like `merge` without `lastChanges`. The result is cached while more rows are changed. */
   mergeBeforeChanges(base: StoredValue | undefined): StoredValue | undefined {
     return this.#beforeChanges === undefined ? base : this.#beforeChanges.merge(base);
   }
@@ -185,7 +191,7 @@ export class MergeOperation {
     return value;
   }
 
-  /** @param passed gets the values on the way to the result */
+  /** @param passed receives the intermediate values */
   #apply(step: MergeStep, base: StoredValue | undefined, passed: StoredValue[]): StoredValue | undefined {
     if (step instanceof RowsOperation) return step.merge(base);
     if ("change" in step) return applyTableChange(base, step.change, this.#key);

@@ -1,7 +1,7 @@
 /**
  * Orders the operations of a transaction whose reads are asynchronous. An operation such as `update` reads
- * first and writes later. Operations that are called in between wait for it, so all take effect in the order
- * of their calls, and the commit waits for those that the body did not await (IS-14).
+ * first and writes later. Operations that are called in between wait for it, so all take effect in call
+ * order, and the commit waits for those that the body did not await (IS-14).
  */
 
 /** A promise that records whether its caller handles the outcome. */
@@ -24,7 +24,10 @@ class ObservedPromise<T> extends Promise<T> {
 
 interface Failure {
   readonly error: unknown;
-  /** What the caller was given. Undefined if the caller cannot have seen the failure before the commit. */
+  /**
+   * The promise that was returned to the caller. Undefined if the caller cannot have seen the failure before
+   * the commit.
+   */
   readonly promise: { readonly isObserved: boolean } | undefined;
 }
 
@@ -33,12 +36,12 @@ const ignore = (): void => {};
 export class OperationQueue {
   /** Resolves when the last queued operation has taken effect or failed. Undefined if none is waiting. */
   #tail: Promise<void> | undefined = undefined;
-  /** Whether the head of the queue is running. Operations that it calls take effect at once. */
+  /** Whether the head of the queue is running. Operations that it calls take effect immediately. */
   #isApplying = false;
   #isFinishing = false;
   readonly #failures: Failure[] = [];
 
-  /** Whether an operation that is called now takes effect at once. */
+  /** Whether an operation that is called now takes effect immediately. */
   get isIdle(): boolean {
     return this.#tail === undefined || this.#isApplying;
   }
@@ -73,7 +76,7 @@ export class OperationQueue {
     return promise;
   }
 
-  /** The result of an asynchronous write that was refused when it was called. */
+  /** The result of an asynchronous write that was rejected when it was called. */
   refuse<R>(error: unknown): Promise<R> {
     const promise = new ObservedPromise<R>((_, reject) => reject(error));
     silence(promise);
@@ -82,8 +85,8 @@ export class OperationQueue {
   }
 
   /**
-   * Waits for all operations, and rejects if one has failed without its caller handling that. Undefined if
-   * there is nothing to wait for or to report.
+   * Waits for all operations, and rejects if one has failed and its caller has not handled the failure.
+   * Undefined if there is nothing to wait for or to report.
    */
   finish(): Promise<void> | undefined {
     if (this.#tail === undefined && this.#failures.length === 0) return undefined;
@@ -108,7 +111,7 @@ export class OperationQueue {
   }
 
   #push(done: Promise<unknown>): void {
-    // An operation that the head has called runs beside the queue, which must wait for both.
+    // An operation that the head has called runs outside the queue, which must wait for both.
     const both = this.#isApplying ? Promise.allSettled([this.#tail, done]) : done;
     const end = () => {
       if (this.#tail === tail) this.#tail = undefined;

@@ -1,6 +1,6 @@
 /**
- * Reads of single keys. A transaction sees its own writes first, and then the committed version that its
- * level shows.
+ * Reads of single keys. A transaction sees its own writes first, and then the committed version that is
+ * visible at its isolation level.
  */
 
 import type { Version } from "../isolation/version-chain.ts";
@@ -34,9 +34,7 @@ export function readCommitted(state: TransactionState, key: string): Version<Sto
   return undefined;
 }
 
-/**
- * The value that the transaction's own write gives a key. Added rows follow those of the committed version.
- */
+/** The value of a key after the transaction's own write. Added rows follow those of the committed version. */
 export function readOwn(state: TransactionState, entry: Entry): StoredValue | undefined {
   entry.isReadBack = true;
   const { operation } = entry;

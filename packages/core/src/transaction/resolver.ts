@@ -17,8 +17,8 @@ export interface WriteConflict {
 }
 
 /**
- * Returns the value to commit, "drop" to leave out the write, or "abort" to end the transaction. Synchronous
- * and pure.
+ * Returns the value to commit, "drop" to discard the write, or "abort" to end the transaction. It must be
+ * synchronous and pure.
  */
 export type ConflictResolver = (conflict: WriteConflict) => RecordBatch | Table | "drop" | "abort";
 
@@ -51,7 +51,7 @@ export function callResolver(
     const key = JSON.stringify(conflict.key);
     throw new Failure(
       "KHONSU_RESOLVER_FAILED",
-      `Cannot commit: the conflict resolver of ${key} threw, or gave neither a batch nor "drop" nor "abort"`,
+      `Cannot commit: the conflict resolver of ${key} threw, or returned neither a batch nor "drop" nor "abort"`,
       { cause, conflicts: [{ kind: "write-write", key: conflict.key }] },
     );
   } finally {

@@ -1,5 +1,5 @@
 /**
- * Runs the body of a transaction once. The outcome tells whether the transaction can commit, waits for a
+ * Runs the body of a transaction once. The outcome indicates whether the transaction can commit, waits for a
  * change, or has failed.
  */
 import type { AbortScope } from "./abort-scope.ts";
@@ -53,7 +53,7 @@ async function awaitBody<R>(
   }
 }
 
-/** The result, once the operations that the body did not await have ended. Undefined: there are none. */
+/** The result, once the operations that the body did not await have finished. Undefined if there are none. */
 function withOperations<R>(state: ScopedState, result: R): Promise<R> | undefined {
   const finishing = state.wantsRetry ? undefined : state.finishOperations();
   return finishing === undefined ? undefined : resolveAfter(finishing, result);
@@ -64,7 +64,7 @@ async function resolveAfter<R>(finishing: Promise<void>, result: R): Promise<R> 
   return result;
 }
 
-/** A body that has called `retry` waits, even if it has caught what `retry` throws. */
+/** A body that has called `retry` waits, even if it has caught the exception that `retry` throws. */
 function succeeded<R>(state: ScopedState, result: R): BodyOutcome<R> {
   return state.wantsRetry ? { kind: "waits" } : { kind: "done", result };
 }

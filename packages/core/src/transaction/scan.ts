@@ -1,7 +1,6 @@
 /**
  * Scans a range: merges the committed keys that the transaction sees with the keys that it has written, in
- * order. The scan counts as read only as far as it has come, so that one that stops early conflicts with
- * fewer writes.
+ * order. Only the part scanned so far counts as read, so a scan that stops early conflicts with fewer writes.
  */
 import type { RecordBatch } from "apache-arrow";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
@@ -14,8 +13,8 @@ import { type StoredValue, toBatch } from "../table/stored-value.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /**
- * @param readOwn gives the value of a key that the transaction has written, or undefined if it has deleted
- *   the key.
+ * @param readOwn returns the value of a key that the transaction has written, or undefined if it has deleted
+ * the key.
  * @param check throws if the transaction has ended since the last key.
  */
 export function* scanRange(
@@ -61,7 +60,8 @@ export function* scanRange(
     else Object.assign(seen, reached);
     yield [key, toBatch(value)];
     check();
-    // The next key is looked up only now, because keys may come and go while the consumer handles this one.
+    // The next key is looked up only now, because keys may be added or removed while the consumer handles
+    // this one.
     if (!isOwn) nextCommitted = committed.next();
   }
   if (count < limit) {

@@ -3,8 +3,8 @@
  * A scope is the transaction itself, a nested transaction, or a branch of `orElse`. The stores extend this
  * class with reads and writes.
  *
- * Invariant: only the handle of the innermost open scope may be used, and scopes end in the reverse order of
- * their beginning.
+ * Invariant: only the handle of the innermost open scope may be used, and scopes end in the reverse order in
+ * which they began.
  */
 import { KhonsuError } from "../errors.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -12,7 +12,7 @@ import { OperationQueue } from "./operation-queue.ts";
 
 export type TransactionStatus = "open" | "committing" | "committed" | "rolled back";
 
-/** Writes that can be undone to a mark. */
+/** Writes that can be rolled back to a mark. */
 export interface UndoableWrites {
   /** Opens a savepoint, and returns its mark for `rollbackTo`. `release` closes the savepoint. */
   savepoint(): number;
@@ -39,23 +39,23 @@ export interface Scope {
 /** `retry` throws this to leave the body. `transact` catches it. @internal */
 export const RETRY = new KhonsuError(
   "KHONSU_RETRY_OUTSIDE_TRANSACT",
-  "This transaction waits for a change to what it has read; let this error pass",
+  "This transaction is waiting for a change to the data that it has read; do not catch this error",
 );
 
 /** The store that a transaction belongs to. */
 export interface ScopedHost {
-  /** Set once the store is closed or its storage has failed: no transaction can go on then. */
+  /** Set once the store is closed or its storage has failed, after which no transaction can continue. */
   readonly stopped: KhonsuError | undefined;
 }
 
 export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   readonly host: H;
-  /** Whether `transact` runs the transaction. Only `transact` commits it then, and may run its body again. */
+  /** Whether `transact` runs the transaction. If so, only `transact` commits it, and may retry its body. */
   readonly isManaged: boolean;
   abstract readonly isReadOnly: boolean;
   abstract readonly writes: UndoableWrites;
   status: TransactionStatus = "open";
-  /** The reason of a rollback that the caller did not ask for. */
+  /** The reason for a rollback that the caller did not request. */
   closedBy: KhonsuError | undefined = undefined;
   commitTimestamp: CommitTimestamp | undefined = undefined;
   /** The innermost open scope, whose handle may be used. */
@@ -75,7 +75,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   }
 
   /**
-   * Releases what the transaction holds in its store. Called once, when an open transaction is rolled back.
+   * Releases the transaction's resources in its store. Called once, when an open transaction is rolled back.
    */
   protected abstract letGo(): void;
 
@@ -89,7 +89,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     }
     throw new KhonsuError(
       "KHONSU_TRANSACTION_BUSY",
-      "Cannot use this handle: a nested transaction of it is running, or its own has ended",
+      "Cannot use this handle: a nested transaction is running, or the handle's own transaction has ended",
     );
   }
 
@@ -119,7 +119,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   }
 
   /**
-   * Starts a write that returns a promise. If it is refused and the caller ignores that, the commit fails.
+   * Starts a write that returns a promise. If it is rejected and the caller ignores that, the commit fails.
    *
    * @internal
    */
@@ -133,7 +133,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   }
 
   /**
-   * As `OperationQueue.finish`. A store calls it before a manual commit.
+   * See `OperationQueue.finish`. A store calls it before a manual commit.
    *
    * @internal
    */
@@ -215,7 +215,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     runHooks(this.commitHooks ?? [], (hook) => hook(timestamp), `The transaction committed at ${timestamp}`);
   }
 
-  /** Runs and forgets the hooks from `from` on. */
+  /** Runs and removes the hooks starting at index `from`. */
   runRollbackHooks(from: number): void {
     const hooks = this.rollbackHooks?.splice(from) ?? [];
     runHooks(hooks, (hook) => hook(), "The transaction was rolled back");
@@ -279,5 +279,5 @@ function runHooks<H>(hooks: readonly H[], run: (hook: H) => void, what: string):
   }
   if (failures.length === 0) return;
   const cause = failures.length === 1 ? failures[0] : new AggregateError(failures);
-  throw new KhonsuError("KHONSU_HOOK_FAILED", `${what}, but a hook of it threw`, { cause });
+  throw new KhonsuError("KHONSU_HOOK_FAILED", `${what}, but one of its hooks threw`, { cause });
 }

@@ -35,9 +35,9 @@ export function runOrElse<T, R>(
 }
 
 /**
- * Leaves the body. `transact` runs it again once a key or range that it has read changes.
+ * Exits the body. `transact` runs it again once a key or range that it has read changes.
  *
- * @throws RETRY; KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun by hand.
+ * @throws RETRY; KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun manually.
  * @internal
  */
 export function requestRetry(state: ScopedState, scope: number): never {
@@ -45,7 +45,7 @@ export function requestRetry(state: ScopedState, scope: number): never {
   if (!state.isManaged) {
     throw new KhonsuError(
       "KHONSU_RETRY_OUTSIDE_TRANSACT",
-      "Cannot retry a transaction that was begun by hand",
+      "Cannot retry a transaction that was begun manually",
     );
   }
   state.wantsRetry = true;
@@ -53,7 +53,7 @@ export function requestRetry(state: ScopedState, scope: number): never {
 }
 
 /**
- * Runs `body` in a new scope. If it throws, its writes are undone, and `onFailure` gives the result or
+ * Runs `body` in a new scope. If it throws, its writes are undone, and `onFailure` returns the result or
  * throws.
  */
 function inScope<T, R>(
@@ -70,7 +70,7 @@ function inScope<T, R>(
     return onFailure(error);
   };
   const succeed = (result: Awaited<R>): Awaited<R> => {
-    // The body has called `retry` and caught what it throws. It still counts as a retry.
+    // The body has called `retry` and caught the exception. It still counts as a retry.
     if (state.wantsRetry) throw RETRY;
     state.leave(scope);
     return result;

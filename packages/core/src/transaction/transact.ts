@@ -13,7 +13,7 @@ import { isPromise } from "./promise.ts";
 import { type BodyOutcome, runBody } from "./run-body.ts";
 import type { ScopedState } from "./scoped-state.ts";
 
-/** The reason of a failed attempt after which another one may succeed. */
+/** The cause of a failed attempt that a retry may fix. */
 export interface Conflict extends Error {
   readonly code: string;
   readonly conflicts: readonly ConflictDetail[];
@@ -22,7 +22,7 @@ export interface Conflict extends Error {
 /** The store, or session, in which `transact` runs a body. */
 export interface TransactHost<S extends ScopedState, T, O extends TransactOptions> {
   readonly runtime: Runtime;
-  /** The default of the option. */
+  /** The default for the `maxRetries` option. */
   readonly maxRetries: number;
   /**
    * Begins an attempt.
@@ -35,9 +35,9 @@ export interface TransactHost<S extends ScopedState, T, O extends TransactOption
   /** Commits the attempt, or rolls it back and throws. Returns a promise only if it has to wait. */
   commit(state: S, abort: AbortScope | undefined): unknown;
   /**
-   * Called after a body has thrown. Rejects with a conflict if the body has read data that were outdated when
-   * the transaction began: the error may come from them, and the body runs again. A host whose snapshots are
-   * always current leaves it out.
+   * Called after a body has thrown. Rejects with a conflict if the body has read data that was stale when the
+   * transaction began: the stale data may have caused the error, so the body runs again. A host whose
+   * snapshots are always current omits this method.
    */
   confirmFailure?(state: S): Promise<void>;
   /** Rolls the transaction back, and waits until a key or range that it has read changes. */
@@ -51,7 +51,7 @@ export interface TransactHost<S extends ScopedState, T, O extends TransactOption
   noteRetry(): void;
 }
 
-/** The steps of an attempt that are done already. */
+/** The steps of an attempt that are already done. */
 interface Attempt<S, R> {
   readonly begun?: S | Promise<S>;
   readonly outcome?: BodyOutcome<R> | Promise<BodyOutcome<R>>;
@@ -68,9 +68,9 @@ class CommitFailure {
 }
 
 /**
- * @param body must have no effects but those on the transaction, because it may run more than once.
- * @throws what the body throws; KhonsuError `KHONSU_RETRIES_EXHAUSTED`, `KHONSU_TIMEOUT`, `KHONSU_ABORTED`;
- *   errors of the host's `commit` that are no conflicts.
+ * @param body must have no side effects outside the transaction, because it may run more than once.
+ * @throws the error of the body; KhonsuError `KHONSU_RETRIES_EXHAUSTED`, `KHONSU_TIMEOUT`, `KHONSU_ABORTED`;
+ * errors of the host's `commit` that are not conflicts.
  * @internal
  */
 export function transact<S extends ScopedState, T, O extends TransactOptions, R>(
@@ -88,7 +88,7 @@ export function transact<S extends ScopedState, T, O extends TransactOptions, R>
 }
 
 /**
- * Runs the first attempt without an async function, as far as it needs no waiting. Most transactions of an
+ * Runs the first attempt without an async function, for as long as it need not wait. Most transactions of an
  * embedded store end here. An `await`, or the state of an async function, costs as much as a small
  * transaction.
  */
@@ -110,7 +110,7 @@ function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   return awaitCommit(host, body, options, begun, outcome, committing);
 }
 
-/** A function of its own, because its closures would make every call of `runAtOnce` allocate a context. */
+/** A separate function, because its closures would make every call of `runAtOnce` allocate a context. */
 function awaitCommit<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
   body: (tx: T) => R | Promise<R>,
@@ -146,7 +146,7 @@ async function runUntil<S extends ScopedState, T, O extends TransactOptions, R>(
   return await run(host, body, options, abort, {});
 }
 
-/** As `transact` with checked options, for a caller that owns the scope which ends the call. */
+/** Like `transact` with validated options, for a caller that owns the scope which ends the call. */
 export function transactWithin<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
   body: (tx: T) => R | Promise<R>,
@@ -199,7 +199,7 @@ async function run<S extends ScopedState, T, O extends TransactOptions, R>(
   }
 }
 
-/** The error of the body, or a conflict if the body has read outdated data. */
+/** The error of the body, or a conflict if the body has read stale data. */
 async function failureOf<S extends ScopedState, T, O extends TransactOptions>(
   host: TransactHost<S, T, O>,
   state: S,

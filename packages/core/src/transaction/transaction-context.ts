@@ -1,6 +1,6 @@
 /**
- * What the body of a transaction may do, in an embedded store and in a cluster. A read returns the value in
- * an embedded store and a promise of it in a cluster. A body that awaits its reads runs in both.
+ * The operations available to a transaction body, in an embedded store and in a cluster. A read returns the
+ * value in an embedded store and a promise of it in a cluster. A body that awaits its reads runs in both.
  */
 import type { RecordBatch, Table } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -16,38 +16,40 @@ import type { TransactionStatus } from "./scoped-state.ts";
 export type { MaybePromise };
 
 /**
- * A batch, or a table, whose chunks are combined. Columns have different names, and as many values as there
- * are rows.
+ * A batch, or a table, whose chunks are combined. Column names must be unique, and all columns must have the
+ * batch's length.
  */
 export type BatchInput = RecordBatch | Table;
 
 export type ScanOptions = KeySelection & {
-  /** From the last key to the first. Default: false. */
+  /** Returns the keys in descending order. Default: false. */
   readonly reverse?: boolean | undefined;
-  /** The largest number of keys. Default: no limit. */
+  /** The maximum number of keys. Default: no limit. */
   readonly limit?: number | undefined;
 };
 
 export interface MergeOptions {
   /** How a write-write conflict on this key is resolved. Default: the transaction's setting. */
   readonly onConflict?: ConflictResolution | undefined;
-  /** The column whose values tell rows apart. Default: the transaction's setting. `null`: none. */
+  /** The column whose values identify rows. Default: the transaction's setting. `null`: none. */
   readonly keyColumn?: string | null | undefined;
 }
 
 export interface WriteOptions extends MergeOptions {
-  /** Write only if this is the key's committed version (see `version`). Excludes `ifAbsent`. */
+  /**
+   * Write only if this is the key's committed version (see `version`). Cannot be combined with `ifAbsent`.
+   */
   readonly ifVersion?: CommitTimestamp | undefined;
   /** Write only if the key is absent. Default: false. */
   readonly ifAbsent?: boolean | undefined;
 }
 
 export interface TransactionContext {
-  /** Unique over all transactions of all stores. */
+  /** Unique across all transactions of all stores. */
   readonly id: string;
   /** The rows of `key` in order, with this transaction's own writes; undefined if the key is absent. */
   read(key: string): MaybePromise<RecordBatch | undefined>;
-  /** As `read`, without combining chunks. */
+  /** Like `read`, without combining chunks. */
   readTable(key: string): MaybePromise<Table | undefined>;
   has(key: string): MaybePromise<boolean>;
   /**
@@ -64,11 +66,10 @@ export interface TransactionContext {
   delete(key: string, options?: WriteOptions): void;
   /** Adds rows at the end of `key` without reading it. The schema must fit. An absent key is created. */
   append(key: string, rows: BatchInput, options?: MergeOptions): void;
-  /** As `append`, but a row replaces the one that has the same value in the key column. */
+  /** Like `append`, but a row replaces the one that has the same value in the key column. */
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void;
   /**
-   * Reads `key` and writes what `fn` returns. Undefined stands for an absent key, both as argument and as
-   * result.
+   * Reads `key` and writes the result of `fn`. Undefined means an absent key, both as argument and as result.
    */
   update(
     key: string,
@@ -76,15 +77,15 @@ export interface TransactionContext {
     options?: WriteOptions,
   ): MaybePromise<void>;
   /**
-   * The rows of `key` by the key column of `type`, which `rowType` makes. `onConflict` is not a resolver
-   * function.
+   * Returns a handle for access to the rows of `key` by the primary key of `type` (see `rowType`).
+   * `onConflict` cannot be a resolver function.
    */
   table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
     type: RowType<R, K, Key, I>,
     options?: Pick<MergeOptions, "onConflict">,
   ): RowTableContext<R, K, Key, I>;
-  /** The rows of any table that has a key, with the columns that it has. */
+  /** Returns a handle for row access to any table that has a key, using the table's own columns. */
   table(
     key: string,
     type?: RowType<Row, string, unknown>,
@@ -105,11 +106,11 @@ export interface TransactionContext {
   ensure(key: string): MaybePromise<void>;
   /** Rolls back, and runs the body again once a key or range that it has read changes. Only in `transact`. */
   retry(): never;
-  /** `retry` unless `condition` holds. */
+  /** Calls `retry` unless `condition` is true. */
   check(condition: boolean): void;
   /**
    * Runs `first`. If it calls `retry`, its writes are undone and `second` runs. If both do, the transaction
-   * waits for a change of what either has read.
+   * waits for a change to the reads of either.
    */
   orElse<R>(first: (tx: this) => R, second: (tx: this) => R): R;
   /**
@@ -117,7 +118,7 @@ export interface TransactionContext {
    * continue.
    */
   nested<R>(body: (tx: this) => R): R;
-  /** Names a point to which writes can be undone. A second point of one name hides the first. */
+  /** Creates a savepoint. It hides an earlier savepoint with the same name. */
   savepoint(name: string): void;
   /** Undoes all writes since the savepoint, and keeps the savepoint. */
   rollbackTo(name: string): void;
@@ -139,22 +140,24 @@ export interface TransactionContext {
 export interface OpenTransaction extends TransactionContext, Disposable, AsyncDisposable {
   readonly status: TransactionStatus;
   /**
-   * The place in the commit order; undefined before the commit. Without writes it is the timestamp of the
+   * The position in the commit order; undefined before the commit. Without writes it is the timestamp of the
    * snapshot.
    */
   readonly commitTimestamp: CommitTimestamp | undefined;
   /** The keys whose writes `ignore` or a resolver function has dropped. Empty until the commit. */
   readonly ignoredKeys: readonly string[];
   /**
-   * Rejects if the commit is bound to fail, since something that was read has changed. Only transactions of a
-   * cluster have it.
+   * Rejects if the commit is bound to fail, because data that the transaction read has changed. Only cluster
+   * transactions implement it.
    */
   validate?(): Promise<void>;
-  /** Certifies the transaction and makes all its writes visible at once. Resolves once they are durable. */
+  /**
+   * Certifies the transaction and makes all its writes visible atomically. Resolves once they are durable.
+   */
   commit(): Promise<CommitTimestamp>;
   /**
-   * Ends the transaction without a change. Does nothing after a rollback or `commit`, so it may stand in a
-   * `finally`.
+   * Ends the transaction and discards its writes. Does nothing after a rollback or `commit`, so it is safe in
+   * a `finally` block.
    */
   rollback(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * What the handle of a transaction does in the same way for every store: `retry`, nested transactions,
- * savepoints, hooks, and the rollback. The class of a store extends it with reads, writes and the commit.
+ * The transaction handle behavior that all stores share: `retry`, nested transactions, savepoints, hooks, and
+ * the rollback. Each store's class extends it with reads, writes and the commit.
  */
 
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -19,13 +19,13 @@ import { requestRetry, runNested, runOrElse } from "./scopes.ts";
 import type { MergeOptions, TransactionContext } from "./transaction-context.ts";
 
 /**
- * The class has no fields, and asks the extending class for the state. V8 constructs an object several times
- * faster if its base class has no private fields, and each transaction constructs one.
+ * The class has no fields, and gets its state from the subclass. V8 constructs an object several times faster
+ * if its base class has no private fields, and each transaction constructs one.
  */
 export abstract class TransactionHandle implements Disposable, AsyncDisposable {
-  /** What all handles of the transaction share. */
+  /** The state that all handles of the transaction share. */
   protected abstract get state(): ScopedState;
-  /** Which of the nested transactions the handle is for; 0 is the outermost one. */
+  /** The nested transaction that the handle belongs to; 0 is the outermost one. */
   protected abstract get scope(): number;
 
   /** Another handle of the same transaction. */
@@ -46,8 +46,8 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   ): RowTableContext<Row, never, unknown>;
   /**
    * Returns a handle for access to the rows of `key` by the primary key of `type`. This default
-   * implementation reads and writes the whole table, so changes to different rows conflict. Stores with row-
-   * level conflict detection override it.
+   * implementation reads and writes the whole table, so changes to different rows conflict. Stores with
+   * row-level conflict detection override it.
    *
    * @example
    * ```ts
@@ -77,7 +77,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    * ```ts
    * await tx.defineTable("orders", Order);
    * ```
-   * @throws KhonsuError `KHONSU_STORAGE_FORMAT`, unless the store overrides it to keep definitions.
+   * @throws KhonsuError `KHONSU_STORAGE_FORMAT`, unless the store overrides it to support definitions.
    */
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
@@ -117,7 +117,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   }
 
   /**
-   * The place in the commit order; undefined before the commit. Without writes it is the timestamp of the
+   * The position in the commit order; undefined before the commit. Without writes it is the timestamp of the
    * snapshot.
    */
   get commitTimestamp(): CommitTimestamp | undefined {
@@ -131,8 +131,8 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    * ```ts
    * const job = await db.transact((tx) => tx.read("jobs/next") ?? tx.retry());
    * ```
-   * @throws KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun by hand. `transact` throws
-   *   `KHONSU_RETRY_WITHOUT_READS` where nothing was read, because no change could ever wake the transaction.
+   * @throws KhonsuError `KHONSU_RETRY_OUTSIDE_TRANSACT` in a transaction begun manually. `transact` throws
+   * `KHONSU_RETRY_WITHOUT_READS` if nothing was read, because no change could ever wake the transaction.
    */
   retry(): never {
     requestRetry(this.state, this.scope);
@@ -254,8 +254,8 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   }
 
   /**
-   * Ends the transaction without a change. Does nothing after a rollback or a call of `commit`, even one that
-   * failed, so it may stand in a `finally`. Works on a stopped store.
+   * Ends the transaction and discards its writes. Does nothing after a rollback or a call of `commit`, even
+   * one that failed, so it is safe in a `finally` block. Works on a stopped store.
    *
    * @example
    * ```ts

@@ -16,14 +16,14 @@ import { type ScopedHost, ScopedState } from "./scoped-state.ts";
 
 export type Manager = TransactionManager<StoredValue, ConflictPolicy>;
 
-/** What a transaction needs of its store. */
+/** The interface that a transaction needs from its store. */
 export interface TransactionHost extends ScopedHost {
   readonly manager: Manager;
   /** Whether there is, or may be, a table whose rows have names. */
   hasTables: boolean;
   /** Whether there is, or may be, a declared table. */
   hasDefinitions: boolean;
-  /** Whether the storage, if there is one, keeps the definitions of tables. */
+  /** Whether the storage, if there is one, stores table definitions. */
   readonly takesDefinitions: boolean;
   /** Prefix of transaction ids. */
   readonly name: string;
@@ -35,7 +35,7 @@ export interface TransactionHost extends ScopedHost {
   rolledBack(state: TransactionState): void;
 }
 
-/** A read of a single row, there or not. */
+/** A read of a single row, whether or not it exists. */
 export interface RowRead {
   readonly table: string;
   /** Undefined for a read of the definition. */

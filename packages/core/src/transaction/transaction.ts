@@ -79,8 +79,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * The rows of `key` in order, with this transaction's own writes; undefined if the key is absent. A batch
-   * that was written whole is returned without a copy. Several chunks are combined at the first read.
+   * Returns the rows of `key` in order, including this transaction's own writes; undefined if the key is
+   * absent. A batch that was written whole is returned without a copy. Several chunks are combined at the
+   * first read.
    *
    * @example
    * ```ts
@@ -136,8 +137,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * The selected keys with their rows, in the order of UTF-16 code units. Keys that the transaction writes
-   * during the iteration are not added to it.
+   * Iterates over the selected keys and their rows, in UTF-16 code unit order. Keys that the transaction
+   * writes during the iteration are not added to it.
    *
    * @example
    * ```ts
@@ -164,8 +165,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * tx.write("settings", batch, { ifAbsent: true });
    * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_INVALID_BATCH`, `KHONSU_INVALID_OPTION`,
-   *   `KHONSU_READ_ONLY`, and `KHONSU_VERSION_MISMATCH` if `ifVersion` or `ifAbsent` does not hold. The
-   *   transaction continues as before.
+   * `KHONSU_READ_ONLY`, and `KHONSU_VERSION_MISMATCH` if `ifVersion` or `ifAbsent` does not hold. The
+   * transaction remains usable.
    */
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
@@ -242,7 +243,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * orders.insert({ id: 7, customer: 42, total: 1050 });
    * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
-   *   can only decide about whole tables.
+   * applies only to whole tables.
    */
   override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
@@ -269,16 +270,15 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
 
   /**
    * Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing, so a
-   * program can call it at each start.
+   * program can call it at every startup.
    *
    * @example
    * ```ts
    * tx.defineTable("orders", Order);
    * tx.defineTable("trips", { key: "id", indexes: { byVendor: { on: ["vendor"] } } });
    * ```
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; `KHONSU_STORAGE_FORMAT` if the storage keeps no
-   * definitions.
-   *   The commit throws `KHONSU_CONSTRAINT_VIOLATED` if the rows have a duplicate.
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; `KHONSU_STORAGE_FORMAT` if the storage does not support
+   * definitions. The commit throws `KHONSU_CONSTRAINT_VIOLATED` if the rows have a duplicate.
    */
   override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
@@ -305,7 +305,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * The columns, key, indexes and number of rows; undefined if the key is absent. It reads the whole table.
+   * Returns the columns, key, indexes and row count, or undefined if the key is absent. It reads the whole
+   * table.
    *
    * @example
    * ```ts
@@ -390,9 +391,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * Certifies the transaction and makes all its writes visible at once. The promise resolves once the writes,
-   * and the commits that the transaction has read, are durable. Each error but the last two means that it was
-   * rolled back.
+   * Certifies the transaction and makes all its writes visible atomically. The promise resolves once the
+   * writes, and the commits that the transaction has read, are durable. Every error except the last two means
+   * that it was rolled back.
    *
    * @example
    * ```ts

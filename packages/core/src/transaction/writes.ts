@@ -1,6 +1,4 @@
-/**
- * Puts the writes of a transaction into its write set. The store changes only when the transaction commits.
- */
+/** Adds a transaction's writes to its write set. The store changes only when the transaction commits. */
 
 import type { RecordBatch } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
@@ -127,16 +125,18 @@ function changesRows(
   { onConflict }: ConflictPolicy,
   keyColumn: string,
 ): boolean {
-  // A resolver function decides about the whole table.
+  // A resolver function applies to the whole table.
   if (numRows > ROWS_BY_NAME_MAX || typeof onConflict === "function") return false;
   const former = state.entry(key)?.operation;
   const isWhole = former !== undefined && former.kind !== "ensure" && !(former instanceof RowsOperation);
   if (isWhole) return onConflict === "ignore" && former instanceof MergeOperation && numRows > 0;
-  // `ignore` decides for each row, also before the rows have names.
+  // `ignore` applies per row, even before the rows have names.
   return (onConflict === "ignore" && numRows > 0) || namedTable(state, key, keyColumn) !== undefined;
 }
 
-/** Protects a key from changes by others. A key that the transaction writes is protected already. */
+/**
+ * Protects a key from changes by other transactions. A key that the transaction writes is protected already.
+ */
 export function ensure(state: TransactionState, key: string): void {
   if (state.entry(key) !== undefined) return;
   readCommitted(state, key);

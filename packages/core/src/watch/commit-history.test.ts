@@ -16,7 +16,7 @@ function recordAll(history: CommitHistory, ...commits: readonly (readonly string
   });
 }
 
-test("the latest commits come oldest first, each with its own keys, however many the slot had before", () => {
+test("the latest commits are listed oldest first, each with its own keys, even in reused slots", () => {
   const history = new CommitHistory(2, 0 as CommitTimestamp);
   recordAll(history, ["a", "b", "c"], ["d"], ["e"], ["f", "g"], ["h"]);
   expect([...history].map(({ timestamp, keys }) => [timestamp, ...keys])).toEqual([
@@ -27,14 +27,14 @@ test("the latest commits come oldest first, each with its own keys, however many
   expect(history.forgottenUpTo).toBe(3);
 });
 
-test("with room left, all commits after the last one before the store was opened are there", () => {
+test("while the ring has room, it holds all commits since the store was opened", () => {
   const history = new CommitHistory(10, 7 as CommitTimestamp);
   expect([history.forgottenUpTo, ...history]).toEqual([7]);
   history.record(8 as CommitTimestamp, deleted("a"));
   expect(history.forgottenUpTo).toBe(7);
 });
 
-test("hundreds of keys in a commit, and many commits after it, leave the latest ones", () => {
+test("the latest commits survive a commit with hundreds of keys and many commits after it", () => {
   const history = new CommitHistory(3, 0 as CommitTimestamp);
   const many = Array.from({ length: 300 }, (_, i) => `key ${i}`);
   recordAll(history, ["a"], many, ["b"], many);
@@ -43,14 +43,14 @@ test("hundreds of keys in a commit, and many commits after it, leave the latest 
   expect([...history].map(({ keys }) => keys)).toEqual([997, 998, 999].map((i) => [`x ${i}`, "y"]));
 });
 
-test("without room, each commit is forgotten at once", () => {
+test("with a capacity of 0, each commit is dropped immediately", () => {
   const history = new CommitHistory(0, 0 as CommitTimestamp);
   recordAll(history, ["a"]);
   expect([...history]).toEqual([]);
   expect(history.forgottenUpTo).toBe(1);
 });
 
-test("writes that were dropped are no part of the commit", () => {
+test("writes that were dropped are not part of the commit", () => {
   const [kept, dropped] = deleted("a", "b");
   dropped!.isDropped = true;
   const history = new CommitHistory(1, 0 as CommitTimestamp);

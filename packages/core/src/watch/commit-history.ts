@@ -1,9 +1,9 @@
 /**
- * The latest commits, for a watch that begins in the past. The keys and values of all of them stand one after
- * the other in a ring, so that a commit writes to neighbouring places of few arrays. Keeping the
- * transaction's own arrays, or an object for each commit, would cost more than the rest of a small commit.
+ * The latest commits, for a watch that begins in the past. The keys and values are stored contiguously in a
+ * ring buffer, so that a commit writes to adjacent slots of a few arrays. Keeping the transaction's own
+ * arrays, or an object for each commit, would cost more than the rest of a small commit.
  *
- * Invariant: timestamps rise along the ring, and all commits after `forgottenUpTo` are in it.
+ * Invariant: timestamps increase along the ring, and all commits after `forgottenUpTo` are in it.
  */
 
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -18,11 +18,11 @@ export interface Committed {
   readonly timestamp: CommitTimestamp;
   readonly keys: readonly string[];
   readonly values: readonly (StoredValue | undefined)[];
-  /** Whether the commit has changed only rows of the value, a table that knows which. */
+  /** Whether the commit changed only single rows of the value, in which case the table records which ones. */
   readonly changedRows: readonly boolean[];
 }
 
-/** What a commit has written. Writes that were dropped are no part of it. */
+/** The writes of a commit, excluding dropped ones. */
 export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[]): Committed {
   const kept = entries.filter(({ isDropped }) => !isDropped);
   return {
@@ -45,7 +45,7 @@ export class CommitHistory {
   readonly #commitsMax: number;
   #commits = 0;
   #forgottenUpTo: CommitTimestamp;
-  /** The ring: a power of two of places, the first that is taken, and how many are. */
+  /** The ring buffer: its capacity (a power of two), the first used slot, and the number of used slots. */
   #capacity = CAPACITY_MIN;
   #first = 0;
   #size = 0;
@@ -54,7 +54,7 @@ export class CommitHistory {
   #timestamps = new Float64Array(CAPACITY_MIN);
   #changedRows = new Uint8Array(CAPACITY_MIN);
 
-  /** @param commitsMax how many commits are kept, from 0. */
+  /** @param commitsMax how many commits are kept; may be 0. */
   constructor(commitsMax: number, lastCommit: CommitTimestamp) {
     this.#commitsMax = commitsMax;
     this.#forgottenUpTo = lastCommit;

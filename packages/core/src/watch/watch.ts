@@ -1,6 +1,6 @@
 /**
- * The watches of a store. Each commit is shown to them in commit order, and only once it is durable, so that
- * no consumer acts on a change that a crash undoes.
+ * The watches of a store. Each commit is delivered to them in commit order, and only once it is durable, so
+ * that no consumer acts on a change that a crash undoes.
  */
 
 import { KhonsuError } from "../errors.ts";
@@ -13,7 +13,7 @@ import { type Watch, Watcher } from "./watcher.ts";
 export type WatchOptions = KeySelection & {
   /** Begin with the changes after this commit rather than with the next one. */
   readonly fromTimestamp?: CommitTimestamp | undefined;
-  /** How many commits the watch keeps for its consumer. Default: 1024. */
+  /** How many commits the watch buffers for its consumer. Default: 1024. */
   readonly bufferCommits?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
@@ -29,7 +29,7 @@ export class WatchHub {
     this.#history = new CommitHistory(historyCommits, lastCommit);
   }
 
-  /** Ends all watches with `error`, and forgets the commits up to `lastCommit`. */
+  /** Ends all watches with `error`, and drops the commits up to `lastCommit`. */
   skipTo(lastCommit: CommitTimestamp, error: KhonsuError): void {
     this.close(error);
     this.#history = new CommitHistory(this.#historyCommits, lastCommit);
@@ -39,7 +39,7 @@ export class WatchHub {
     return this.#watchers.size;
   }
 
-  /** Shows a durable commit to all watches. Timestamps rise from call to call. */
+  /** Delivers a durable commit to all watches. Timestamps must increase with each call. */
   publish(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
     this.#history.record(timestamp, entries);
     if (this.#watchers.size === 0) return;
@@ -48,13 +48,13 @@ export class WatchHub {
   }
 
   /**
-   * @throws KhonsuError `KHONSU_WATCH_TOO_OLD` where the commits after `fromTimestamp` are not all kept any
-   *   more; `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
+   * @throws KhonsuError `KHONSU_WATCH_TOO_OLD` if some commits after `fromTimestamp` are no longer retained;
+   * `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   watch(options: WatchOptions, after = BEFORE_ANY): Watch {
     const { fromTimestamp, bufferCommits = 1024, signal } = options;
     if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1) {
-      throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits is a number from 1: ${bufferCommits}`);
+      throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits must be at least 1: ${bufferCommits}`);
     }
     if (fromTimestamp !== undefined) this.#checkKept(fromTimestamp);
     const abort = () =>
@@ -83,7 +83,7 @@ export class WatchHub {
     if (fromTimestamp < forgottenUpTo) {
       throw new KhonsuError(
         "KHONSU_WATCH_TOO_OLD",
-        `Cannot watch from ${fromTimestamp}: commits up to ${forgottenUpTo} are not kept any more`,
+        `Cannot watch from ${fromTimestamp}: commits up to ${forgottenUpTo} are no longer retained`,
       );
     }
   }

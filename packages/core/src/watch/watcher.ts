@@ -1,7 +1,7 @@
 /**
- * What a watch gives its consumer: an event for each commit, with the changes to the keys that are watched.
- * The buffer has a limit. A consumer that falls behind gets an error with the timestamp from which another
- * watch can continue.
+ * The consumer side of a watch: one event per commit, with the changes to the keys that are watched. The
+ * buffer has a limit. A consumer that falls behind gets an error with the timestamp from which another watch
+ * can resume.
  */
 
 import type { RecordBatch } from "apache-arrow";
@@ -13,7 +13,7 @@ import type { Rows } from "../table/rows.ts";
 import { type StoredValue, toBatch } from "../table/stored-value.ts";
 import type { Committed } from "./commit-history.ts";
 
-/** What a commit did to one key. */
+/** A commit's change to one key. */
 export interface Change {
   readonly key: string;
   readonly kind: "put" | "delete";
@@ -21,12 +21,12 @@ export interface Change {
   readonly batch: RecordBatch | undefined;
   /**
    * The rows that the commit has changed, if it changed single rows of a table. Undefined if it wrote the
-   * whole value: then `batch` tells what is there now.
+   * whole value: then `batch` has the new contents.
    */
   readonly rows?: ChangedRows | undefined;
 }
 
-/** What a commit did to the rows of a table. */
+/** A commit's changes to the rows of a table. */
 export interface ChangedRows {
   /** The rows that were added or replaced, as of this commit. */
   readonly put: RecordBatch;
@@ -34,14 +34,15 @@ export interface ChangedRows {
   readonly deletedKeys: readonly unknown[];
 }
 
-/** A commit with its changes to the keys that are watched, of which there is at least one. */
+/** A commit with its changes to the watched keys. There is at least one change. */
 export interface CommitEvent {
   readonly timestamp: CommitTimestamp;
   readonly changes: readonly Change[];
 }
 
 /**
- * The events of a watch, to iterate over once. Leaving the loop ends the watch, and so does `await using`.
+ * The events of a watch, which can be iterated once. Leaving the loop ends the watch, and so does `await
+ * using`.
  */
 export interface Watch extends AsyncDisposable {
   /**
@@ -115,10 +116,10 @@ function eventFor(committed: Committed, range: KeyRange): CommitEvent | undefine
   return changes.length === 0 ? undefined : { timestamp: committed.timestamp, changes };
 }
 
-/** One watch: it keeps the commits that its consumer has not taken yet, up to a limit. */
+/** One watch: it buffers the commits that have not been consumed yet, up to a limit. */
 export class Watcher implements Watch {
   readonly #range: KeyRange;
-  /** The watch shows only commits after this one. */
+  /** The watch delivers only commits after this one. */
   readonly #after: CommitTimestamp;
   readonly #bufferCommits: number;
   readonly #onEnd: (watcher: Watcher) => void;

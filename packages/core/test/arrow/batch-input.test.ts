@@ -1,5 +1,5 @@
 /**
- * Tests the check of batches and tables that a caller passes to the store: valid ones, damaged ones, and
+ * Tests the validation of batches and tables that a caller passes to the store: valid ones, corrupt ones, and
  * those of another copy of apache-arrow or in shared memory.
  */
 import { createRequire } from "node:module";
@@ -36,7 +36,7 @@ const int32 = (...values: number[]) => makeData({ type: new Int32(), data: Int32
 const invalid = expect.objectContaining({ code: "KHONSU_INVALID_BATCH", retryable: false });
 
 describe("batches", () => {
-  test("are handed on as they are, also without rows and with two million", () => {
+  test("are passed through unchanged, with no rows and with two million", () => {
     for (const length of [0, 1, 2_000_000]) {
       const batch = new RecordBatch({ a: makeData({ type: new Int32(), data: new Int32Array(length) }) });
       expect(toRecordBatch(batch)).toBe(batch);
@@ -49,21 +49,24 @@ describe("batches", () => {
     expect(toRecordBatch(empty)).toBe(empty);
   });
 
-  test.each(TYPE_CASES)("of $name without any buffer, as apache-arrow makes them, are fine", ({ make }) => {
-    const empty = toRecordBatch(new RecordBatch(new Schema([new Field("c0", make(), true)]), undefined));
-    expect(concatBatches([empty, empty]).numRows).toBe(0);
-    expect(decodeBatches(encodeBatches([empty]))[0]!.numRows).toBe(0);
-    const models = randomModels(empty.schema.fields[0]!.type, 3, new Random(1));
-    const rows = toRecordBatch(
-      new RecordBatch({ c0: buildData(empty.schema.fields[0]!.type, models, new Random(1)) }),
-    );
-    expect(tuplesOf(ChunkedValue.of(empty).append(rows, "k").toBatch())).toEqual(tuplesOf(rows));
-    expect(tuplesOf(ChunkedValue.of(rows).append(empty, "k").toBatch())).toEqual(tuplesOf(rows));
-  });
+  test.each(TYPE_CASES)(
+    "of $name without any buffer, as apache-arrow builds them, are accepted",
+    ({ make }) => {
+      const empty = toRecordBatch(new RecordBatch(new Schema([new Field("c0", make(), true)]), undefined));
+      expect(concatBatches([empty, empty]).numRows).toBe(0);
+      expect(decodeBatches(encodeBatches([empty]))[0]!.numRows).toBe(0);
+      const models = randomModels(empty.schema.fields[0]!.type, 3, new Random(1));
+      const rows = toRecordBatch(
+        new RecordBatch({ c0: buildData(empty.schema.fields[0]!.type, models, new Random(1)) }),
+      );
+      expect(tuplesOf(ChunkedValue.of(empty).append(rows, "k").toBatch())).toEqual(tuplesOf(rows));
+      expect(tuplesOf(ChunkedValue.of(rows).append(empty, "k").toBatch())).toEqual(tuplesOf(rows));
+    },
+  );
 });
 
 describe("tables", () => {
-  test("of one chunk are taken without a copy, of several combined, of none empty", () => {
+  test("are not copied with one chunk, combined with several, and empty with none", () => {
     const batch = new RecordBatch({ a: int32(1, 2) });
     expect(toRecordBatch(new Table([batch]))).toBe(batch);
     expect(columnsOf(toRecordBatch(new Table([batch, new RecordBatch({ a: int32(3) })])))).toEqual([
@@ -72,12 +75,12 @@ describe("tables", () => {
     expect(toRecordBatch(new Table(batch.schema, [])).numRows).toBe(0);
   });
 
-  test("whose columns have different lengths are refused", () => {
+  test("whose columns have different lengths are rejected", () => {
     expect(() => toRecordBatch(tableFromArrays({ a: [1, 2, 3], b: ["x", "y"] }))).toThrow(invalid);
   });
 });
 
-describe("what is refused", () => {
+describe("rejected input", () => {
   test.each([
     ["undefined", undefined],
     ["null", null],
@@ -102,11 +105,11 @@ describe("what is refused", () => {
   test.each([
     ["no columns", new RecordBatch(new Schema([]), undefined)],
     ["a table without columns", new Table()],
-    ["two columns of one name", columns([field("a"), field("a")], [int32(1), int32(2)], 1)],
+    ["two columns with the same name", columns([field("a"), field("a")], [int32(1), int32(2)], 1)],
     ["fewer columns than fields", columns([field("a"), field("b")], [int32(1)], 1)],
     ["columns of different lengths", columns([field("a"), field("b")], [int32(1, 2), int32(1)], 2)],
-    ["a column of another type than its field", columns([field("a")], [new Data(new Bool(), 0, 1)], 1)],
-    ["columns that apache-arrow filled up", new RecordBatch({ a: int32(1, 2), b: int32(1) })],
+    ["a column whose type differs from its field's", columns([field("a")], [new Data(new Bool(), 0, 1)], 1)],
+    ["columns that apache-arrow padded", new RecordBatch({ a: int32(1, 2), b: int32(1) })],
     ["too few values", one(new Data(new Int32(), 0, 4, 0, { 1: Int32Array.of(1) } as never))],
     ["too few bits", one(new Data(new Bool(), 7, 4, 0, { 1: Uint8Array.of(1) } as never))],
     [
@@ -158,7 +161,7 @@ describe("what is refused", () => {
   });
 });
 
-describe("damage in the middle of a buffer, which the check does not look at, is found when rows are copied", () => {
+describe("corruption in the middle of a buffer, which validation skips, is detected when rows are copied", () => {
   const twice = (data: Data) => {
     const batch = toRecordBatch(new RecordBatch({ a: data }));
     return () => concatBatches([batch, batch]);
@@ -184,11 +187,11 @@ describe("damage in the middle of a buffer, which the check does not look at, is
 describe("another copy of apache-arrow", () => {
   const foreign = createRequire(import.meta.url)("apache-arrow") as typeof import("apache-arrow");
 
-  test("is another copy indeed", () => {
+  test("really is another copy", () => {
     expect(foreign.RecordBatch).not.toBe(RecordBatch);
   });
 
-  test.each(TYPE_CASES)("$name is taken over, over the same buffers", ({ make }) => {
+  test.each(TYPE_CASES)("$name is adopted without copying its buffers", ({ make }) => {
     const random = new Random(2);
     const own = make();
     const models = randomModels(own, 9, random);
@@ -206,21 +209,21 @@ describe("another copy of apache-arrow", () => {
     expect(decodeBatches(encodeBatches([taken])).flatMap(tuplesOf)).toEqual(tuplesOf(mine));
   });
 
-  test("batches that are not whole are refused", () => {
+  test("incomplete batches are rejected", () => {
     const batch = foreign.tableFromArrays({ a: Int32Array.of(1, 2) }).batches[0]!;
     expect(() =>
       toRecordBatch(Object.assign(batch, { data: { length: 2, children: [null] } }) as never),
     ).toThrow(invalid);
   });
 
-  test("one that is too old to be recognised is refused with the version that the package asks for", () => {
+  test("a copy that is too old to be recognised is rejected with the required version", () => {
     const { dependencies } = createRequire(import.meta.url)("../../package.json");
     const [, minimum] = /^\^(\d+\.\d+)\.0$/.exec(dependencies["apache-arrow"])!;
     class Table {}
     expect(() => toRecordBatch(new Table() as never)).toThrow(`apache-arrow ${minimum} or newer`);
   });
 
-  test("tables are taken over", () => {
+  test("tables are adopted", () => {
     expect(columnsOf(toRecordBatch(foreign.tableFromArrays({ a: Int32Array.of(1, 2) }) as never))).toEqual([
       [1, 2],
     ]);

@@ -15,12 +15,12 @@ export function batchOfColumns(columns: readonly Data[]): RecordBatch {
   return toRecordBatch(new RecordBatch(new Schema(fields), data));
 }
 
-/** For each column its values. */
+/** The values of each column. */
 export function columnsOf({ data }: RecordBatch): unknown[][] {
   return data.children.map(rowsOf);
 }
 
-/** For each row its values, one a column. */
+/** The values of each row, one per column. */
 export function tuplesOf(batch: RecordBatch): unknown[][] {
   const columns = columnsOf(batch);
   return Array.from({ length: batch.numRows }, (_, row) => columns.map((column) => column[row]));

@@ -1,5 +1,5 @@
 /**
- * Tests that an append is refused if it would exceed the largest 32-bit offset, 2^31 - 1. A list of nulls
+ * Tests that an append is rejected if it would exceed the largest 32-bit offset, 2^31 - 1. A list of nulls
  * reaches that size without using memory.
  */
 import { Field, List, makeData, Null, Utf8View } from "apache-arrow";
@@ -16,7 +16,7 @@ function listOf(items: number) {
   return batchOfColumns([makeData({ type, length: 1, valueOffsets: Int32Array.of(0, items), child })]);
 }
 
-test("rows that would make the value too large for its offsets are refused at the append", () => {
+test("rows that would make the value too large for its offsets are rejected on append", () => {
   const value = ChunkedValue.of(listOf(ITEMS));
   const code = "KHONSU_UNSUPPORTED_TYPE";
   expect(() => value.append(listOf(ITEMS), "k")).toThrow(expect.objectContaining({ code }));

@@ -48,7 +48,7 @@ function dictionarySize(batch: RecordBatch): number {
 }
 
 describe("concatenation", () => {
-  test("keeps the very dictionary that all batches share, also as another vector over the same data", () => {
+  test("keeps the dictionary that all batches share, even as another vector over the same data", () => {
     const piece = texts(["a", "b"]);
     const first = batchOfColumns([encoded([piece], [0, 1])]);
     const second = batchOfColumns([encoded([piece], [1])]);
@@ -75,7 +75,7 @@ describe("concatenation", () => {
     expect(dictionarySize(concatBatches([first, second]))).toBe(3);
   });
 
-  test("gives columns of one dictionary id one dictionary, also where the added rows have two", () => {
+  test("gives columns with one dictionary id one dictionary, even if the added rows have two", () => {
     const type = new Dictionary(new Utf8(), new Int8(), 1);
     const shared = new Vector([texts(["a", "b"])]) as never;
     const column = (...indices: number[]) =>
@@ -99,10 +99,10 @@ describe("concatenation", () => {
   });
 });
 
-describe("indices that cannot tell all values apart", () => {
+describe("indices that cannot address all values", () => {
   const full = ChunkedValue.of(batchOfColumns([encoded([texts(numbered(0, 100))], [0, 99])]));
 
-  test("are refused by concatBatches, which keeps the type, only if the used values exceed them", () => {
+  test("are rejected by concatBatches, which keeps the type, only if the used values exceed them", () => {
     const all = batchOfColumns([encoded([texts(numbered(0, 128))], [...Array(128).keys()])]);
     const rows = batchOfColumns([encoded([texts(numbered(100, 29))], [28])]);
     expect(() => concatBatches([all, rows])).toThrow(
@@ -123,7 +123,7 @@ describe("indices that cannot tell all values apart", () => {
 });
 
 describe("IPC of dictionaries that apache-arrow's writer gets wrong", () => {
-  test("a dictionary that begins with the piece of the one before and goes on differently", () => {
+  test("a dictionary that begins with the same piece as the previous one and then differs", () => {
     const piece = texts(["a"]);
     const batches = ["b", "c", "d"].map((value) =>
       batchOfColumns([encoded([piece, texts([value])], [0, 1])]),
@@ -153,8 +153,8 @@ describe("IPC of dictionaries that apache-arrow's writer gets wrong", () => {
   });
 });
 
-describe("IPC of what other readers of Arrow would stumble over", () => {
-  test("children that are longer than their parent are cut", () => {
+describe("IPC of batches that other Arrow readers would reject", () => {
+  test("children that are longer than their parent are truncated", () => {
     const field = new Field("a", new Int32(), true);
     const child = makeData({ type: new Int32(), data: Int32Array.of(1, 2, 3, 4) });
     const struct = makeData({ type: new Struct([field]), length: 2, children: [child] });
@@ -170,7 +170,7 @@ describe("IPC of what other readers of Arrow would stumble over", () => {
     expect(decodeBatches(encodeBatches([batchOfColumns([bare])])).flatMap(columnsOf)).toEqual([[null, null]]);
   });
 
-  test("batches whose schemas fit and are not the same objects all arrive", () => {
+  test("batches with compatible but distinct schema objects are all written", () => {
     const strict = new Schema([new Field("c0", new Int32(), false)]);
     const data = makeData({ type: new Int32(), data: Int32Array.of(3) });
     const rows = toRecordBatch(

@@ -28,7 +28,7 @@ const flatTypes = Object.values(SCALAR_TYPES)
 const flatCases = TYPE_CASES.filter(({ make }) => FLAT.includes(layoutOf(make())));
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
-/** Batches of one schema, with nulls in some of the columns, whole and cut out of longer ones. */
+/** Batches of one schema, with nulls in some of the columns, both whole and sliced from longer ones. */
 function batchesOf(random: Random, rowsOf: readonly number[]): RecordBatch[] {
   const types = Array.from({ length: 1 + random.below(5) }, () => random.pick(flatTypes)());
   const withNulls = types.map(() => random.chance());
@@ -51,7 +51,7 @@ function nonNull(type: Parameters<typeof randomModels>[0], random: Random) {
   }
 }
 
-/** As `readFlatStream` reads it once the schema is known, or apache-arrow where it does not. */
+/** Reads with `readFlatStream` once the schema is known, and otherwise with apache-arrow. */
 function readByArrow(stream: Uint8Array): RecordBatch[] {
   verifyStream(stream);
   const batches = [...RecordBatchReader.from(stream)];
@@ -70,7 +70,7 @@ function sealed(stream: Uint8Array): Uint8Array {
   return bytes;
 }
 
-test.each(flatCases)("$name is written and read by hand", ({ make }) => {
+test.each(flatCases)("$name is written and read by the fast path", ({ make }) => {
   const random = new Random(1);
   const type = make();
   for (const rows of [1, 2, 7, 8, 9, 64, 100]) {
@@ -83,11 +83,11 @@ test.each(flatCases)("$name is written and read by hand", ({ make }) => {
   }
 });
 
-/** Of bits apache-arrow writes as many as a batch has, and here it is as many as there are rows. */
+/** apache-arrow writes all bits of a bitmap, and the fast path only as many as there are rows. */
 const wholeBytes = flatCases.filter(({ make }) => layoutOf(make()) !== "bits");
 
-/** What comes from a network: views of Node's buffers, whose own `slice` copies nothing. */
-test.each([1, 4, 8])("a stream that begins %i bytes into a buffer of Node is read", (offset) => {
+/** Network data arrives as views of Node buffers, whose `slice` does not copy. */
+test.each([1, 4, 8])("a stream that begins %i bytes into a Node buffer is read", (offset) => {
   const random = new Random(2);
   for (const { make } of flatCases) {
     const batch = batchOfColumns([buildData(make(), randomModels(make(), 9, random), random)]);
@@ -100,7 +100,7 @@ test.each([1, 4, 8])("a stream that begins %i bytes into a buffer of Node is rea
   }
 });
 
-test.each(wholeBytes)("without nulls, $name is the same bytes as from apache-arrow", ({ make }) => {
+test.each(wholeBytes)("without nulls, $name encodes to the same bytes as with apache-arrow", ({ make }) => {
   const random = new Random(2);
   const type = make();
   for (const rows of [1, 3, 64]) {
@@ -111,7 +111,7 @@ test.each(wholeBytes)("without nulls, $name is the same bytes as from apache-arr
   }
 });
 
-test("whatever the columns, nulls, cuts and numbers of batches, apache-arrow reads the same rows", () => {
+test("apache-arrow reads the same rows for any columns, nulls, slices and batch counts", () => {
   fc.assert(
     fc.property(seeds, fc.array(fc.nat(20), { minLength: 1, maxLength: 4 }), (seed, rows) => {
       const batches = batchesOf(new Random(seed), rows);
@@ -158,7 +158,7 @@ test("names, nullability and metadata are those of the schema that was written",
   }
 });
 
-describe("bytes that were changed and sealed again", () => {
+describe("modified bytes with a recomputed checksum", () => {
   const outcome = (decode: () => RecordBatch[]) => {
     try {
       return decode().flatMap(tuplesOf);
@@ -167,7 +167,7 @@ describe("bytes that were changed and sealed again", () => {
     }
   };
 
-  test("are read as apache-arrow reads them, or refused as they would be", () => {
+  test("are read or rejected exactly as by apache-arrow", () => {
     fc.assert(
       fc.property(
         seeds,
@@ -188,7 +188,7 @@ describe("bytes that were changed and sealed again", () => {
     );
   });
 
-  test("cut or with more behind them are not read by hand", () => {
+  test("that are truncated or have trailing bytes are not read by the fast path", () => {
     const stream = writeFlatStream(batchesOf(new Random(9), [4]).map(batchForIpc), 0)!;
     decodeBatches(sealed(stream));
     expect(readFlatStream(stream)).toBeDefined();

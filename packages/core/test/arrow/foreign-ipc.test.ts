@@ -1,6 +1,6 @@
 /**
- * Tests the decoding of Arrow IPC from untrusted sources. Valid rows of all types are kept, and damaged or
- * forged bytes are refused or give a usable batch.
+ * Tests the decoding of Arrow IPC from untrusted sources. Valid rows of all types are kept, and corrupt or
+ * forged bytes are rejected or give a usable batch.
  */
 import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from "apache-arrow";
 import fc from "fast-check";
@@ -25,7 +25,7 @@ function randomBatch(random: Random, type = randomType(random, 3), count = 1 + r
 }
 
 describe.each(TYPE_CASES)("foreign $name", ({ make }) => {
-  test("comes in from a stream and from a file, its rows as they were", () => {
+  test("is decoded from a stream and from a file with its rows unchanged", () => {
     for (let seed = 0; seed < 8; seed++) {
       const batch = randomBatch(new Random(seed), make());
       for (const writer of [RecordBatchStreamWriter, RecordBatchFileWriter]) {
@@ -39,8 +39,8 @@ describe.each(TYPE_CASES)("foreign $name", ({ make }) => {
 });
 
 /**
- * Every value; those that are right in Arrow and beyond what JavaScript holds, such as a date in the year
- * 10^9, may throw.
+ * Reads every value. Values that are valid in Arrow but out of range in JavaScript, such as a date in the
+ * year 10^9, may throw.
  */
 function readAll(batch: RecordBatch): void {
   try {
@@ -50,9 +50,7 @@ function readAll(batch: RecordBatch): void {
   }
 }
 
-/**
- * A batch that is believed is one that can be used: every row read, joined with others, and written again.
- */
+/** An accepted batch must be usable: every row can be read, and it can be concatenated and written again. */
 function assertUsable(bytes: Uint8Array): boolean {
   try {
     const batch = decodeForeign(bytes);
@@ -67,7 +65,7 @@ function assertUsable(bytes: Uint8Array): boolean {
 
 const change = fc.tuple(fc.nat(), fc.oneof(fc.nat({ max: 255 }), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)));
 
-test("bytes that were changed are refused, or make a batch that can be used", () => {
+test("modified bytes are rejected or decode to a usable batch", () => {
   let refused = 0;
   let used = 0;
   const property = fc.property(
@@ -90,7 +88,7 @@ test("bytes that were changed are refused, or make a batch that can be used", ()
   expect(used).toBeGreaterThan(20);
 });
 
-test("every byte of a small stream, changed to what offsets and lengths are made of", () => {
+test("every byte of a small stream, replaced with values typical of offsets and lengths", () => {
   const random = new Random(1);
   const types = ["Utf8", "List", "Dictionary"].map((name) =>
     TYPE_CASES.find((each) => each.name.startsWith(name))!.make(),
@@ -111,7 +109,7 @@ test("every byte of a small stream, changed to what offsets and lengths are made
   }
 });
 
-test("streams that are cut short, and bytes of any kind, are refused or make a batch that can be used", () => {
+test("truncated streams and random bytes are rejected or decode to a usable batch", () => {
   const bytes = encodeBatches([randomBatch(new Random(3))]);
   for (let length = 0; length < bytes.length; length++) assertUsable(bytes.subarray(0, length));
   fc.assert(
@@ -128,7 +126,7 @@ test("streams that are cut short, and bytes of any kind, are refused or make a b
 /** The beginning of a stream: a schema message without fields. */
 function schemaMessage({ version, byteOrder }: { version: number; byteOrder: number }): Uint8Array {
   const words = [
-    // The root; how long its list of fields and the message are; where it has version, type and header.
+    // The root offset, the sizes of the vtable and the message, and the offsets of version, type and header.
     [16, 0],
     [10, 12],
     [4, 6],
@@ -136,7 +134,7 @@ function schemaMessage({ version, byteOrder }: { version: number; byteOrder: num
     [12, 0],
     [version, 1],
     [12, 0],
-    // The same of the schema, whose first field is the order of bytes.
+    // The same for the schema, whose first field is the byte order.
     [6, 8],
     [4, 0],
     [8, 0],
@@ -148,7 +146,7 @@ function schemaMessage({ version, byteOrder }: { version: number; byteOrder: num
   ]);
 }
 
-test("metadata of an older version and numbers in the other order are refused by name", () => {
+test("old metadata versions and big-endian data are rejected with a specific message", () => {
   expect(() => decodeForeign(schemaMessage({ version: 4, byteOrder: 0 }))).toThrow("it has no columns");
   expect(() => decodeForeign(schemaMessage({ version: 3, byteOrder: 0 }))).toThrow("version V4");
   expect(() => decodeForeign(schemaMessage({ version: 4, byteOrder: 1 }))).toThrow("big-endian");

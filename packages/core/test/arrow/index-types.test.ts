@@ -1,4 +1,4 @@
-/** Tests AV-24: dictionaries widen and narrow with their live values, whatever the history of a value. */
+/** Tests AV-24: dictionaries widen and narrow with their live values, regardless of a value's history. */
 import {
   type Data,
   type DataType,
@@ -52,7 +52,7 @@ const remove = (value: StoredValue, ids: number[]): StoredValue => deleteRows(va
 const cities = (batch: RecordBatch): unknown[] => [...batch.getChild("city")!];
 const dictionaryOf = (value: StoredValue): unknown[] => [...toBatch(value).data.children[1]!.dictionary!];
 
-/** The index type, which must be the same in every way to read the value. */
+/** The index type, which must be the same however the value is read. */
 function indicesOf(value: StoredValue): string {
   const schemas = [toTable(value), ...chunksOf(value), toBatch(value)].map(({ schema }) => schema);
   return [...new Set(schemas.map(({ fields }) => String(fields[1]!.type.indices)))].join();
@@ -80,7 +80,7 @@ describe.each([
     expect([indicesOf(value), dictionaryOf(value)]).toEqual(["Int8", ["c0", "c1", "c128"]]);
   });
 
-  test("takes rows with any index type", () => {
+  test("accepts rows with any index type", () => {
     const wide = category(new Int32());
     expect(indicesOf(add(rows([0]), rows([1], undefined, wide)))).toBe("Int8");
     expect(indicesOf(add(rows([0]), rows(range(1, 5000), undefined, wide)))).toBe("Int16");
@@ -88,7 +88,7 @@ describe.each([
   });
 });
 
-test("a read returns to the declared type once the live values fit, also after encoding", () => {
+test("a read returns to the declared type once the live values fit, even after encoding", () => {
   const wide = upsert(rows(range(0, 128)), rows([128]));
   const [decoded] = decodeBatches(encodeBatches([toBatch(wide)]));
   for (const value of [wide, decoded!]) {
@@ -158,7 +158,7 @@ test("an ordered dictionary keeps each value in the order of arrival, and none o
   );
 });
 
-test("generated tables give the same rows, types and sizes whatever was read, discarded or encoded", () => {
+test("generated tables have the same rows, types and sizes regardless of reads, discards and encoding", () => {
   for (let seed = 0; seed < howMany(6, 100); seed++) {
     const random = new Random(seed);
     const generator = new TableGenerator(
@@ -210,7 +210,7 @@ test("hasRoomFor counts live rows and not the buffers that hold them", () => {
   expect(hasRoomFor(replaced, () => new Array(2047).fill(large))).toBe(false);
 });
 
-describe("a storage without single rows", () => {
+describe("a storage without row-level mutations", () => {
   test.each(["append", "upsert"] as const)(
     "gets a put when %s widens, and one schema otherwise",
     async (how) => {

@@ -1,4 +1,4 @@
-/** Tests that encoding and decoding a value keeps its rows, and that damaged bytes are refused. */
+/** Tests that encoding and decoding a value keeps its rows, and that corrupt bytes are rejected. */
 import { Data, Null, RecordBatchStreamWriter, tableFromArrays, tableFromIPC } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -34,7 +34,7 @@ function randomBatches(
 }
 
 describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
-  test("gives every row back of columns that share their memory", () => {
+  test("round-trips every row of columns that share memory", () => {
     const random = new Random(1);
     const type = make();
     const column = buildData(type, randomModels(type, 16, random), random);
@@ -44,7 +44,7 @@ describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
     );
   });
 
-  test("gives every row back, of whole, sliced, empty and concatenated batches", () => {
+  test("round-trips every row of whole, sliced, empty and concatenated batches", () => {
     for (let seed = 0; seed < 15; seed++) {
       const random = new Random(seed);
       const batches = randomBatches(make, [random.below(20), 0, random.below(40), 5], random);
@@ -57,7 +57,7 @@ describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
   });
 });
 
-test("random nested schemas and slices come back, through any number of rounds", () => {
+test("random nested schemas and slices survive any number of round trips", () => {
   fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
@@ -94,12 +94,12 @@ describe("damaged bytes", () => {
     return false;
   }
 
-  test("cut anywhere, nothing of them is returned", () => {
+  test("are rejected if truncated at any position", () => {
     for (let length = 0; length < bytes.length; length++)
       expect(isRefused(bytes.subarray(0, length))).toBe(true);
   });
 
-  test("with any single bit changed, nothing of them is returned", () => {
+  test("are rejected if any single bit is flipped", () => {
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const damaged = bytes.slice();
       damaged[bit >> 3] = damaged[bit >> 3]! ^ (1 << (bit & 7));
@@ -107,7 +107,7 @@ describe("damaged bytes", () => {
     }
   });
 
-  test("with parts overwritten, moved, repeated or missing, nothing of them is returned", () => {
+  test("are rejected if parts are overwritten, moved, repeated or missing", () => {
     fc.assert(
       fc.property(
         fc.nat(bytes.length),
@@ -123,19 +123,19 @@ describe("damaged bytes", () => {
     );
   });
 
-  test("garbage is refused", () => {
+  test("garbage is rejected", () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), isRefused));
   });
 });
 
-test("the bytes are an Arrow IPC stream that apache-arrow reads by itself", () => {
+test("the bytes are an Arrow IPC stream that apache-arrow can read directly", () => {
   const random = new Random(5);
   const batches = randomBatches(TYPE_CASES[4]!.make, [3, 4], random);
   const table = tableFromIPC(encodeBatches(batches));
   expect(table.batches.flatMap(tuplesOf)).toEqual(batches.flatMap(tuplesOf));
 });
 
-test("bytes that begin anywhere in a buffer decode", () => {
+test("bytes at any offset in a buffer are decoded", () => {
   const random = new Random(6);
   const batches = randomBatches(TYPE_CASES[6]!.make, [9], random);
   const bytes = encodeBatches(batches);
@@ -146,7 +146,7 @@ test("bytes that begin anywhere in a buffer decode", () => {
   }
 });
 
-test("a batch that apache-arrow writes rightly is encoded as it is", () => {
+test("a batch that apache-arrow writes correctly is encoded unchanged", () => {
   const random = new Random(7);
   const type = TYPE_CASES.find(({ name }) => name.startsWith("Utf8 "))!.make();
   const batch = batchOfColumns([buildSliced(type, randomModels(type, 5, random), random, [])]);
@@ -154,7 +154,7 @@ test("a batch that apache-arrow writes rightly is encoded as it is", () => {
 });
 
 test.each(TYPE_CASES)(
-  "$name, sliced, is written rightly by apache-arrow's own writer once prepared",
+  "$name, sliced, is written correctly by apache-arrow's own writer once prepared",
   ({ make }) => {
     const random = new Random(8);
     const type = make();
@@ -166,12 +166,12 @@ test.each(TYPE_CASES)(
   },
 );
 
-test("a value is read wherever its bytes lie in memory", () => {
+test("a value is read at any memory alignment", () => {
   for (const { name, make } of TYPE_CASES) {
     const [batch] = randomBatches(make, [5], new Random(7));
     const sealed = encodeBatches([batch!]);
     for (let at = 0; at < 8; at++) {
-      // As sockets and databases of Node hand them over: a part of a larger buffer.
+      // Node sockets and databases return part of a larger buffer.
       const buffer = Buffer.alloc(sealed.length + 8);
       buffer.set(sealed, at);
       const [read] = decodeBatches(buffer.subarray(at, at + sealed.length));
@@ -180,13 +180,13 @@ test("a value is read wherever its bytes lie in memory", () => {
   }
 });
 
-test("a table of nothing but nulls is read back, however long", () => {
+test("a table of only nulls round-trips at any length", () => {
   const length = 3 * 2 ** 20;
   const batch = batchOfColumns([new Data(new Null(), 0, length, length)]);
   expect(decodeBatches(encodeBatches([batch]))[0]!.numRows).toBe(length);
 });
 
-test("a column without a name is one like others", () => {
+test("a column with an empty name round-trips like any other", () => {
   const batch = tableFromArrays({ "": Int32Array.of(1, 2), a: Int32Array.of(3, 4) }).batches[0]!;
   const [read] = decodeBatches(encodeBatches([batch]));
   expect(read!.schema.fields.map(({ name }) => name)).toEqual(["", "a"]);

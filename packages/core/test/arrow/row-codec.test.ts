@@ -48,7 +48,7 @@ function code(act: () => unknown): string | undefined {
   return undefined;
 }
 
-/** For each row its values as apache-arrow's vectors give them. */
+/** The values of each row, as apache-arrow's vectors return them. */
 function byVectors({ schema, data, numRows }: RecordBatch): Record<string, unknown>[] {
   const columns = data.children.map((column) => new Vector([column]));
   return Array.from({ length: numRows }, (_, row) =>
@@ -56,7 +56,7 @@ function byVectors({ schema, data, numRows }: RecordBatch): Record<string, unkno
   );
 }
 
-/** Bytes that random models hold need not be text, nor moments that apache-arrow can set. */
+/** Random models may hold bytes that are not valid text, and timestamps that apache-arrow cannot set. */
 function isSettable(type: DataType, batch: RecordBatch): boolean {
   return (
     code(() => new RowCodec(batch.schema).toBatch(byVectors(batch))) === undefined ||
@@ -64,7 +64,7 @@ function isSettable(type: DataType, batch: RecordBatch): boolean {
   );
 }
 
-test.each(flatCases)("$name is read as a vector reads it, whole and cut out of a longer one", ({ make }) => {
+test.each(flatCases)("$name is read as a vector reads it, whole and sliced", ({ make }) => {
   fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const random = new Random(seed);
@@ -80,7 +80,7 @@ test.each(flatCases)("$name is read as a vector reads it, whole and cut out of a
   );
 });
 
-test.each(flatCases)("$name is made of what a vector gives, and holds the same", ({ make }) => {
+test.each(flatCases)("$name is built from a vector's values and holds the same values", ({ make }) => {
   let made = 0;
   fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
@@ -117,7 +117,7 @@ test.each(flatCases)("$name reads the same before and after its columns are made
   );
 });
 
-test("values that a column holds in another form are read in that form from the beginning", () => {
+test("values that a column normalizes are read in normalized form from the start", () => {
   const read = (type: DataType, v: unknown) => {
     const codec = new RowCodec<{ v: unknown }>(new Schema([new Field("v", type, false)]));
     const batch = codec.toBatch([{ v }]);
@@ -133,7 +133,7 @@ test("values that a column holds in another form are read in that form from the 
   expect(read(new Binary(), Buffer.of(1, 2))).toStrictEqual(Uint8Array.of(1, 2));
 });
 
-test("many rows, and long values, are made to columns at once", () => {
+test("many rows and long values are converted to columns immediately", () => {
   const codec = new RowCodec<{ v: string }>(new Schema([new Field("v", new Utf8(), false)]));
   const many = Array.from({ length: 1000 }, (_, row) => ({ v: `row ${row}` }));
   const long = [{ v: "a" }, { v: "é".repeat(100_000) }];
@@ -159,7 +159,7 @@ test("a column may have any name", () => {
   expect(codec.row(batch)).toStrictEqual(row);
 });
 
-test("moments and text that were given are those that are read, by vectors too", () => {
+test("timestamps and text are read back unchanged, also through vectors", () => {
   const at = Date.UTC(2026, 10, 22);
   for (const { name, make } of flatCases) {
     const type = make();
@@ -172,7 +172,7 @@ test("moments and text that were given are those that are read, by vectors too",
   }
 });
 
-test("a batch is one of apache-arrow's, which a store takes as it is", async () => {
+test("a batch is an apache-arrow batch, which a store accepts unchanged", async () => {
   const codec = new RowCodec<{ name: string; cents: number }>(
     new Schema([new Field("name", new Utf8(), false), new Field("cents", new Float64(), false)]),
   );
@@ -188,7 +188,7 @@ test("a batch is one of apache-arrow's, which a store takes as it is", async () 
   expect(codec.row(tx.read("a")!)).toEqual({ name: "Ada", cents: 1.5 });
 });
 
-test("what was given may change afterwards", () => {
+test("the input objects may be modified afterwards", () => {
   for (const type of [new Binary(), new FixedSizeBinary(2)]) {
     const codec = new RowCodec<{ v: Uint8Array }>(new Schema([new Field("v", type, false)]));
     const given = Uint8Array.of(1, 2);
@@ -198,12 +198,12 @@ test("what was given may change afterwards", () => {
   }
 });
 
-test("no rows are a batch without rows", () => {
+test("an empty list becomes an empty batch", () => {
   const codec = new RowCodec(new Schema([new Field("a", new Utf8(), false)]));
   expect(codec.rows(codec.toBatch([]))).toEqual([]);
 });
 
-test("a value that is not of its column's type is refused, and null where there is none", () => {
+test("a value of the wrong type is rejected, as is null in a non-nullable column", () => {
   const refused = (type: DataType, value: unknown, nullable = true) =>
     code(() => new RowCodec(new Schema([new Field("v", type, nullable)])).toBatch([{ v: value }]));
   for (const value of ["1", 1.5, 128, -129, 1n, Number.NaN, true])
@@ -219,7 +219,7 @@ test("a value that is not of its column's type is refused, and null where there 
     expect(refused(new Utf8(), value, false)).toBe("KHONSU_INVALID_BATCH");
 });
 
-test("a schema that is not flat, without columns, or with two of one name, is refused", () => {
+test("a nested schema, an empty one and one with duplicate names are rejected", () => {
   const of = (...fields: readonly Field[]) => code(() => new RowCodec(new Schema([...fields])));
   expect(of()).toBe("KHONSU_INVALID_BATCH");
   expect(of(new Field("a", new Utf8()), new Field("a", new Int8()))).toBe("KHONSU_INVALID_BATCH");
@@ -227,7 +227,7 @@ test("a schema that is not flat, without columns, or with two of one name, is re
   expect(of(new Field("a", new Dictionary(new Utf8(), new Int32())))).toBe("KHONSU_UNSUPPORTED_TYPE");
 });
 
-test("a batch with other columns is not read, nor a row that is not there", () => {
+test("reading a batch with other columns, or a row that does not exist, fails", () => {
   const codec = new RowCodec(new Schema([new Field("a", new Utf8(), false)]));
   const other = new RowCodec(new Schema([new Field("a", new Int32(), false)])).toBatch([{ a: 1 }]);
   expect(code(() => codec.row(other))).toBe("KHONSU_SCHEMA_MISMATCH");

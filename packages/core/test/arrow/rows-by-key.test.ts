@@ -32,7 +32,7 @@ test("rows are deleted by the keys of another batch", () => {
   expect(towns.rows(toBatch(appendRows(none, value, "name", "t")))).toHaveLength(4);
 });
 
-test("keys of one value are equal, whether they stand in a dictionary or not", () => {
+test("equal keys match whether or not they are dictionary-encoded", () => {
   const dictionary = batchOfColumns([
     vectorFromArray(["Ærø", "Oslo"], new Dictionary(new Utf8(), new Int32())).data[0]!,
   ]);

@@ -1,6 +1,6 @@
 /**
- * Tests tables of rows against plain lists. Chunks are small and places few, so that their borders are met;
- * old versions must stay as they were.
+ * Tests tables of rows against plain lists. Chunks are small and row ids are few, so that their limits are
+ * reached. Old versions must not change.
  */
 import {
   Field,
@@ -58,7 +58,7 @@ function randomItem(random: Random, id: number): Item {
   };
 }
 
-/** The rows as columns, so that they are no plain rows any more. */
+/** The rows as columns, so that they are no longer plain rows. */
 function asColumns(rows: readonly Item[]): RecordBatch {
   const batch = items.toBatch(rows);
   expect(batch.data.children).toHaveLength(4);
@@ -72,7 +72,7 @@ function without(table: Rows, key: KeyValue): Rows {
   return table.apply([{ key, row: DELETED, plainKey: key }], "t");
 }
 
-test("any sequence of changes leaves each version as a Map has it", () => {
+test("any sequence of changes leaves each version equal to a Map model", () => {
   fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
@@ -170,14 +170,14 @@ function table(ids: number[], codes: string[]): RecordBatch {
   return batch;
 }
 
-test("another key column sees what was changed by the first one", () => {
+test("another key column sees the changes made through the first one", () => {
   const base = appendRows(table([1, 2], ["a", "b"]), table([3], ["c"]), "code", "t");
   const renamed = appendRows(base, table([2], ["z"]), "id", "t");
   const found = toBatch(appendRows(renamed, table([7], ["z"]), "code", "t"));
   expect(tuplesOf(found).map(([id]) => id)).toEqual([1, 7, 3]);
 });
 
-test("only what has changed is copied when all rows are read", () => {
+test("a full read copies only the changed parts", () => {
   const rows = Array.from({ length: 20_000 }, (_, id) => randomItem(new Random(id), id));
   const batch = items.toBatch(rows);
   const table = Rows.over(batch, 0);
@@ -193,7 +193,7 @@ test("only what has changed is copied when all rows are read", () => {
   expect(isUntouched()).toBe(true);
 });
 
-test("rows that are damaged are refused before anything changes", () => {
+test("corrupt rows are rejected before anything changes", () => {
   const value = appendRows(table([1, 2], ["a", "b"]), table([3], ["c"]), "id", "t");
   const rows = table([4, 5], ["dd", "ee"]);
   rows.data.children[1]!.valueOffsets.set([0, 4, 4]);
@@ -203,7 +203,7 @@ test("rows that are damaged are refused before anything changes", () => {
   expect(tuplesOf(toBatch(value)).map(([id]) => id)).toEqual([1, 2, 3]);
 });
 
-test("a table tells what has changed since the one before, and gives rows and chunks by their places", () => {
+test("a table reports its changes from the previous version, and returns rows and chunks by row id", () => {
   const rows = Array.from({ length: 300 }, (_, id) => randomItem(new Random(id), id));
   const base = Rows.over(items.toBatch(rows), 0, SMALL);
   const put = (id: number) => {

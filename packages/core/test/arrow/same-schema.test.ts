@@ -93,7 +93,7 @@ const SCHEMAS: (() => Schema)[] = [
   () => new Schema([new Field("column", new Int32(), true)], new Map([["origin", "there"]])),
 ];
 
-test("what it calls the same is the same in bytes, and it knows simple schemas again", () => {
+test("schemas that compare equal encode to the same bytes, and equal simple schemas are recognised", () => {
   for (const [i, a] of SCHEMAS.entries()) {
     for (const [j, b] of SCHEMAS.entries()) {
       const sameBytes = Buffer.compare(encodeSchema(a()), encodeSchema(b())) === 0;

@@ -23,7 +23,7 @@ function schema(type: DataType, nullable = true, name = "a"): Schema {
   return new Schema([new Field(name, type, nullable)]);
 }
 
-/** A type as text, without what does not count. */
+/** A type as text, without the ignored properties. */
 function textOf(type: DataType): string {
   return JSON.stringify(type, (key, value) =>
     key === "id" || key === "metadata" || value === undefined ? null : value,
@@ -40,7 +40,7 @@ function fits(committed: Schema, incoming: Schema): boolean {
   return true;
 }
 
-test("of all types, exactly those match that are built alike", () => {
+test("two types match if and only if they have the same structure", () => {
   for (const a of TYPE_CASES) {
     for (const b of TYPE_CASES) {
       const isSame = textOf(a.make()) === textOf(b.make());
@@ -53,20 +53,20 @@ test("of all types, exactly those match that are built alike", () => {
 describe("nullability", () => {
   const inner = (nullable: boolean) => new Struct([new Field("x", new Int32(), nullable)]);
 
-  test("a column that cannot be null fits one that can, and not the other way round, at any depth", () => {
+  test("a non-nullable column fits a nullable one but not vice versa, at any depth", () => {
     expect(fits(schema(new Int32(), true), schema(new Int32(), false))).toBe(true);
     expect(fits(schema(new Int32(), false), schema(new Int32(), true))).toBe(false);
     expect(fits(schema(inner(true)), schema(inner(false)))).toBe(true);
     expect(fits(schema(inner(false)), schema(inner(true)))).toBe(false);
   });
 
-  test("schemas match only if it is the same", () => {
+  test("schemas match only if their nullability is the same", () => {
     expect(schemasMatch(schema(new Int32(), true), schema(new Int32(), false))).toBe(false);
     expect(schemasMatch(schema(inner(false)), schema(inner(true)))).toBe(false);
   });
 });
 
-describe("what does not count", () => {
+describe("ignored properties", () => {
   test("metadata, dictionary ids, and the names of items and entries", () => {
     const withMetadata = new Schema(
       [new Field("a", new Utf8(), true, new Map([["k", "v"]]))],
@@ -98,7 +98,7 @@ describe("what does not count", () => {
   });
 });
 
-describe("what counts beside types", () => {
+describe("compared properties other than types", () => {
   const [a, b] = [new Field("a", new Int32(), true), new Field("b", new Int32(), true)];
 
   test("number, order and names of columns, and names in a struct", () => {

@@ -1,4 +1,4 @@
-/** Tells whether two schemas fit each other, by the check that the store makes before it adds rows. */
+/** Checks whether two schemas fit each other, using the check that the store makes before it adds rows. */
 import type { Schema } from "apache-arrow";
 import { assertSchemaFits } from "../../src/arrow/schema.ts";
 import { isKhonsuError } from "../../src/errors.ts";

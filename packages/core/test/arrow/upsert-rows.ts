@@ -1,9 +1,9 @@
-/** Upserts the rows of one batch into another, and tells whether any of them replaced a row. */
+/** Upserts the rows of one batch into another, and reports whether any of them replaced a row. */
 import type { RecordBatch } from "apache-arrow";
 import { appendRows, rowCount, toBatch } from "../../src/table/stored-value.ts";
 
 export type UpsertResult =
-  /** No key of the incoming rows stands in the base: all of them belong at its end. */
+  /** No key of the incoming rows appears in the base, so all of them are appended. */
   | { readonly kind: "appended" }
   /** The base with matching rows replaced in place and the others at its end. */
   | { readonly kind: "merged"; readonly batch: RecordBatch };

@@ -111,7 +111,7 @@ test.each(OTHER_CASES)("$name has no equality and cannot be a key", ({ make }) =
   );
 });
 
-test("any tree of appends and upserts leaves every version as the oracle has it", () => {
+test("any tree of appends and upserts leaves every version equal to the oracle", () => {
   fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
@@ -154,7 +154,7 @@ test("any tree of appends and upserts leaves every version as the oracle has it"
   );
 });
 
-test("thousands of small appends stand in few chunks and keep their order", () => {
+test("thousands of small appends are stored in few chunks and keep their order", () => {
   const count = howMany(3000, 10_000);
   const random = new Random(7);
   const { type } = columnType();
@@ -172,7 +172,7 @@ test("thousands of small appends stand in few chunks and keep their order", () =
   }
 });
 
-test("an append leaves a chunk alone that an earlier version combined in between", () => {
+test("an append does not modify a chunk that an earlier version combined in between", () => {
   const random = new Random(8);
   const { type } = columnType();
   const rows = (count: number) =>
@@ -193,7 +193,7 @@ test("an append leaves a chunk alone that an earlier version combined in between
   expect(longer.toBatch().numRows).toBe(731);
 });
 
-test("an append of no rows is the value itself", () => {
+test("an append of no rows returns the same value", () => {
   const random = new Random(8);
   const none = batchOfColumns([buildSliced(columnType().type, [], random, [])]);
   const value = ChunkedValue.of(batchOfColumns([buildSliced(columnType().type, [int32(1)], random, [])]));
@@ -202,7 +202,7 @@ test("an append of no rows is the value itself", () => {
   expect(appendRows(keyed, none, "c0", "k")).toBe(keyed);
 });
 
-test("a key index that abandoned branches filled is made again", () => {
+test("a key index that abandoned branches filled is rebuilt", () => {
   const random = new Random(9);
   const { type } = columnType();
   const row = (id: number) => batchOfColumns([buildSliced(type, [int32(id)], random, [])]);
@@ -278,7 +278,7 @@ describe("errors of a key column", () => {
     return "none";
   }
 
-  test("a key that stands twice in the rows or in the value is named", () => {
+  test("a key that appears twice in the rows or in the value is named", () => {
     expect(codeOf(() => upsertRows(rows(1), rows(41, 42, 41), "c0", "k"))).toMatch(
       /^KHONSU_KEY_COLUMN_DUPLICATE.* 41 /,
     );
@@ -290,7 +290,7 @@ describe("errors of a key column", () => {
     );
   });
 
-  test("a failed upsert leaves the value usable and as it was", () => {
+  test("a failed upsert leaves the value usable and unchanged", () => {
     const value = appendRows(rows(1, 2), rows(3), undefined, "k");
     const upsert = (...ids: number[]) => appendRows(value, rows(...ids), "c0", "k");
     expect(codeOf(() => upsert(7, 7))).toMatch(/^KHONSU_KEY_COLUMN_DUPLICATE/);
@@ -308,7 +308,7 @@ describe("errors of a key column", () => {
     expect(columnsOf(toBatch(result))).toEqual([[1, null, null, null]]);
   });
 
-  test("rows of another schema are refused", () => {
+  test("rows of another schema are rejected", () => {
     const other = batchOfColumns([buildSliced(TYPE_CASES[1]!.make(), [], random, [])]);
     expect(codeOf(() => appendRows(rows(1), other, undefined, "k"))).toMatch(
       /^KHONSU_SCHEMA_MISMATCH.*Int\(32, true\).*Bool/,
@@ -316,7 +316,7 @@ describe("errors of a key column", () => {
   });
 });
 
-describe("keys are named in errors as a person would write them", () => {
+describe("errors show keys in a readable form", () => {
   const bytes = (...items: number[]) => Uint8Array.of(...items);
   const text = (value: string) => new TextEncoder().encode(value);
   test.each([
@@ -338,6 +338,6 @@ describe("keys are named in errors as a person would write them", () => {
     ],
   ])("%s", (_name, type, key, shown) => {
     const rows = batchOfColumns([buildSliced(type, [key, key], new Random(1), [])]);
-    expect(() => appendRows(undefined, rows, "c0", "k")).toThrow(`: ${shown} stands twice`);
+    expect(() => appendRows(undefined, rows, "c0", "k")).toThrow(`: ${shown} appears twice`);
   });
 });

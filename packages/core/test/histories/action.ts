@@ -6,7 +6,7 @@ export const KEYS = ["a/1", "a/2", "a/3", "b/1", "b/2", "c/1"] as const;
 export const POLICIES = ["fail", "ignore", "replace", "append", "function"] as const;
 export type Policy = (typeof POLICIES)[number];
 
-/** Something that can also be done within a nested transaction. */
+/** An action that is also allowed within a nested transaction. */
 export type Simple =
   | { readonly kind: "read" | "delete" | "append" | "write" | "update" | "ensure"; readonly key: string }
   | { readonly kind: "upsert"; readonly key: string; readonly ids: readonly number[] }
@@ -17,7 +17,7 @@ export type Simple =
       readonly to: string;
       readonly reverse: boolean;
       readonly limit: number;
-      /** The consumer breaks off after so many. */
+      /** The consumer stops after this many keys. */
       readonly stopAfter: number;
     };
 
@@ -86,7 +86,7 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: kind("rollback") }) },
 );
 
-/** @param levels those that transactions choose from. */
+/** @param levels the isolation levels that transactions choose from. */
 export function histories(levels: readonly IsolationLevel[], maxLength: number): fc.Arbitrary<Command[]> {
   const setup = fc.record({
     level: fc.constantFrom(...levels),

@@ -13,7 +13,7 @@ export interface CommittedTransaction {
   readonly reads: ReadonlyMap<string, Read>;
 }
 
-/** A cycle, as names, or undefined where there is none. */
+/** A cycle, as names, or undefined if there is none. */
 export function findCycle(
   transactions: readonly CommittedTransaction[],
   store: ModelStore,

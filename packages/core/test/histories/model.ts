@@ -13,20 +13,20 @@ export interface Row {
 export type Rows = readonly Row[] | undefined;
 type Contents = ReadonlyMap<string, readonly Row[]>;
 
-/** What a transaction will do to a key. */
+/** A transaction's pending write to a key. */
 interface Entry {
   readonly kind: "put" | "delete" | "merge" | "ensure";
-  /** From what is committed; of a put or a delete, the same whatever that is. */
+  /** Computes the result from the committed rows. A put or a delete ignores them. */
   readonly apply: (base: Rows) => Rows;
   readonly expected: number | "absent" | undefined;
-  /** Under read committed, of a put or a delete: as of when it was made. */
+  /** For a put or a delete under read committed: the baseline at the time of the write. */
   readonly baseline: number | undefined;
   isReadBack: boolean;
 }
 
 export interface Read {
   readonly timestamp: number;
-  /** A scan did not find the key: only an insert changes what it saw. */
+  /** A scan did not find the key: only an insert changes its result. */
   readonly isMiss: boolean;
 }
 
@@ -41,7 +41,10 @@ export class ModelStore {
   readonly commits: Contents[] = [new Map()];
   /** The commits that changed each key, the first being 0. */
   readonly versions = new Map<string, number[]>(KEYS.map((key) => [key, [0]]));
-  /** A commit that only protects lies between two timestamps. It meets the transactions begun before it. */
+  /**
+   * A commit that only protects is ordered between two timestamps. It conflicts with the transactions begun
+   * before it.
+   */
   readonly ensured = new Map<string, { at: number; begun: number }>();
   begun = 0;
 
@@ -64,7 +67,7 @@ export class ModelStore {
   }
 }
 
-/** What the model says of a commit: the reasons that it must be refused for, or what it installs. */
+/** The model's prediction for a commit: the reasons to reject it, or the writes that it installs. */
 export interface Prediction {
   readonly refusals: ReadonlySet<"KHONSU_WRITE_CONFLICT" | "KHONSU_VERSION_MISMATCH">;
   readonly installs: ReadonlyMap<string, Rows>;
@@ -99,7 +102,7 @@ export class ModelTransaction {
     return this.#readCommitted(key) === undefined ? undefined : this.#store.versionAt(key, this.#now);
   }
 
-  /** The keys that a scan gives, with the rows of each. */
+  /** The keys that a scan returns, with the rows of each. */
   scan(from: string, to: string, isReverse: boolean, wanted: number): [string, readonly Row[]][] {
     const found: [string, readonly Row[]][] = [];
     const keys = KEYS.filter((key) => key >= from && key < to);
@@ -204,7 +207,7 @@ export class ModelTransaction {
     return { refusals, installs, ignored };
   }
 
-  /** Carries the commit out. */
+  /** Applies the commit. */
   commit({ installs }: Prediction): void {
     const store = this.#store;
     if (installs.size > 0) {
@@ -221,7 +224,7 @@ export class ModelTransaction {
     for (const [key, { kind }] of this.#entries) if (kind === "ensure") store.ensured.set(key, ensured);
   }
 
-  /** What the transaction sees as committed. */
+  /** The latest commit that the transaction sees. */
   get #now(): number {
     return this.setup.level === "read-committed" ? this.#store.last : this.snapshot;
   }
@@ -283,7 +286,7 @@ function resolve(policy: Policy, { kind, apply }: Entry, base: Rows): Resolved {
   return kind === "delete" ? "abort" : { rows: upserted(base, apply(undefined)!) };
 }
 
-/** The rule of the resolver function that histories use: undefined where the own rows win. */
+/** The rule of the resolver function that histories use: undefined if the transaction's own rows win. */
 export function resolverResponse(kind: Entry["kind"], committed: unknown): "drop" | "abort" | undefined {
   if (kind === "delete") return "drop";
   return committed === undefined ? "abort" : undefined;

@@ -42,7 +42,7 @@ export class HistoryRunner {
     this.#totals = totals;
   }
 
-  /** @throws what an expectation throws that does not hold. */
+  /** @throws the error of a failed expectation. */
   static async run(commands: readonly Command[], totals: Totals): Promise<void> {
     const runner = new HistoryRunner(await Khonsu.open({ detectLeaks: false }), totals);
     for (const command of commands) await runner.#step(command);
@@ -195,7 +195,7 @@ export class HistoryRunner {
       }
       case "upsert": {
         const changed = action.ids.map((id) => ({ id, value }));
-        // The model knows whole keys. An upsert with a resolver function writes a key as a whole;
+        // The model only handles whole keys. An upsert with a resolver function writes a key as a whole;
         // `row-schedules.test.ts` tests changes of single rows.
         tx.upsert(key, batchOf(changed), { onConflict: asFunction(model.setup.policy) });
         model.merge(key, changed, true);
@@ -264,7 +264,7 @@ export class HistoryRunner {
     expect(contents).toEqual(Object.fromEntries(this.#model.commits[this.#model.last]!));
   }
 
-  /** Nothing is kept but what an open snapshot, or a new one, can see. */
+  /** Checks that only versions visible to an open or a new snapshot are retained. */
   #checkVersions(): void {
     const snapshots = new Set([...this.#clients.values()].map(({ model }) => model.snapshot));
     let visible = 0;
@@ -344,7 +344,7 @@ function codeOf(run: () => void): string | undefined {
   }
 }
 
-/** Of an error of `transact` that was not to try again, the conflict behind it. */
+/** The code of the underlying conflict, for an error of `transact` with retries disabled. */
 function codeBehind(error: unknown): string {
   if (isKhonsuError(error, "KHONSU_RETRIES_EXHAUSTED")) return codeBehind(error.cause);
   return isKhonsuError(error) ? error.code : String(error);

@@ -31,7 +31,7 @@ export interface Scenario {
 
 export interface ScenarioFile {
   readonly scenario: Scenario;
-  /** Everything up to and with the line of dashes. */
+  /** Everything up to and including the line of dashes. */
   readonly head: string;
   readonly expected: string;
 }
@@ -40,7 +40,7 @@ const DASHES = "----\n";
 
 export function parseFile(text: string): ScenarioFile {
   const at = text.indexOf(`\n${DASHES}`);
-  if (at < 0) throw new Error("A scenario has a line ---- before what is expected");
+  if (at < 0) throw new Error("A scenario needs a line ---- before the expected output");
   const end = at + 1 + DASHES.length;
   return { scenario: parse(text.slice(0, at)), head: text.slice(0, end), expected: text.slice(end) };
 }

@@ -21,12 +21,12 @@ async function onePermutation(scenario: Scenario, level: Level, steps: readonly 
   const world = await World.open(scenario, level);
   const lines = [`${level}: ${names(steps)}`];
   for (const step of steps) lines.push(...(await world.take(step)).map((line) => `  ${line}`));
-  // With a storage by hand, what is not durable could not be read to the end.
+  // With a manually driven storage, a read of non-durable data could not complete.
   if (!scenario.hasStorage) lines.push(`  = ${await world.contents()}`);
   return `${lines.join("\n")}\n`;
 }
 
-/** Each way in which the interleavings can end, how many end so, and the first of them. */
+/** Each possible outcome of the interleavings, with its count and the first interleaving that produces it. */
 async function everyInterleaving(scenario: Scenario, level: Level): Promise<string> {
   const byClient = [...scenario.clients.keys()].map((client) =>
     [...scenario.steps.values()].filter((step) => step.client === client),

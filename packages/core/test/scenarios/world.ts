@@ -8,7 +8,7 @@ import type { Scenario, Step } from "./parse.ts";
 class Client {
   readonly options: TransactionOptions;
   transaction: Transaction | undefined = undefined;
-  /** Lets a body go on that waits in the middle. */
+  /** Resumes a body that is paused in the middle. */
   gate = Promise.withResolvers<void>();
   abort = new AbortController();
   outcome = "open";
@@ -58,7 +58,7 @@ export class World {
     return world;
   }
 
-  /** What the step led to, one line each: its own outcome, and that of steps that had waited. */
+  /** The effects of the step, one per line: its own outcome, and that of steps that had waited. */
   async take(step: Step): Promise<string[]> {
     const client = this.#clients.get(step.client)!;
     const waiting: Waiting = { step, settled: undefined };
@@ -88,7 +88,7 @@ export class World {
     return lines;
   }
 
-  /** How each client that commits has ended, and what is there. */
+  /** The outcome of each client's commit, and the final contents. */
   async summary(): Promise<string> {
     const outcomes = [...this.#clients]
       .filter(([, { outcome, transaction }]) => outcome !== "open" || transaction !== undefined)

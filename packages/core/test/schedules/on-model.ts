@@ -8,7 +8,7 @@
  * - `ssi`: snapshot isolation without dangerous structures, found in a table of all transactions (Ports &
  *   Grittner 2012).
  * - `read committed`: reads see the newest version. The first transaction to commit a key since the last read
- *   of it wins. A write of a key that was not read replaces whatever is there.
+ *   of it wins. A write of a key that was not read replaces any committed value.
  */
 import type { Initial } from "./on-store.ts";
 import {
@@ -25,30 +25,30 @@ import {
 export type Rule = "snapshot isolation" | "write-snapshot isolation" | "ssi" | "read committed";
 
 interface Version {
-  /** 0 for what was there, or not there, from the beginning. */
+  /** 0 for the initial state, whether or not the key existed. */
   readonly timestamp: number;
   readonly rows: Rows;
 }
 
-/** What a transaction makes of a key: from its base, or whatever that is. */
+/** A transaction's change to a key, which may or may not depend on its base value. */
 type Change = (base: Rows) => Rows;
 
 class ModelTransaction {
   readonly program: Program;
   readonly observed: Observation[] = [];
   readonly changes = new Map<string, { readonly change: Change; readonly isBlind: boolean }>();
-  /** The timestamp of the version read of each key, own writes aside. */
+  /** The timestamp of the version read of each key, excluding own writes. */
   readonly reads = new Map<string, number>();
-  /** The same for keys that a scan did not find: only an insert changes what it saw. */
+  /** The same for keys that a scan did not find: only an insert changes its result. */
   readonly misses = new Map<string, number>();
-  /** Under read committed: as of when a write of a key is made. */
+  /** Under read committed: the baseline of each key at the time of its write. */
   readonly baselines = new Map<string, number>();
   readonly lastReadAt = new Map<string, number>();
   begunAt = -1;
   endedAt = -1;
   snapshot = 0;
   step = 0;
-  /** Undefined until it has committed; of one that wrote nothing, its snapshot. */
+  /** Undefined until it has committed; the snapshot's timestamp if it wrote nothing. */
   commit: number | undefined = undefined;
 
   constructor(program: Program) {
@@ -209,8 +209,8 @@ class Model {
   }
 
   /**
-   * Whether `to` overwrote, as the first to do so, what `from` had read, both being concurrent. `last`
-   * commits now.
+   * Whether `to` was the first to overwrite a version that the concurrent `from` had read. `last` is
+   * committing now.
    */
   #hasAntidependency(from: ModelTransaction, to: ModelTransaction, last: ModelTransaction): boolean {
     if (from === to || to.changes.size === 0) return false;

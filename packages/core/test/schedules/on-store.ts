@@ -24,7 +24,7 @@ interface Running {
 
 const cells = new Map<number, RecordBatch>();
 
-/** A batch of the one number `value`, without a key column. */
+/** A batch with the single number `value`, without a key column. */
 export function cell(value: number): RecordBatch {
   let batch = cells.get(value);
   if (batch === undefined) {
@@ -81,7 +81,7 @@ function takeStep(
   const op = program[step];
   if (op === undefined) {
     running.endedAt = position;
-    // In memory a commit is decided at once; its error is seen in the status.
+    // In memory a commit is decided synchronously, and the status shows its failure.
     tx.commit().catch(() => {});
   } else if (op.kind === "read") {
     const batch = tx.read(op.key);

@@ -1,6 +1,6 @@
 /** Describes small transactions as data, and generates every order in which their steps can interleave. */
 
-/** The rows of a key, each a number that tells who wrote it; undefined: the key is absent. */
+/** The rows of a key, each a number that identifies its writer; undefined: the key is absent. */
 export type Rows = readonly number[] | undefined;
 
 export type Op =
@@ -12,12 +12,12 @@ export type Op =
 export type Program = readonly Op[];
 
 /**
- * Whose step comes next, each transaction by its index: as many times as it has steps, the last being the
- * commit.
+ * The order of steps, as transaction indexes. Each transaction appears once per step, and its last step is
+ * the commit.
  */
 export type Schedule = readonly number[];
 
-/** What a read saw: the rows of a key, or of each key. */
+/** The result of a read: the rows of a key, or of each key. */
 export type Observation = Rows | ReadonlyMap<string, readonly number[]>;
 
 export interface Executed {
@@ -25,7 +25,7 @@ export interface Executed {
   readonly isCommitted: boolean;
   /** One for each read and scan, in order. */
   readonly observed: readonly Observation[];
-  /** Keys whose writes were resolved away. */
+  /** Keys whose writes were dropped by conflict resolution. */
   readonly ignored: readonly string[];
   /** Positions in the schedule. */
   readonly begunAt: number;
@@ -37,7 +37,7 @@ export interface Execution {
   readonly final: ReadonlyMap<string, readonly number[]>;
 }
 
-/** The number that the write of step `step` of transaction `transaction` leaves. */
+/** The number that the write of step `step` of transaction `transaction` stores. */
 export function writtenBy(transaction: number, step: number): number {
   return (transaction + 1) * 100 + step;
 }

@@ -43,7 +43,7 @@ export interface RowOp {
 
 export interface RowClient {
   readonly ops: readonly RowOp[];
-  /** What the reads gave, in their order. */
+  /** The results of the reads, in order. */
   readonly seen: readonly string[];
   readonly isCommitted: boolean;
   readonly ignored: readonly string[];
@@ -66,7 +66,7 @@ const KINDS: readonly RowOpKind[] = [
 
 export const isRead = ({ kind }: RowOp): boolean => kind === "get" || kind === "all" || kind === "see";
 
-/** What an operation makes of the state when the transaction runs alone. */
+/** The state after an operation when the transaction runs alone. */
 export function apply({ table, other }: State, { kind, row, value }: RowOp): State {
   if (kind === "set") return { table, other: value };
   if (kind === "remove") return { table: undefined, other };
@@ -78,7 +78,7 @@ export function apply({ table, other }: State, { kind, row, value }: RowOp): Sta
   return { table: changed, other };
 }
 
-/** What a read shows of the state. */
+/** The result of a read on the state. */
 export function observe({ table, other }: State, { kind, row }: RowOp): string {
   if (kind === "see") return String(other);
   return kind === "get" ? String(table?.get(row)) : show(table);
@@ -86,8 +86,8 @@ export function observe({ table, other }: State, { kind, row }: RowOp): string {
 
 /**
  * Rows in the order of their keys: their order in the table does not matter (RW-8). A table without rows is
- * shown as an absent one. It remains after the last row was deleted, but not where a transaction has added
- * its first row and deleted it again.
+ * shown as an absent one. It remains after the last row was deleted, but not if a transaction has added its
+ * first row and deleted it again.
  */
 export function show(table: Contents): string {
   return table === undefined || table.size === 0
@@ -146,7 +146,7 @@ export async function runRows(random: Random, options: TransactionOptions, count
     }
     client.endedAt = time;
     open.splice(open.indexOf(client), 1);
-    // In memory a commit is decided at once; its error is seen in the status.
+    // In memory a commit is decided synchronously, and the status shows its failure.
     client.tx.commit().catch(() => {});
     if (client.tx.status === "committed") {
       // An absent table has no names: the first row writes it whole.
@@ -159,7 +159,7 @@ export async function runRows(random: Random, options: TransactionOptions, count
 
 /**
  * Rows have names from the first change by key after the table was written whole. Undefined: that depends on
- * whether a row was there to delete.
+ * whether a row to delete existed.
  */
 function namesAfter(ops: readonly RowOp[], before: boolean | undefined): boolean | undefined {
   let hasNames = before;

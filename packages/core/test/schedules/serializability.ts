@@ -10,10 +10,10 @@ interface Numbered {
 }
 
 /**
- * Whether the committed ones of `transactions` are serializable.
+ * Whether the committed members of `transactions` are serializable.
  *
  * @param isStrict whether one that ended before another began must come before it.
- * @param final undefined: what remains does not matter.
+ * @param final undefined if the final state does not matter.
  */
 export function isSerializable(
   transactions: readonly Executed[],
@@ -39,8 +39,8 @@ export function isSerializable(
 }
 
 /**
- * What remains when the transaction runs on `before`; undefined where it would read something else than it
- * did.
+ * The final state when the transaction runs on `before`; undefined if its reads would differ from those it
+ * made.
  */
 function runAlone(
   { index, executed }: Numbered,

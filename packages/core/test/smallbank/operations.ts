@@ -5,7 +5,7 @@
  * may run.
  */
 
-/** What a transaction works on: a store, or plain numbers. */
+/** The accounts that a transaction works on: a store, or plain numbers. */
 export interface Accounts {
   read(account: string): number;
   write(account: string, balance: number): void;
@@ -13,7 +13,7 @@ export interface Accounts {
 
 export interface Operation {
   readonly name: string;
-  /** @returns what the customer is told. */
+  /** @returns the result that is reported to the customer. */
   readonly run: (accounts: Accounts) => Generator<void, number>;
 }
 
@@ -44,7 +44,7 @@ export function depositChecking(customer: number, amount: number): Operation {
   };
 }
 
-/** Adds to, or takes from, the savings, which do not become negative: then nothing changes. */
+/** Deposits to or withdraws from the savings. Changes nothing if the balance would become negative. */
 export function transactSavings(customer: number, amount: number): Operation {
   return {
     name: `transactSavings(${customer}, ${amount})`,
@@ -58,7 +58,7 @@ export function transactSavings(customer: number, amount: number): Operation {
   };
 }
 
-/** Moves all that one customer has to the checking account of another. */
+/** Moves all funds of one customer to the checking account of another. */
 export function amalgamate(from: number, to: number): Operation {
   return {
     name: `amalgamate(${from}, ${to})`,
@@ -74,9 +74,7 @@ export function amalgamate(from: number, to: number): Operation {
   };
 }
 
-/**
- * Takes the amount from the checking account, and a penalty of 1 where the total of both does not cover it.
- */
+/** Takes the amount from the checking account, and a penalty of 1 if the total of both does not cover it. */
 export function writeCheck(customer: number, amount: number): Operation {
   return {
     name: `writeCheck(${customer}, ${amount})`,

@@ -20,7 +20,7 @@ export interface WorkloadOptions {
   readonly isolation: IsolationLevel;
   readonly seed: number;
   readonly rounds: number;
-  /** How many transactions run at once. Up to 5: all their orders are tried. */
+  /** How many transactions run concurrently. At most 5, because all their orders are tried. */
   readonly concurrency: number;
   readonly customers: number;
 }
@@ -28,7 +28,7 @@ export interface WorkloadOptions {
 export interface WorkloadResult {
   readonly committed: number;
   readonly refused: number;
-  /** The rounds that no serial order explains, as the transactions that committed and what they returned. */
+  /** The rounds that no serial order explains, as the transactions that committed and their results. */
   readonly violations: readonly string[];
 }
 
@@ -66,7 +66,7 @@ export async function runSmallBank(options: WorkloadOptions): Promise<WorkloadRe
   return { committed, refused: rounds * concurrency - committed, violations };
 }
 
-/** Little money, so that what a check finds matters. */
+/** Balances are small, so that the balance that a check reads matters. */
 function openAccounts(db: Khonsu, customers: number): Promise<void> {
   return db.transact((tx) => {
     for (let customer = 0; customer < customers; customer++) {
@@ -103,7 +103,7 @@ async function runRound(db: Khonsu, operations: Operation[], random: () => numbe
   return all;
 }
 
-/** Whether some serial order gives every transaction its result, and leaves what remained. */
+/** Whether some serial order gives every transaction its result, and produces the same final state. */
 function isExplained(left: readonly Running[], before: Balances, after: Balances): boolean {
   if (left.length === 0) return [...after].every(([account, amount]) => before.get(account) === amount);
   return left.some((next) => {
@@ -132,7 +132,7 @@ function balances(db: Khonsu): Promise<Balances> {
 }
 
 function choose(random: () => number, customers: number): Operation {
-  // Most of it on one customer, so that transactions meet.
+  // Most operations go to one customer, so that transactions conflict.
   const customer = random() < 0.8 ? 0 : Math.floor(random() * customers);
   const amount = 20 + Math.floor(random() * 30);
   switch (Math.floor(random() * 5)) {
@@ -157,7 +157,7 @@ function amountIn(batch: RecordBatch): number {
   return batch.getChild("amount")!.get(0) as number;
 }
 
-/** A small generator of pseudo-random numbers from 0 to 1: what it gives depends on the seed alone. */
+/** A small generator of pseudo-random numbers from 0 to 1: its output depends only on the seed. */
 function mulberry32(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

@@ -1,5 +1,5 @@
 /**
- * Turns batches into messages of Arrow IPC whose buffers are views of the batches. apache-arrow's writer lays
+ * Turns batches into Arrow IPC messages whose buffers are views of the batches. apache-arrow's writer lays
  * them out; here its messages are collected instead of being copied into a stream.
  */
 import { batchForIpc } from "@khonsu/core";
@@ -31,14 +31,14 @@ export interface ArrowMessage {
 }
 
 const PADDING = new Uint8Array(8);
-/** A batch is cut at multiples of this, where validity bits begin with a byte. */
+/** A batch is split at multiples of this, where validity bits are byte-aligned. */
 const ROWS_STEP = 64;
 
 export function schemaMessage(schema: Schema): ArrowMessage {
   return { header: Message.encode(Message.from(ownSchema(schema))), body: [], bodyBytes: 0 };
 }
 
-/** The schema as `FlightInfo` and `SchemaResult` have it: with marker, length and padding. */
+/** The schema in the form that `FlightInfo` and `SchemaResult` use: with marker, length and padding. */
 export function schemaBytes(schema: Schema): Uint8Array {
   const { header } = schemaMessage(schema);
   const length = Math.ceil(header.length / 8) * 8;
@@ -55,7 +55,7 @@ export class BatchEncoder {
   readonly #writer: MessageCollector;
 
   /**
-   * @param schema of all batches, which the client has been told
+   * @param schema the schema of all batches, which was sent to the client
    * @param bytesMax the size above which a batch is sent in several messages. A single row may be larger.
    * @param takesDeltas whether the client accepts a large dictionary in several messages
    */
@@ -122,7 +122,7 @@ class MessageCollector extends RecordBatchStreamWriter {
     const field = new Field("values", dictionary.type, true);
     const data = makeData({ type: new Struct([field]), length: dictionary.length, children: [dictionary] });
     const values = new RecordBatch(new Schema([field]), data);
-    // Readers accept no deltas for a dictionary that contains another one.
+    // Readers do not accept deltas for a dictionary that contains another one.
     if (!this.#takesDeltas || values.schema.dictionaries.size > 0 || this.#bytesOf(values) <= this.#bytesMax)
       return super._writeDictionaryBatch(dictionary, id, isDelta);
     for (const [index, piece] of [...this.cut(values)].entries())

@@ -1,4 +1,7 @@
-/** The messages `FlightData`, written without copying their bodies, and read with the checks of core. */
+/**
+ * Writes `FlightData` messages without copying their bodies, and reads them with the validation of
+ * `@khonsu/core`.
+ */
 
 import { fromBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
@@ -27,12 +30,12 @@ export function decodeFlightData(message: Uint8Array): FlightData {
   try {
     return fromBinary(FlightDataSchema, message, { readUnknownFields: false });
   } catch (error) {
-    throw invalid("a message is no FlightData", error);
+    throw invalid("a message is not a FlightData", error);
   }
 }
 
 /**
- * The Arrow messages of a stream, checked. Messages that have only metadata of the application are left out.
+ * The validated Arrow messages of a stream. Messages with only application metadata are skipped.
  *
  * @throws FlightError `KHONSU_FLIGHT_INVALID`
  */
@@ -59,6 +62,6 @@ function opened(
     if (message.isSchema !== isFirst) throw new Error("its schema does not come first");
     return message;
   } catch (error) {
-    throw invalid(`the stream is no Arrow data: ${messageOf(error)}`, error);
+    throw invalid(`the stream is not Arrow data: ${messageOf(error)}`, error);
   }
 }

@@ -7,7 +7,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   u: 1e-3,
   n: 1e-6,
 };
-/** The longest time that Node's timers know. */
+/** The longest delay that Node's timers support. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** How long the call may take, in milliseconds; undefined if the client sets no limit. */

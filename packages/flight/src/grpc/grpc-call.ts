@@ -1,7 +1,7 @@
 /**
  * One gRPC call on a stream of Node's HTTP/2 server. Messages are written in pieces, so that the buffers of a
- * batch are sent as they lie in memory. Connect copies each message several times, and reaches a quarter of
- * the speed.
+ * batch are sent without a copy. Connect copies each message several times, and reaches a quarter of the
+ * speed.
  */
 
 import {
@@ -17,18 +17,20 @@ import { readMessages } from "./read-messages.ts";
 import { encodeText, type Status } from "./status.ts";
 
 const PREFIX_BYTES = 5;
-/** As long as fewer bytes wait for the client, the next message is prepared. */
+/** The next message is prepared as long as fewer bytes than this are queued for the client. */
 const WAITING_BYTES = 4 * 2 ** 20;
-/** How often an ended call checks whether its status is on its way, while the client still writes. */
+/** How often an ended call checks whether its status has been sent, while the client is still writing. */
 const STATUS_POLL_MS = 10;
-const GONE = "The client has gone or cancelled the call";
-/** Why the signal of a call is aborted that has ended by itself. Nobody looks at it, so that one will do. */
+const GONE = "The client has disconnected or cancelled the call";
+/**
+ * The abort reason of a call that has completed normally. It is never inspected, so one instance is shared.
+ */
 const OVER = new FlightError("KHONSU_ABORTED", "The call is over");
 
 /** The time between two checks of the credentials of an open call, in milliseconds. */
 const RECHECK_MS = 1000;
 
-/** The checks of a client whose call is open. They throw if it is refused. */
+/** The authorization checks for an open call. They throw if the client is rejected. */
 export interface Permission {
   check(): Promise<unknown>;
   checkWrite(): Promise<void>;
@@ -37,7 +39,7 @@ export interface Permission {
 export interface GrpcCallOptions {
   /** Aborted when the server stops. */
   readonly shutdown: AbortSignal | undefined;
-  /** Receives the size of each piece that arrives. It may throw to refuse the call. */
+  /** Receives the size of each piece that arrives. It may throw to reject the call. */
   readonly onBytes: (bytes: number) => void;
 }
 
@@ -61,7 +63,7 @@ export class GrpcCall {
     this.request = request;
     this.#response = response;
     const { stream } = response;
-    // The stream reports an error also by closing. Without these listeners it would end the process.
+    // The stream reports an error also by closing. Without these listeners the error would crash the process.
     for (const emitter of [request, response, stream]) emitter.on("error", () => {});
     const stop = () => this.#cancel("KHONSU_TRANSPORT_CLOSED", messageOf(shutdown?.reason));
     const timeout = timeoutOf(request.headers["grpc-timeout"]);
@@ -84,12 +86,14 @@ export class GrpcCall {
     else shutdown?.addEventListener("abort", stop, { once: true });
   }
 
-  /** Aborted when the call ends, the client cancels or goes, its deadline passes, or the server stops. */
+  /**
+   * Aborted when the call ends, the client cancels or disconnects, its deadline passes, or the server stops.
+   */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
 
-  /** Checks the client for each message from now on, and regularly while the call is silent or busy. */
+  /** Starts authorizing the client for each message, and periodically while the call is idle or busy. */
   permit(permission: Permission): void {
     this.#permission = permission;
     if (this.signal.aborted || this.#isEnded) return;
@@ -107,8 +111,8 @@ export class GrpcCall {
   }
 
   /**
-   * The messages of the client. If the client goes before it has ended its stream, this throws: half a
-   * request never looks like a whole one.
+   * The client's messages. Throws if the client disconnects before it has ended its stream, so a partial
+   * request never looks complete.
    */
   async *messages(bytesMax: number): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const message of readMessages(this.#chunks(), bytesMax)) {
@@ -121,7 +125,7 @@ export class GrpcCall {
   /** @throws FlightError `KHONSU_ABORTED` if the client cancels; the reason of `signal` */
   async *#chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     const { stream } = this.#response;
-    // The answer is still to be sent on the stream when the caller stops reading.
+    // The response must still be sent on the stream when the caller stops reading.
     const chunks = stream.iterator({ destroyOnReturn: false });
     for (;;) {
       const { done, value } = await untilAborted(chunks.next(), this.signal);
@@ -129,7 +133,7 @@ export class GrpcCall {
       this.#onBytes(value.length);
       yield value;
     }
-    // A client on Node that cancels ends its stream as if it were whole, and cancels it at the same moment.
+    // A Node client that cancels ends its stream as if it were complete, and cancels it at the same time.
     await new Promise((resolve) => setImmediate(resolve));
     if (stream.closed) throw new FlightError("KHONSU_ABORTED", GONE);
   }
@@ -147,8 +151,8 @@ export class GrpcCall {
   }
 
   /**
-   * Sends the result of work that is done, even if `signal` is aborted by now. An error in its place would
-   * report a committed write as refused.
+   * Sends the result of work that is done, even if `signal` is aborted by then. Sending an error instead
+   * would report a committed write as rejected.
    */
   sendResult(message: readonly ArrayBufferView[]): void {
     const { stream } = this.#response;
@@ -179,8 +183,8 @@ export class GrpcCall {
       this.#response.addTrailers(trailers);
       this.#response.end();
     } else {
-      // Without a message, gRPC wants the status in the only block of headers. Clients do not look for it
-      // behind an empty body.
+      // Without a message, gRPC requires the status in a single header block. Clients do not look for it
+      // after an empty body.
       stream.respond({ ":status": 200, ...this.#headers, ...trailers }, { endStream: true });
     }
     closeOnceSent(stream);
@@ -226,13 +230,13 @@ function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
 }
 
 /**
- * Tells a client that still writes to stop. HTTP/2 drops what a closed stream has not sent, so the status has
- * to be on its way before that.
+ * Tells a client that is still writing to stop. HTTP/2 drops the unsent data of a closed stream, so the
+ * status must be sent first.
  */
 function closeOnceSent(stream: ServerHttp2Stream): void {
   if (stream.destroyed || stream.readableEnded) return;
   if (stream.closed) {
-    // What has arrived and was not read would keep the stream, and with it the connection.
+    // Unread data would keep the stream open, and with it the connection.
     stream.destroy();
     return;
   }

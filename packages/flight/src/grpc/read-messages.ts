@@ -1,6 +1,6 @@
 /**
- * Cuts the bytes of a gRPC stream into its messages. Before each stand a byte that says whether it is
- * compressed, and its length in four bytes.
+ * Splits the bytes of a gRPC stream into messages. Each is prefixed with a one-byte compression flag and a
+ * four-byte length.
  */
 import { FlightError, invalid, unsupported } from "../flight-error.ts";
 
@@ -9,10 +9,10 @@ const PREFIX_BYTES = 5;
 const ALIGNMENT = 8;
 
 /**
- * Each message is in memory of its own, which ends at a multiple of 8. The body of a FlightData is the last
- * part of its message, so that its buffers are aligned without another copy.
+ * Each message has its own buffer, which ends at a multiple of 8. The body of a FlightData is the last part
+ * of its message, so that its buffers are aligned without another copy.
  *
- * @param bytesMax the largest message; a larger one is refused before it has arrived
+ * @param bytesMax the maximum message size; a larger message is rejected before it is received
  * @throws FlightError `KHONSU_FRAME_TOO_LARGE`, `KHONSU_FLIGHT_INVALID`, `KHONSU_FLIGHT_UNSUPPORTED`
  */
 export async function* readMessages(
@@ -21,7 +21,7 @@ export async function* readMessages(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const prefix = new Uint8Array(PREFIX_BYTES);
   let message: Uint8Array | undefined;
-  /** How many bytes of the prefix, or of the message, have come. */
+  /** How many bytes of the prefix, or of the message, have arrived. */
   let held = 0;
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; ) {
@@ -56,6 +56,6 @@ function lengthOf(prefix: Uint8Array, bytesMax: number): number {
 
 function room(length: number): Uint8Array {
   const start = (ALIGNMENT - (length % ALIGNMENT)) % ALIGNMENT;
-  // The memory need not be cleared, since a message is handed on only when it is whole.
+  // The memory need not be cleared, since a message is passed on only when it is complete.
   return Buffer.allocUnsafeSlow(start + length).subarray(start);
 }

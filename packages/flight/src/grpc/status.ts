@@ -1,4 +1,6 @@
-/** Converts errors to the status of a gRPC call: a code, and a text that begins with the error's own code. */
+/**
+ * Converts errors to the status of a gRPC call: a code, and a message that begins with the error's own code.
+ */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { FlightError } from "../flight-error.ts";
 
@@ -10,13 +12,13 @@ export interface Status {
 export interface StatusOptions {
   /** The gRPC status of an error of the source. Default: `Code.InvalidArgument` for errors with a code. */
   readonly statusOf: (error: Error) => Code | undefined;
-  /** Receives errors without a code, for a log. The client only learns that there was one. */
+  /** Receives errors without a code, for logging. The client only learns that there was one. */
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
 /**
- * The most bytes of a text in a trailer. Clients take 8 KB of headers and trailers together. Beyond that,
- * they report another error instead of this one.
+ * The maximum size of a status message in a trailer. Clients accept 8 KB of headers and trailers in total.
+ * Beyond that, they report a different error instead of this one.
  */
 const TEXT_BYTES_MAX = 2048;
 const CODED = /^[A-Z][A-Z0-9_]{2,64}$/;
@@ -34,7 +36,7 @@ export function toStatus(error: unknown, what: string, { statusOf, onFailure }: 
   onFailure(what, error);
   return {
     code: Code.Internal,
-    text: "KHONSU_INTERNAL: Something went wrong in the server; its log says what",
+    text: "KHONSU_INTERNAL: Something went wrong in the server; see its log for details",
   };
 }
 

@@ -4,7 +4,7 @@ import { credentialsOf } from "./credentials.ts";
 test.each([
   ["Bearer t0ken", { token: "t0ken" }],
   ["bearer  t0ken ", { token: "t0ken" }],
-  // ADBC leaves out the padding, pyarrow sends it.
+  // ADBC omits the padding, pyarrow sends it.
   ["Basic cmVhZGVyOnNlY3JldA", { name: "reader", password: "secret" }],
   ["Basic cmVhZGVyOnNlY3JldA==", { name: "reader", password: "secret" }],
   ["Basic OmE6Yg==", { name: "", password: "a:b" }],
@@ -12,6 +12,6 @@ test.each([
   ["Digest x", undefined],
   ["", undefined],
   [undefined, undefined],
-])("the header %j shows %j", (header, credentials) => {
+])("the header %j is parsed as %j", (header, credentials) => {
   expect(credentialsOf(header)).toEqual(credentials);
 });

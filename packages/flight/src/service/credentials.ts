@@ -1,17 +1,17 @@
-/** Reads the credentials in the headers of a call, and admits clients. */
+/** Reads the credentials in the headers of a call, and authenticates clients. */
 import type { Http2ServerRequest } from "node:http2";
 import { FlightError } from "../flight-error.ts";
 
-/** What a client shows: a token, or a name and a password. */
+/** The credentials that a client presents: a token, or a name and a password. */
 export type Credentials =
   | { readonly token: string; readonly name?: undefined; readonly password?: undefined }
   | { readonly name: string; readonly password: string; readonly token?: undefined };
 
 /**
- * Decides who may call. It is asked again for each message of an open call, and once a second.
+ * Authenticates a client. It is called again for each message of an open call, and once per second.
  *
- * @param credentials undefined if the client shows none
- * @returns the token that the client is to show with its next calls; undefined if it is refused
+ * @param credentials undefined if the client presents none
+ * @returns the token that the client must present with later calls; undefined if it is rejected
  */
 export type Authenticate = (
   credentials: Credentials | undefined,
@@ -21,7 +21,7 @@ export type Authenticate = (
 /** Whether the client with this token, which `Authenticate` has returned, may change data. */
 export type MayWrite = (token: string, request: Http2ServerRequest) => boolean | Promise<boolean>;
 
-/** What clients get as a token where none is needed. Some do not continue without one. */
+/** The token that clients get if none is needed. Some clients require one. */
 const NO_TOKEN = "anybody";
 
 export const admitAnybody: Authenticate = () => NO_TOKEN;
@@ -33,7 +33,7 @@ export function credentialsIn({ headers }: Http2ServerRequest): Credentials | un
   return credentialsOf(headers.authorization) ?? (token === "" ? undefined : { token });
 }
 
-/** Some clients leave out the padding of base64. The case of the scheme's letters does not matter. */
+/** Some clients omit the base64 padding. The scheme is case-insensitive. */
 export function credentialsOf(authorization: string | undefined): Credentials | undefined {
   const [, scheme, value] = /^([a-z]+) +([^ ]+) *$/i.exec(authorization ?? "") ?? [];
   if (scheme === undefined || value === undefined) return undefined;
@@ -57,7 +57,7 @@ export async function admit(
   if (token !== undefined) return token;
   const why =
     credentials === undefined
-      ? "it shows neither a token nor a password"
+      ? "it presents neither a token nor a password"
       : "its token or password is unknown or has expired";
   throw new FlightError("KHONSU_UNAUTHENTICATED", `Cannot let the client in: ${why}`);
 }

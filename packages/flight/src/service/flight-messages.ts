@@ -1,4 +1,4 @@
-/** Translates between the messages of Flight and the types of a source. */
+/** Translates between Flight messages and the types of a source. */
 import { create } from "@bufbuild/protobuf";
 import { schemaBytes } from "../arrow/batch-encoder.ts";
 import { invalid } from "../flight-error.ts";
@@ -27,7 +27,10 @@ export function fromDescriptor({ path, command }: Descriptor): FlightDescriptor 
   );
 }
 
-/** Endpoints have no location, since a client reaches this server already, and perhaps by another address. */
+/**
+ * Endpoints have no location, since the client is already connected to this server, possibly through a
+ * different address.
+ */
 export function toFlightInfo(flight: Flight): FlightInfo {
   const { descriptor, schema, tickets, isOrdered = true, rows = -1, bytes = -1 } = flight;
   return create(FlightInfoSchema, {

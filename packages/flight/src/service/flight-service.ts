@@ -1,6 +1,4 @@
-/**
- * The methods of Flight. Commands of Flight SQL go to the SQL flights, and everything else to the source.
- */
+/** The Flight methods. Flight SQL commands go to the SQL flights, and everything else to the source. */
 import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import type { Decompress } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
@@ -14,7 +12,7 @@ import { type Authenticate, admit, credentialsIn, credentialsOf, type MayWrite }
 import { toDescriptor, toFlightInfo } from "./flight-messages.ts";
 import { openStream } from "./sent-stream.ts";
 
-/** The flights of a protocol of its own, such as Flight SQL, whose commands the source does not get. */
+/** The flights of a separate protocol, such as Flight SQL, whose commands the source does not get. */
 export interface CommandFlights extends Pick<FlightSource, "find" | "read"> {
   /** Whether a command or a ticket belongs to this protocol. */
   takes(command: Uint8Array | undefined): boolean;
@@ -36,9 +34,9 @@ export interface FlightServiceOptions {
 
 type Method = (call: GrpcCall) => Promise<void>;
 
-/** The largest request that is no stream of rows. */
+/** The maximum size of a request that is not a stream of rows. */
 const REQUEST_BYTES_MAX = 4 * 2 ** 20;
-/** The name and password of clients that send them as a message come before they are admitted. */
+/** Limits handshake messages, which carry a name and password and arrive before authentication. */
 const HANDSHAKE_BYTES_MAX = 64 * 1024;
 
 export class FlightService {
@@ -86,7 +84,7 @@ export class FlightService {
     call.permit({ check, checkWrite });
   }
 
-  /** The token goes back in a header, which all clients look at. */
+  /** The token is returned in a header, which all clients read. */
   async #handshake(call: GrpcCall): Promise<void> {
     const { authenticate } = this.#options;
     let credentials = credentialsOf(call.request.headers.authorization);
@@ -114,7 +112,7 @@ export class FlightService {
     sendResult(call, pb.FlightInfoSchema, await this.#infoOf(call));
   }
 
-  /** A flight is always complete at once. */
+  /** A flight is always complete immediately. */
   async #pollFlightInfo(call: GrpcCall): Promise<void> {
     sendResult(call, pb.PollInfoSchema, { info: await this.#infoOf(call), progress: 1 });
   }
@@ -141,7 +139,7 @@ export class FlightService {
   }
 
   async #send(call: GrpcCall, { schema, batches }: Rows): Promise<void> {
-    // Java's client takes a delta of a dictionary for the whole one, and has no limit for a message.
+    // Java's client mistakes a dictionary delta for the whole dictionary, and has no message size limit.
     const takesDeltas = !/\bgrpc-java/.test(call.request.headers["user-agent"] ?? "");
     const encoder = new BatchEncoder(schema, this.#options.batchBytesMax, takesDeltas);
     await call.send(encodeFlightData(schemaMessage(schema)));
@@ -164,7 +162,7 @@ export class FlightService {
 
   async #doExchange(call: GrpcCall): Promise<void> {
     const { decompress, messageBytesMax, source } = this.#options;
-    if (source?.exchange === undefined) throw unsupported("this server exchanges no rows");
+    if (source?.exchange === undefined) throw unsupported("this server does not support exchanging rows");
     const stream = await openStream(call.messages(messageBytesMax), decompress);
     const descriptor = toDescriptor(stream.descriptor);
     await this.#send(call, await source.exchange(descriptor, await stream.rows(), call));
@@ -174,7 +172,9 @@ export class FlightService {
     const { type, body } = await requestOf(call, pb.ActionSchema);
     const action = this.#actions().find((each) => each.type === type);
     if (action === undefined)
-      throw unsupported(`there is no action ${JSON.stringify(type.slice(0, 100))}; ListActions names all`);
+      throw unsupported(
+        `there is no action ${JSON.stringify(type.slice(0, 100))}; ListActions lists all actions`,
+      );
     let isFirst = true;
     for await (const result of action.run(body, call)) {
       // The first result may report a change that is already made.
@@ -199,12 +199,12 @@ export class FlightService {
     const { source, sql } = this.#options;
     if (sql?.takes(command)) return sql;
     if (source !== undefined) return source;
-    throw unsupported("this server has only Flight SQL");
+    throw unsupported("this server supports only Flight SQL");
   }
 }
 
 function writable(source: FlightSource | undefined): NonNullable<FlightSource["write"]> {
-  if (source?.write === undefined) throw unsupported("this server takes no rows");
+  if (source?.write === undefined) throw unsupported("this server does not accept rows");
   return source.write.bind(source);
 }
 

@@ -9,7 +9,7 @@ import type { FlightData, FlightDescriptor } from "../gen/arrow/flight/protocol/
 export interface SentStream {
   readonly descriptor: FlightDescriptor | undefined;
   /**
-   * Reads on to the schema. It may be called once.
+   * Reads up to the schema. It may be called once.
    *
    * @throws FlightError `KHONSU_FLIGHT_INVALID`
    */
@@ -39,7 +39,10 @@ export async function openStream(
   };
 }
 
-/** Counts messages, because the size of a batch leaves out its dictionaries, which may come without one. */
+/**
+ * Counts messages, because the size of a batch excludes its dictionaries, which may also arrive without a
+ * batch.
+ */
 class StreamSize {
   #bytesMax = Number.POSITIVE_INFINITY;
   #tooLarge: (() => Error) | undefined;
@@ -75,10 +78,10 @@ async function* whole<T>(batches: AsyncGenerator<T>): AsyncGenerator<T, void, un
   }
 }
 
-/** Errors of the Arrow library become those of the request. Errors with a code stay. */
+/** Converts errors of the Arrow library into invalid-request errors. Errors with a code pass through. */
 function described<T>(work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {
     if (error instanceof Error && "code" in error) throw error;
-    throw invalid(`the stream is no Arrow data: ${messageOf(error)}`, error);
+    throw invalid(`the stream is not Arrow data: ${messageOf(error)}`, error);
   });
 }

@@ -40,7 +40,7 @@ export function sqlActions(sessions: SqlSessions, handles: HandleRegistry): read
         const isQuery = statement.kind === "query" || statement.hasRows === true;
         return packed(pb.ActionCreatePreparedStatementResultSchema, {
           preparedStatementHandle: handles.add(new PreparedStatement(statement, query, transaction), call),
-          // JDBC tells changes from queries by the schema being absent.
+          // JDBC distinguishes changes from queries by the absence of a schema.
           datasetSchema: isQuery ? schemaBytes(statement.schema) : new Uint8Array(),
           parameterSchema: schemaBytes(parametersForClients(statement.parameters)),
         });
@@ -71,7 +71,7 @@ export function sqlActions(sessions: SqlSessions, handles: HandleRegistry): read
     ),
     sqlAction(
       "EndTransaction",
-      "Commits a transaction or undoes it",
+      "Commits or rolls back a transaction",
       pb.ActionEndTransactionRequestSchema,
       ({ action, transactionId }, call) => endTransaction(handles, action, transactionId, call),
     ),
@@ -110,16 +110,14 @@ function sqlAction<D extends DescMessage>(
   };
 }
 
-/**
- * Clients undo a transaction also after its commit has failed, or its connection: nothing is left to do then.
- */
+/** Clients also roll back after a failed commit or a lost connection, when nothing is left to do. */
 async function endTransaction(
   handles: HandleRegistry,
   how: pb.ActionEndTransactionRequest_EndTransaction,
   id: Uint8Array,
   call: FlightCall,
 ): Promise<undefined> {
-  if (how !== COMMIT && how !== ROLLBACK) throw invalid("a transaction ends with a commit or a rollback");
+  if (how !== COMMIT && how !== ROLLBACK) throw invalid("a transaction must end with a commit or a rollback");
   const isCommit = how === COMMIT;
   try {
     const [transaction] = handles.get(id, OpenTransaction, call);

@@ -1,7 +1,9 @@
-/** The types that the server names to clients, where JDBC mishandles the exact ones. */
+/** The types that the server reports to clients, where JDBC mishandles the exact ones. */
 import { Binary, DataType, type Field, Schema, Timestamp, TimeUnit, Type, Utf8 } from "apache-arrow";
 
-/** JDBC sends milliseconds whatever unit is named. Other clients send the type of their own values. */
+/**
+ * JDBC sends milliseconds regardless of the declared unit. Other clients send the type of their own values.
+ */
 export function parametersForClients({ fields }: Schema): Schema {
   return new Schema(
     fields.map((field) =>

@@ -1,6 +1,6 @@
 /**
- * Flight SQL says everything with messages that travel in a `google.protobuf.Any`: as the command of a
- * descriptor, as a ticket, and in the body of an action and of its result.
+ * Flight SQL wraps all its messages in a `google.protobuf.Any`: as the command of a descriptor, as a ticket,
+ * and in the body of an action and of its result.
  */
 import {
   create,
@@ -27,16 +27,17 @@ export function isSqlCommand(bytes: Uint8Array | undefined): bytes is Uint8Array
 export function commandOf(bytes: Uint8Array): Message {
   const any = anyOf(bytes);
   const type = typeOf(any);
-  if (!type.startsWith(PACKAGE)) throw invalid("it is no command of Flight SQL");
+  if (!type.startsWith(PACKAGE)) throw invalid("it is not a Flight SQL command");
   const schema = registry.getMessage(type);
-  if (schema === undefined) throw unsupported(`this server has no ${type.slice(PACKAGE.length, 100)}`);
+  if (schema === undefined)
+    throw unsupported(`this server does not support ${type.slice(PACKAGE.length, 100)}`);
   return decoded(schema, any!.value);
 }
 
 /** The one message that an action takes. */
 export function bodyOf<D extends DescMessage>(bytes: Uint8Array, schema: D): MessageShape<D> {
   const any = anyOf(bytes);
-  if (typeOf(any) !== schema.typeName) throw invalid(`its body is no ${schema.name}`);
+  if (typeOf(any) !== schema.typeName) throw invalid(`its body is not a ${schema.name}`);
   return decoded(schema, any!.value);
 }
 
@@ -45,7 +46,7 @@ export function packed<D extends DescMessage>(schema: D, message: MessageInitSha
 }
 
 function anyOf(bytes: Uint8Array): Any | undefined {
-  // The first field of an Any. Names of keys do not begin with a line feed.
+  // The first field of an Any. Key names do not begin with a line feed.
   if (bytes[0] !== 0x0a) return undefined;
   try {
     return fromBinary(AnySchema, bytes, { readUnknownFields: false });

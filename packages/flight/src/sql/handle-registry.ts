@@ -1,9 +1,10 @@
 /**
- * What clients hold at the server: statements, transactions and results, by handles that nobody can guess.
+ * The server-side resources of clients: statements, transactions and results, identified by unguessable
+ * handles.
  *
- * Flight SQL does not know connections, but its clients have one each. When it ends, what costs something
- * ends too. A client that was idle for long comes back with another connection and the handles that it had,
- * so the rest is kept for a while.
+ * Flight SQL has no notion of a connection, but each client has one. When it ends, the client's expensive
+ * resources are released. A client that was idle for long reconnects and reuses its handles, so cheap
+ * resources are kept for a while.
  */
 import { randomBytes } from "node:crypto";
 import type { Http2Session } from "node:http2";
@@ -11,12 +12,12 @@ import { FlightError } from "../flight-error.ts";
 import type { FlightCall } from "../flight-source.ts";
 
 export interface Held {
-  /** Whether the client loses something if its connection ends now. */
+  /** Whether the client would lose state if its connection ended now. */
   readonly isInUse: boolean;
   /**
    * The client's connection has ended.
    *
-   * @returns whether something is left that costs next to nothing, and that the client may come back for
+   * @returns whether a cheap resource remains that the client may use after it reconnects
    */
   onGone(): boolean;
 }
@@ -27,18 +28,18 @@ export class FlightConnection {
 }
 
 const HANDLE_BYTES = 16;
-/** So many things are kept of clients that have gone: the latest. */
+/** The maximum number of resources kept for disconnected clients. The newest are kept. */
 const LEFT_MAX = 10_000;
 
-/** Receives each connection once, with a function that tells whether its client has something in use. */
+/** Called once per connection, with a function that returns whether its client has a resource in use. */
 export type OnConnection = (session: Http2Session, isInUse: () => boolean) => void;
 
 export class HandleRegistry {
   readonly #onConnection: OnConnection;
   readonly #connections = new WeakMap<Http2Session, FlightConnection>();
-  /** The connection that holds what a handle stands for. */
+  /** The connection that owns the resource of each handle. */
   readonly #holders = new Map<string, FlightConnection>();
-  /** The handles of clients that have gone, the oldest first. */
+  /** The handles of disconnected clients, oldest first. */
   readonly #left = new Set<string>();
 
   constructor(onConnection: OnConnection) {
@@ -70,8 +71,8 @@ export class HandleRegistry {
   }
 
   /**
-   * @param kind the class of what the handle stands for
-   * @returns it, and the connection that holds it
+   * @param kind the class of the resource
+   * @returns the resource, and the connection that owns it
    * @throws FlightError `KHONSU_FLIGHT_UNKNOWN`
    */
   get<T extends Held>(
@@ -85,7 +86,7 @@ export class HandleRegistry {
     if (holder === undefined || !(item instanceof kind))
       throw new FlightError(
         "KHONSU_FLIGHT_UNKNOWN",
-        "The server has nothing under this handle: it was closed, or the client's connection was",
+        "The server has nothing under this handle: it was closed, or the client's connection was closed",
       );
     if (holder.isGone) holder = this.#takeUp(holder, this.connectionOf(call));
     return [item, holder];
@@ -95,7 +96,7 @@ export class HandleRegistry {
     this.#forget(nameOf(handle));
   }
 
-  /** The client of a connection that has ended continues with another one. */
+  /** Moves the resources of an ended connection to the client's new one. */
   #takeUp(former: FlightConnection, connection: FlightConnection): FlightConnection {
     if (connection.isGone) return former;
     for (const [name, item] of former.held) {

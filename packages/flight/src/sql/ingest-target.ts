@@ -10,7 +10,7 @@ import type { IngestTarget } from "../sql-database.ts";
 /** @throws FlightError `KHONSU_FLIGHT_INVALID`, `KHONSU_FLIGHT_UNSUPPORTED` */
 export function ingestTarget(command: CommandStatementIngest): IngestTarget {
   const { catalog, schema, table, tableDefinitionOptions: wish, temporary } = command;
-  if (table === "") throw invalid("an ingest names its table");
+  if (table === "") throw invalid("an ingest must name its table");
   if (temporary) throw unsupported("there are no temporary tables");
   if (catalog) throw unsupported("there are no catalogs: name a schema and a table");
   return {

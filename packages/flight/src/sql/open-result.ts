@@ -1,13 +1,13 @@
 /**
  * The rows of a query between GetFlightInfo, which runs it, and the end of the DoGet that fetches them. The
- * query runs in the first call, so that it sees what came before it, and tells its faults there.
+ * query runs in the first call, so that it sees earlier changes and reports its errors there.
  */
 import { FlightError } from "../flight-error.ts";
 import type { FlightCall, Rows } from "../flight-source.ts";
 import type { SqlRows } from "../sql-database.ts";
 import type { Held } from "./handle-registry.ts";
 
-/** So long the rows wait to be fetched. */
+/** How long the rows wait to be fetched. */
 const WAITING_MS = 5 * 60_000;
 
 export class OpenResult implements Held {
@@ -16,7 +16,7 @@ export class OpenResult implements Held {
   readonly #rows: SqlRows;
   readonly #expiry: NodeJS.Timeout;
   #isTaken = false;
-  /** Called once the rows have ended, in whatever way. */
+  /** Called once the rows have ended, for any reason. */
   onEnd = (): void => {};
 
   constructor(rows: SqlRows, controller: AbortController) {
@@ -50,10 +50,10 @@ export class OpenResult implements Held {
     return this.#rows.schema;
   }
 
-  /** The rows, once. They end with the call. */
+  /** Returns the rows, which can be fetched only once. They end with the call. */
   take({ signal }: FlightCall): Rows {
     if (this.#isTaken)
-      throw new FlightError("KHONSU_FLIGHT_UNKNOWN", "The rows are fetched already: run the query again");
+      throw new FlightError("KHONSU_FLIGHT_UNKNOWN", "The rows were already fetched: run the query again");
     this.#isTaken = true;
     clearTimeout(this.#expiry);
     if (signal.aborted) this.close();
@@ -61,7 +61,7 @@ export class OpenResult implements Held {
     return { schema: this.schema, batches: this.#rows };
   }
 
-  /** Stops the query. It is harmless after its end. */
+  /** Stops the query. Does nothing if it has already ended. */
   close(): void {
     clearTimeout(this.#expiry);
     this.#controller.abort(new FlightError("KHONSU_ABORTED", "The query was cancelled"));
@@ -69,7 +69,7 @@ export class OpenResult implements Held {
     this.onEnd();
   }
 
-  /** Nobody will fetch the rows any more, unless somebody does already. */
+  /** Closes the result, unless it is already being fetched. */
   expire(): void {
     if (!this.#isTaken) this.close();
   }

@@ -1,4 +1,4 @@
-/** A transaction of a client. Its statements run one after the other. */
+/** A client's transaction. Its statements run sequentially. */
 import { FlightError } from "../flight-error.ts";
 import type { SqlTransaction } from "../sql-database.ts";
 import type { Held } from "./handle-registry.ts";
@@ -20,7 +20,7 @@ export class OpenTransaction implements Held {
     return this.#state === "idle" || this.#state === "used";
   }
 
-  /** Whether it was undone since its connection ended. The client may not know that. */
+  /** Whether it was rolled back because its connection ended. The client may not know that. */
   get isLost(): boolean {
     return this.#state === "lost";
   }
@@ -30,12 +30,12 @@ export class OpenTransaction implements Held {
     return this.#next("used", () => work(this.#transaction));
   }
 
-  /** Whatever comes of it, the transaction has ended then. */
+  /** The transaction ends regardless of the outcome. */
   end(how: "commit" | "rollback"): Promise<void> {
     return this.#next("ended", () => this.#transaction[how]());
   }
 
-  /** One that has not begun to work holds no snapshot. Clients have one open at all times. */
+  /** A transaction that has run no statement holds no snapshot. Clients keep one open at all times. */
   onGone(): boolean {
     if (this.#state === "idle") return true;
     if (this.isOpen) this.#next("lost", () => this.#transaction.rollback()).catch(() => {});
@@ -44,7 +44,7 @@ export class OpenTransaction implements Held {
 
   checkOpen(): void {
     if (this.isOpen) return;
-    const why = this.isLost ? "its connection was closed, which undid it" : "it has ended";
+    const why = this.isLost ? "its connection was closed, which rolled it back" : "it has ended";
     throw new FlightError("KHONSU_FLIGHT_UNKNOWN", `Cannot continue with the transaction: ${why}`);
   }
 

@@ -1,4 +1,4 @@
-/** Rows of a client that have to be held together: the parameters of a statement, and those of an ingest. */
+/** Client rows that must be buffered in memory: the parameters of a statement, and the rows of an ingest. */
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { FlightError } from "../flight-error.ts";
@@ -7,7 +7,7 @@ import type { SentRows } from "../flight-source.ts";
 export const NO_COLUMNS = new Schema([]);
 
 /**
- * Reads to the end of the stream, so that half a request never runs.
+ * Reads to the end of the stream, so that a partial request never runs.
  *
  * @returns undefined if there are no columns, which is how clients send no parameters
  * @throws FlightError `KHONSU_FRAME_TOO_LARGE`

@@ -7,7 +7,7 @@ import type { FlightConnection, Held } from "./handle-registry.ts";
 import type { OpenResult } from "./open-result.ts";
 import { OpenTransaction } from "./open-transaction.ts";
 
-/** Longer statements of clients that have gone are not kept. */
+/** Longer statements of disconnected clients are not kept. */
 const LEFT_CHARACTERS_MAX = 10_000;
 
 export class PreparedStatement implements Held {
@@ -16,7 +16,7 @@ export class PreparedStatement implements Held {
   readonly #length: number;
   /** The transaction that it was prepared in, or that it ran in last. */
   #transaction: OpenTransaction | undefined;
-  /** What the client has bound to its parameters. */
+  /** The values that the client has bound to its parameters. */
   parameters: RecordBatch | undefined;
   /** The rows of its latest run. */
   result: OpenResult | undefined;
@@ -29,11 +29,11 @@ export class PreparedStatement implements Held {
 
   /**
    * The message that runs a statement names no transaction. By the specification, it runs in the one in which
-   * it was prepared. ADBC prepares a text once and runs it in one transaction after the other, and also in
-   * one that began later. It has a connection of its own, which has at most one open transaction.
+   * it was prepared. ADBC prepares a text once and runs it in one transaction after another, and also in one
+   * that began later. It has its own connection, which has at most one open transaction.
    *
    * @param holder the connection that holds the statement
-   * @returns undefined if it is a transaction of its own
+   * @returns undefined if it runs in its own transaction
    * @throws FlightError `KHONSU_FLIGHT_UNKNOWN` if its transaction has ended
    */
   transactionFor({ request }: FlightCall, holder: FlightConnection): OpenTransaction | undefined {

@@ -1,6 +1,6 @@
 /**
- * Flight SQL: statements are run by GetFlightInfo or DoPut, and DoGet fetches their rows. What describes the
- * database is in `catalog/`. Clients prepare statements, begin transactions and cancel by actions.
+ * Flight SQL: statements are run by GetFlightInfo or DoPut, and DoGet fetches their rows. Database metadata
+ * is in `catalog/`. Clients prepare statements, begin transactions and cancel through actions.
  */
 import { create, isMessage, toBinary } from "@bufbuild/protobuf";
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -24,7 +24,7 @@ import { SqlSessions } from "./sql-sessions.ts";
 export interface SqlFlightsOptions {
   readonly database: SqlDatabase | (() => Promise<SqlDatabase>);
   readonly product: Product;
-  /** The most that rows which a client sends may take together, in bytes. */
+  /** The maximum total size of the rows that a client sends, in bytes. */
   readonly bytesMax: number;
   /** The same for the parameters of a statement. */
   readonly parameterBytesMax: number;
@@ -95,7 +95,7 @@ export class SqlFlights implements CommandFlights {
     if (isMessage(command, pb.CommandPreparedStatementQuerySchema)) {
       const [prepared] = this.#handles.get(command.preparedStatementHandle, PreparedStatement, call);
       prepared.parameters = parameters;
-      // JDBC takes an absent handle for an empty one, and continues with that.
+      // JDBC treats an absent handle as an empty one, and continues with that.
       const { preparedStatementHandle } = command;
       const result = create(pb.DoPutPreparedStatementResultSchema, { preparedStatementHandle });
       return toBinary(pb.DoPutPreparedStatementResultSchema, result);
@@ -106,7 +106,7 @@ export class SqlFlights implements CommandFlights {
       if (isEmpty) return updated(0);
       return updated(await within((sqlCall) => change(prepared.statement, given, sqlCall, call)));
     }
-    throw invalid(`a DoPut is not for ${command.$typeName}`);
+    throw invalid(`DoPut does not support ${command.$typeName}`);
   }
 
   async #runText(bytes: Uint8Array, command: pb.CommandStatementQuery, call: FlightCall): Promise<Flight> {
@@ -128,8 +128,8 @@ export class SqlFlights implements CommandFlights {
   }
 
   /**
-   * Runs a statement. Many clients send changes as queries. They may never fetch the rows, so that a change
-   * runs here, and there are none to fetch.
+   * Runs a statement. Many clients send changes as queries. They may never fetch the rows, so a change runs
+   * here and returns no rows.
    */
   async #run(
     command: Uint8Array,
@@ -171,7 +171,7 @@ export class SqlFlights implements CommandFlights {
     rows: SentRows | undefined,
     call: FlightCall,
   ): Promise<number> {
-    if (rows === undefined) throw invalid("rows to be stored need a schema, also if there are none");
+    if (rows === undefined) throw invalid("rows to be stored need a schema, even if there are none");
     const target = ingestTarget(command);
     await call.authorizeWrite?.();
     const batches = withinBytes(rows, this.#bytesMax);
@@ -181,7 +181,7 @@ export class SqlFlights implements CommandFlights {
     );
   }
 
-  /** Runs work in the transaction that a message names, or in one of its own. */
+  /** Runs work in the transaction that a message names, or in its own. */
   #within<T>(id: Uint8Array | undefined, call: FlightCall, work: Work<T>): Promise<T> {
     const isNamed = id !== undefined && id.length > 0;
     const transaction = isNamed ? this.#handles.get(id, OpenTransaction, call)[0] : undefined;

@@ -1,4 +1,4 @@
-/** The sessions of the database, one for each isolation that clients ask for with the header `isolation`. */
+/** The sessions of the database, one per isolation level that clients request with the header `isolation`. */
 import type { FlightCall } from "../flight-source.ts";
 import type { SqlDatabase, SqlSession } from "../sql-database.ts";
 
@@ -17,7 +17,7 @@ export class SqlSessions {
     const database = await this.#database;
     let session = this.#sessions.get(isolation);
     if (session === undefined) {
-      // A level that there is not is refused here, and not kept.
+      // An unknown level is rejected here, and not cached.
       session = database.openSession(isolation === "" ? {} : { isolation });
       this.#sessions.set(isolation, session);
     }

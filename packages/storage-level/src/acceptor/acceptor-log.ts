@@ -61,7 +61,7 @@ export class LevelAcceptorLog {
     return LevelAcceptorLog.#start(await openSynced(location), location, options);
   }
 
-  /** Opens the logs in an open database, which they close. They have no journal. */
+  /** Opens the logs in an open database, which is closed with them. They have no journal. */
   static async over(database: LevelDatabase, options: AcceptorLogOptions = {}): Promise<LevelAcceptorLog> {
     return LevelAcceptorLog.#start(withBinaryEncodings(database), undefined, options);
   }
@@ -99,8 +99,8 @@ export class LevelAcceptorLog {
   }
 
   /**
-   * Deletes the log of `group`, which must not be open. For a replica that was removed from its group for
-   * good.
+   * Deletes the log of `group`, which must not be open. For a replica that was removed from its group
+   * permanently.
    */
   async remove(group: string): Promise<void> {
     this.#requireFree(group);
@@ -114,7 +114,7 @@ export class LevelAcceptorLog {
         removed.push({ checksum: opened.checksum, bytes: value.byteLength });
       }
     }
-    // The totals must change in the same turn of the event loop in which the operations are handed over.
+    // The totals must change in the same turn of the event loop in which the operations are submitted.
     for (const { checksum, bytes } of removed) this.#totals.remove(checksum, bytes);
     await this.#commit.write(addAll(operations));
   }
@@ -155,7 +155,7 @@ async function verify(
   if (head === undefined) throw corrupt("the head record is missing or damaged");
   if (head.records !== totals.records || head.bytes !== totals.bytes || head.digest !== totals.digest) {
     throw corrupt(
-      `its records do not add up to those of its last write: ${totals.records} of ${head.records} are there`,
+      `its records do not add up to those of its last write: ${totals.records} of ${head.records} are present`,
     );
   }
   return head;

@@ -1,7 +1,7 @@
 /**
- * The base replaces the beginning of a log stream when it is deleted. It has the last record of each kind
- * that is about the whole log, and no entries. `recover` of the paxos package gets the same result from the
- * base and the rest of the stream as from the whole stream (AL-4).
+ * The base replaces the deleted prefix of a log stream. It has the last record of each kind that applies to
+ * the whole log, and no entries. `recover` of the paxos package gets the same result from the base and the
+ * rest of the stream as from the whole stream (AL-4).
  */
 import type { DurableRecord, Slot } from "@khonsu/paxos";
 
@@ -30,7 +30,7 @@ export function scalarsOf(records: readonly DurableRecord[]): Scalar[] {
   return scalars;
 }
 
-/** The highest slot with an entry in `records`; 0 without entries. */
+/** The highest slot with an entry in `records`; 0 if there are none. */
 export function highestSlot(records: readonly DurableRecord[]): number {
   return records.reduce(
     (highest, record) => ("entries" in record ? Math.max(highest, lastSlot(record)) : highest),

@@ -1,7 +1,7 @@
 /**
- * Stores the checkpoints of one Paxos group. The image of a checkpoint, which is the saved state, is stored
- * in pieces. The `checkpoint` records of the stream say which image is current. An image is stored before it
- * becomes current, and is deleted after another one has.
+ * Stores the checkpoints of one Paxos group. A checkpoint's data is stored in pieces. The `checkpoint`
+ * records of the stream identify the current checkpoint. The data is stored before its checkpoint becomes
+ * current, and is deleted after another checkpoint has become current.
  */
 import { crc32 } from "node:zlib";
 import type { LevelDatabase } from "../database.ts";
@@ -48,7 +48,7 @@ export class CheckpointPieces {
   readonly #database: LevelDatabase;
   readonly #group: string;
   readonly #totals: Totals;
-  /** The pieces of each image by its slot, in the order of their offsets, without a gap. */
+  /** The pieces of each checkpoint by slot, in offset order, without a gap. */
   readonly #checkpointData = new Map<number, Piece[]>();
 
   constructor(database: LevelDatabase, group: string, totals: Totals) {
@@ -57,17 +57,17 @@ export class CheckpointPieces {
     this.#totals = totals;
   }
 
-  /** Takes the pieces that the database has. */
+  /** Registers the pieces that were found in the database. */
   restore(found: readonly FoundPiece[]): void {
     for (const piece of found) this.#pieces(piece.slot).push(piece);
   }
 
-  /** Puts a piece into the image at `slot`, and deletes the pieces from `offset` on. */
+  /** Adds a piece to the checkpoint at `slot`, and deletes the pieces from `offset` on. */
   put(slot: number, offset: number, content: Uint8Array, operations: Operation[]): void {
     const pieces = this.#pieces(slot);
     while (pieces.length > 0 && pieces.at(-1)!.offset >= offset) this.#drop(slot, pieces.pop()!, operations);
     if (this.size(slot) !== offset)
-      throw new RangeError(`a piece at ${offset} of an image of ${this.size(slot)} bytes`);
+      throw new RangeError(`a piece at ${offset} of a checkpoint of ${this.size(slot)} bytes`);
     const key = checkpointKey(this.#group, slot, offset);
     const header: PieceHeader = { length: content.byteLength, content: crc32(content) };
     const { value, checksum } = envelop(key, JSON.stringify(header), content);
@@ -76,7 +76,7 @@ export class CheckpointPieces {
     operations.push({ type: "put", key, value });
   }
 
-  /** Deletes the images for whose slots `isUnwanted` returns true. */
+  /** Deletes the checkpoints for whose slots `isUnwanted` returns true. */
   remove(isUnwanted: (slot: number) => boolean, operations: Operation[]): void {
     for (const [slot, pieces] of this.#checkpointData) {
       if (!isUnwanted(slot)) continue;
@@ -90,16 +90,16 @@ export class CheckpointPieces {
     operations.push({ type: "del", key: checkpointKey(this.#group, slot, piece.offset) });
   }
 
-  /** The number of bytes that are stored of the image at `slot`. */
+  /** The number of stored bytes of the checkpoint at `slot`. */
   size(slot: number): number {
     const last = this.#checkpointData.get(slot)?.at(-1);
     return last === undefined ? 0 : last.offset + last.length;
   }
 
   /**
-   * Up to `length` bytes at `offset` of the image at `slot`.
+   * Up to `length` bytes at `offset` of the checkpoint at `slot`.
    *
-   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if a piece with some of them is missing or damaged
+   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if a piece in that range is missing or damaged
    */
   async read(slot: number, offset: number, length: number): Promise<Uint8Array> {
     const end = Math.min(offset + length, this.size(slot));
@@ -122,7 +122,7 @@ export class CheckpointPieces {
       if (header.content === crc32(opened.content)) return opened.content;
     }
     throw corrupt(
-      `the image of group ${quoted(this.#group)} at slot ${slot} is damaged at byte ${piece.offset} or after`,
+      `the checkpoint of group ${quoted(this.#group)} at slot ${slot} is damaged at byte ${piece.offset} or after`,
     );
   }
 

@@ -1,7 +1,7 @@
 /**
  * The value of a record in an acceptor log: a checksum, a header, and content. The checksum covers only the
  * header, because each entry in the content has its own. If only the content is damaged, the header still
- * tells which slots were accepted under which ballot, and the replica fetches the entries from its peers
+ * records which slots were accepted under which ballot, and the replica fetches the entries from its peers
  * (AL-2).
  */
 
@@ -26,7 +26,7 @@ export interface Opened {
   readonly content: Uint8Array;
 }
 
-/** Makes the record of `key` from a header in text and its content. */
+/** Builds the record of `key` from a text header and its content. */
 export function envelop(key: Uint8Array, header: string, content: Uint8Array = NOTHING): Enveloped {
   const headerBytes = Buffer.byteLength(header);
   return enveloped(key, {
@@ -39,7 +39,7 @@ export function envelop(key: Uint8Array, header: string, content: Uint8Array = N
   });
 }
 
-/** Makes the record of `key` from packed records. */
+/** Builds the record of `key` from packed records. */
 export function enveloped(key: Uint8Array, packed: PackedRecords): Enveloped {
   const { contentBytes, headerBytes } = packed;
   const value = Buffer.allocUnsafe(PREFIX_BYTES + headerBytes + contentBytes);
@@ -64,7 +64,7 @@ export function open(key: Uint8Array, value: Uint8Array): Opened | undefined {
   return { checksum, header, content };
 }
 
-/** As `open`. @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the header is damaged */
+/** Like `open`. @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the header is damaged */
 export function openWhole(key: Uint8Array, value: Uint8Array): Opened {
   const opened = open(key, value);
   if (opened === undefined) throw corrupt(`the record ${Buffer.from(key).toString("hex")} is damaged`);

@@ -1,6 +1,6 @@
 /**
- * What the check at the opening has read of each group, kept until the group is recovered or removed. A
- * replica holds its whole log in memory anyway, so to read it a second time would only delay the start.
+ * The records of each group that the check at open has read, kept until the group is recovered or removed. A
+ * replica holds its whole log in memory anyway, so reading it a second time would only delay startup.
  */
 import type { LevelDatabase } from "../database.ts";
 import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";
@@ -13,7 +13,7 @@ export interface FoundWrite extends Opened {
   readonly bytes: number;
 }
 
-/** In the order of keys. */
+/** In key order. */
 export interface FoundGroup {
   readonly writes: FoundWrite[];
   readonly pieces: FoundPiece[];
@@ -28,7 +28,7 @@ export class FoundRecords {
   }
 
   /**
-   * Takes the next record of a group, and returns its checksum.
+   * Adds the next record of a group, and returns its checksum.
    *
    * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if its header is damaged
    */
@@ -43,7 +43,7 @@ export class FoundRecords {
     return checksum;
   }
 
-  /** The records of a group. After the first time they are read from the database. */
+  /** The records of a group. After the first call they are read from the database. */
   async take(group: string): Promise<FoundGroup> {
     const known = this.forget(group);
     if (known !== undefined) return known;
@@ -54,7 +54,7 @@ export class FoundRecords {
     return again.forget(group) ?? { writes: [], pieces: [] };
   }
 
-  /** Returns what was kept of the group. */
+  /** Removes and returns the cached records of the group. */
   forget(group: string): FoundGroup | undefined {
     const name = groupIn(logKeysOf(group)(0));
     const found = this.#groups.get(name);

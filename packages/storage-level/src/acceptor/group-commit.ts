@@ -1,8 +1,8 @@
 /**
- * Combines the writes of all groups of a node into synced batches. Writes that arrive while one batch is
- * being written form the next. A batch leaves at the end of a turn of the event loop. So a group whose write
- * has just become durable can add its next one in time, and shares the sync. Batches are written in the order
- * of the calls, each of them atomically, and each ends with the head record (AL-1, AL-3).
+ * Group commit: combines the writes of all groups of a node into synced batches. Writes that arrive while one
+ * batch is being written form the next. A batch is submitted at the end of a turn of the event loop. So a
+ * group whose write has just become durable can add its next one in time, and shares the sync. Batches are
+ * written in call order, each of them atomically, and each ends with the head record (AL-1, AL-3).
  */
 import type { LevelDatabase } from "../database.ts";
 import { failed } from "../failures.ts";
@@ -14,7 +14,10 @@ import type { Operation } from "../write-batch.ts";
 /** Adds operations to a batch that is about to be written, and updates the totals for them. */
 export type AddOperations = (operations: Operation[]) => void;
 
-/** Adds operations whose totals are updated already. The caller must not wait between the two. */
+/**
+ * Adds operations whose totals are already updated. The caller must not await between the update and this
+ * call.
+ */
 export function addAll(made: readonly Operation[]): AddOperations {
   return (operations) => {
     for (const operation of made) operations.push(operation);
@@ -31,7 +34,7 @@ export class GroupCommit {
   readonly #database: LevelDatabase;
   readonly #totals: Totals;
   #waiting: Waiting[] = [];
-  /** Resolves once the batch in progress has landed or failed. */
+  /** Resolves once the batch in progress is durable or failed. */
   #landing: Promise<void> | undefined;
   #isScheduled = false;
   #failure: Error | undefined;
@@ -40,7 +43,7 @@ export class GroupCommit {
   readonly #onSync: ((milliseconds: number) => void) | undefined;
 
   /**
-   * @param batches the number of batches written so far, in all runs
+   * @param batches the number of batches written so far, across restarts
    * @param onSync called with the duration of each synced write in milliseconds
    */
   constructor(
@@ -56,8 +59,8 @@ export class GroupCommit {
   }
 
   /**
-   * Calls `add` once, when the next batch is made, and resolves when that batch and all earlier ones are on
-   * the disk. If `add` adds nothing, the call only waits for the writes before it.
+   * Calls `add` once, when the next batch is made, and resolves when that batch and all earlier ones are
+   * durable. If `add` adds nothing, the call only waits for the writes before it.
    */
   write(add: AddOperations): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -110,7 +113,7 @@ export class GroupCommit {
 
   #fail(group: readonly Waiting[], error: unknown): void {
     this.#failure = failed(
-      "Cannot write to the acceptor log; it takes no more until it is opened again",
+      "Cannot write to the acceptor log; it accepts no more writes until it is reopened",
       error,
     );
     this.#landing = undefined;

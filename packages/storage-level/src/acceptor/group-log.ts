@@ -1,8 +1,7 @@
 /**
- * The storage of one replica: the stream of its log records, and the images of its checkpoints. All records
- * that share a batch are one record of LevelDB. This class keeps the stream whole and in order; `recover` of
- * the paxos package interprets it. When the log is trimmed, a base record replaces the beginning of the
- * stream (AL-4).
+ * The storage of one replica: the stream of its log records, and its checkpoint data. All records that share
+ * a batch are one LevelDB record. This class keeps the stream complete and in order; `recover` of the paxos
+ * package interprets it. When the log is trimmed, a base record replaces the beginning of the stream (AL-4).
  */
 
 import {
@@ -27,7 +26,7 @@ import { inPieces } from "./in-pieces.ts";
 import { baseKey, logKeysOf } from "./log-keys.ts";
 import { type PackedScalar, packRecords, packScalar, unpackRecords, unpackScalar } from "./record-codec.ts";
 
-/** What trimming needs to know of a write in the stream. */
+/** The metadata of a write in the stream that trimming needs. */
 interface LoggedWrite {
   readonly sequence: number;
   readonly highest: number;
@@ -43,7 +42,7 @@ interface BaseHeader {
   readonly records: readonly PackedScalar[];
 }
 
-/** The size of the pieces in which an image is written. Other writes can go between them. */
+/** The size of the pieces in which checkpoint data is written. Other writes can be interleaved. */
 const PIECE_BYTES = 2 ** 20;
 
 export class GroupLog implements AcceptorStorage {
@@ -55,7 +54,7 @@ export class GroupLog implements AcceptorStorage {
   readonly #logKey: (sequence: number) => Uint8Array;
   readonly #checkpointData: CheckpointPieces;
   readonly #writes: LoggedWrite[] = [];
-  /** The records for the next batch; `#landing` resolves once they are on the disk. */
+  /** The records for the next batch; `#landing` resolves once they are durable. */
   #pending: DurableRecord[] = [];
   #landing: Promise<void> | undefined;
   #base: Base = {};
@@ -121,7 +120,8 @@ export class GroupLog implements AcceptorStorage {
     this.#commit.write(addAll(operations.splice(0))).catch(() => {});
     let offset = 0;
     for await (const piece of inPieces(pieces, PIECE_BYTES)) {
-      // A newer image has come from a peer meanwhile, and what was stored of this one is deleted.
+      // A newer checkpoint has arrived from a peer in the meantime, and the stored part of this one is
+      // deleted.
       if (this.#current !== undefined && this.#current.slot > slot) return;
       this.#checkpointData.put(slot, offset, piece, operations);
       offset += piece.byteLength;
@@ -136,7 +136,7 @@ export class GroupLog implements AcceptorStorage {
     try {
       return await this.#checkpointData.read(slot, offset, length);
     } catch (error) {
-      if (this.#current.slot !== slot) return undefined; // a newer image has replaced this one
+      if (this.#current.slot !== slot) return undefined; // a newer checkpoint has replaced this one
       throw error;
     }
   }
@@ -177,7 +177,7 @@ export class GroupLog implements AcceptorStorage {
     });
   }
 
-  /** Stores or deletes images as `record` requires, in the same batch. */
+  /** Stores or deletes checkpoint data as `record` requires, in the same batch. */
   #store(record: DurableRecord, operations: Operation[]): void {
     if (record.kind === "chunk") {
       const { slot } = record.checkpoint;
@@ -208,8 +208,8 @@ export class GroupLog implements AcceptorStorage {
   }
 
   /**
-   * Deletes the writes at the beginning of the stream without an entry above `#trimmed`, and adds them to the
-   * base.
+   * Deletes the writes at the beginning of the stream that have no entry above `#trimmed`, and adds them to
+   * the base.
    */
   #trim(operations: Operation[]): void {
     const kept = this.#writes.findIndex((write) => write.highest > this.#trimmed);
@@ -255,7 +255,7 @@ export class GroupLog implements AcceptorStorage {
     const all: DurableRecord[] = [];
     for (const { sequence, header, content, checksum, bytes } of writes) {
       if (sequence !== this.#next) {
-        throw corrupt(`write ${this.#next} of group ${quoted(this.#group)} is missing: ${sequence} is there`);
+        throw corrupt(`write ${this.#next} of group ${quoted(this.#group)} is missing: found ${sequence}`);
       }
       const records = unpackRecords(header, content);
       this.#log(sequence, records, checksum, bytes);
@@ -265,7 +265,7 @@ export class GroupLog implements AcceptorStorage {
     return all;
   }
 
-  /** The first bytes of the current image; undefined if any part of the image is damaged. */
+  /** The first bytes of the current checkpoint; undefined if any part of it is damaged. */
   async #readPreface(pieces: readonly FoundPiece[]): Promise<Uint8Array | undefined> {
     if (this.#current === undefined) return undefined;
     const { slot, size, prefaceSize } = this.#current;
@@ -274,7 +274,7 @@ export class GroupLog implements AcceptorStorage {
     try {
       return await this.#checkpointData.read(slot, 0, prefaceSize);
     } catch {
-      return undefined; // the replica fetches a damaged image from its peers again
+      return undefined; // the replica fetches a damaged checkpoint from its peers again
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Writes numbers and texts into the bytes of a header, and reads them from a header with a valid checksum.
+ * Writes numbers and strings into the bytes of a header, and reads them from a header with a valid checksum.
  * Little-endian.
  */
 

@@ -1,6 +1,6 @@
 /**
- * Joins small parts and cuts large ones, so that each piece but the last has `size` bytes. The next piece may
- * overwrite the one before.
+ * Joins small parts and splits large ones, so that each piece but the last has `size` bytes. The next piece
+ * may overwrite the previous one.
  */
 export async function* inPieces(
   parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,

@@ -1,7 +1,7 @@
 /**
- * Puts a journal before the LevelDB of an acceptor log, for as long as the log is open (AL-6). A vote then
- * waits for one write into an existing file. LevelDB gets the batches of many votes as one, with a sync, so
- * that the journal never waits for a compaction to release its records.
+ * Puts a write-ahead journal in front of the LevelDB of an acceptor log, for as long as the log is open
+ * (AL-6). A vote then waits for one write into an existing file. LevelDB gets the batches of many votes as
+ * one, with a sync, so that the journal never waits for a compaction to release its records.
  */
 import type { LevelDatabase } from "../database.ts";
 import { corrupt } from "../failures.ts";
@@ -14,7 +14,7 @@ import { WriteBatch } from "../write-batch.ts";
 
 /** LevelDB has the whole log. */
 export const LOG_FORMAT: Format = { format: "khonsu-acceptor-log", version: 2 };
-/** The journal may have votes that LevelDB has not. A program that knows no journal refuses this version. */
+/** The journal may have votes that LevelDB lacks. A release without journal support rejects this version. */
 export const JOURNALED_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 3 };
 
 const LIMITS: JournalLimits = { fileBytesMax: 2 ** 22, batchBytesMax: 2 ** 19, gatheredBytes: 2 ** 20 };
@@ -49,7 +49,7 @@ export async function withJournal(
   return untilClosed(journaled);
 }
 
-/** The database whose `close` empties the journal. Nothing may enter the journal from then on. */
+/** The database whose `close` empties the journal. Nothing may enter the journal after that. */
 function untilClosed(journaled: JournaledDatabase): LevelDatabase {
   let last = Promise.resolve();
   let isClosed = false;

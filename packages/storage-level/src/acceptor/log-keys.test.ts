@@ -6,7 +6,7 @@ import { integerIn, integersIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.t
 const group = fc.string({ maxLength: 10 });
 const sequence = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
-test("keys of writes hold their sequence, stand in its order, and within the range of their group", () => {
+test("write keys encode their sequence number, sort by it, and are within their group's range", () => {
   fc.assert(
     fc.property(group, sequence, sequence, (name, a, b) => {
       const keyOf = logKeysOf(name);
@@ -20,7 +20,7 @@ test("keys of writes hold their sequence, stand in its order, and within the ran
   );
 });
 
-test("keys of another group lie outside", () => {
+test("keys of another group are outside the range", () => {
   fc.assert(
     fc.property(group, group, sequence, (name, other, at) => {
       fc.pre(name !== other);

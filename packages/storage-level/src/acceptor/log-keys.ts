@@ -1,7 +1,7 @@
 /**
- * Makes the keys of records in an acceptor log. A key has the kind of the record, the group, escaped as in
- * `key-codec.ts`, and big-endian numbers. So all records of one kind and group are next to each other, in the
- * order of their numbers.
+ * Builds the keys of records in an acceptor log. A key has the kind of the record, the group, escaped as in
+ * `key-codec.ts`, and big-endian numbers. So all records of one kind and group are adjacent, in the order of
+ * their numbers.
  */
 import { escapeKey, KEY_END } from "../key-codec.ts";
 
@@ -15,7 +15,7 @@ export function baseKey(group: string): Uint8Array {
   return keyOf(LOG_TAG.base, group);
 }
 
-/** Makes the keys of the group's writes from their sequence numbers. */
+/** Builds the keys of the group's writes from their sequence numbers. */
 export function logKeysOf(group: string): (sequence: number) => Uint8Array {
   const prefix = keyOf(LOG_TAG.log, group);
   return (sequence) => {
@@ -26,7 +26,7 @@ export function logKeysOf(group: string): (sequence: number) => Uint8Array {
   };
 }
 
-/** The key of the piece at `offset` of the group's image at `slot`. */
+/** The key of the piece at `offset` of the group's checkpoint at `slot`. */
 export function checkpointKey(group: string, slot: number, offset: number): Uint8Array {
   return keyOf(LOG_TAG.image, group, slot, offset);
 }
@@ -35,11 +35,11 @@ export function checkpointKey(group: string, slot: number, offset: number): Uint
 export function rangeOf(tag: number, group: string): { gte: Uint8Array; lt: Uint8Array } {
   const gte = keyOf(tag, group);
   const lt = Uint8Array.from(gte);
-  lt[lt.length - 1]!++; // the end mark of the group, so a key beyond all of its keys
+  lt[lt.length - 1]!++; // increments the group's end marker, which gives a key after all of its keys
   return { gte, lt };
 }
 
-/** A text that is equal for the keys of all writes and images of one group. */
+/** A string that is equal for the keys of all writes and checkpoints of one group. */
 export function groupIn(key: Uint8Array): string {
   const integers = key[0] === LOG_TAG.image ? 2 : 1;
   const view = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
@@ -73,7 +73,7 @@ function keyOf(tag: number, group: string, ...integers: number[]): Uint8Array {
   return key;
 }
 
-/** Writes a safe integer at `at`, big-endian. @returns where it ends */
+/** Writes a safe integer at `at`, big-endian. @returns the end position */
 function writeInteger(key: Buffer, integer: number, at: number): number {
   key.writeUInt32BE(Math.floor(integer / 2 ** 32), at);
   return key.writeUInt32BE(integer % 2 ** 32, at + 4);

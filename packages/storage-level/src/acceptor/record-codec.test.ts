@@ -1,4 +1,4 @@
-/** Tests that log records are decoded as they were encoded, and that a damaged header is refused (AL-2). */
+/** Tests that log records are decoded as they were encoded, and that a damaged header is rejected (AL-2). */
 import type { DurableRecord, Entry } from "@khonsu/paxos";
 import { randomStream } from "@khonsu/paxos/testing";
 import fc from "fast-check";
@@ -44,7 +44,7 @@ function throughBytes(records: readonly DurableRecord[]): DurableRecord[] {
   return unpackRecords(opened!.header, opened!.content);
 }
 
-test("records are read as they were written, many in one header", () => {
+test("many records in one header round-trip", () => {
   fc.assert(
     fc.property(fc.array(record, { maxLength: 6 }), (records) => {
       expect(throughBytes(records)).toEqual(plain(records));
@@ -52,7 +52,7 @@ test("records are read as they were written, many in one header", () => {
   );
 });
 
-test("streams of a replica are read as they were written, but for the bytes of images", () => {
+test("a replica's streams round-trip, except for checkpoint data", () => {
   fc.assert(
     fc.property(fc.nat(1000), (seed) => {
       for (const { records } of randomStream(seed, 20)) {
@@ -66,7 +66,7 @@ test("streams of a replica are read as they were written, but for the bytes of i
   );
 });
 
-test("AL-2: a header that is changed anywhere is not read; content that is changed is", () => {
+test("AL-2: a record with a modified header is rejected, and one with modified content is read", () => {
   fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 3 }), fc.nat(), (records, at) => {
       const packed = packRecords(records);
@@ -79,7 +79,7 @@ test("AL-2: a header that is changed anywhere is not read; content that is chang
   );
 });
 
-/** Buffers and objects without a prototype as what is read back. */
+/** Normalizes buffers and prototype-less objects to the form in which they are read back. */
 function plain(records: readonly DurableRecord[]): unknown {
   const copy = (value: unknown): unknown => {
     if (value instanceof Uint8Array) return Uint8Array.from(value);

@@ -1,7 +1,7 @@
 /**
  * Encodes the records of one write as a header and the bytes of all commands. The header has everything but
  * the commands: kinds, ballots, slots, and the checksum and length of each entry. Votes and decided slots are
- * frequent, and are numbers of fixed sizes. Other records are JSON.
+ * frequent, and are encoded as fixed-size numbers. Other records are JSON.
  * `docs/internals/spec/acceptor-log-format.md` shows the layouts.
  */
 import type { Configuration, DurableRecord, Entry, Slot } from "@khonsu/paxos";
@@ -13,7 +13,7 @@ const ENTRY = { command: 1, noop: 2, membership: 3 } as const;
 
 type Votes = Extract<DurableRecord, { readonly entries: unknown }>;
 type Accepted = Extract<DurableRecord, { readonly kind: "accepted" }>;
-/** A record without entries, for JSON. A piece of an image has its length instead of its bytes. */
+/** A record without entries, for JSON. A piece of checkpoint data has its length instead of its bytes. */
 export type PackedScalar = Exclude<Scalar, { readonly kind: "chunk" }> | PackedChunk;
 type PackedChunk = Omit<Extract<DurableRecord, { readonly kind: "chunk" }>, "bytes"> & {
   readonly length: number;
@@ -36,7 +36,7 @@ export interface PackedRecords {
   writeTo(bytes: Buffer, at: number): void;
 }
 
-/** Packs records. The bytes of images are left out, because they are separate records of LevelDB. */
+/** Packs records. Checkpoint data is omitted, because it is stored in separate LevelDB records. */
 export function packRecords(records: readonly DurableRecord[]): PackedRecords {
   const texts: string[] = [];
   let headerBytes = 0;
@@ -61,7 +61,7 @@ export function packRecords(records: readonly DurableRecord[]): PackedRecords {
   };
 }
 
-/** The packed records in order. A piece of an image has zeros instead of its bytes. */
+/** The packed records in order. A piece of checkpoint data has zeros instead of its bytes. */
 export function unpackRecords(header: Buffer, content: Uint8Array): DurableRecord[] {
   const reader = new HeaderReader(header);
   let at = 0;
@@ -81,8 +81,8 @@ function hasEntries(record: DurableRecord): record is Votes {
 }
 
 /**
- * Computes the size of the header. The JSON texts that this needs are added to `texts`, in the order in which
- * they are written.
+ * Computes the size of the header. The JSON strings that this needs are added to `texts`, in the order in
+ * which they are written.
  */
 function headerSize(record: DurableRecord, texts: string[]): number {
   switch (record.kind) {
@@ -217,7 +217,7 @@ function readEntry(reader: HeaderReader, take: TakeCommand): Entry {
   return { kind: "command", client, sequence, command: take(reader.uint32()), checksum };
 }
 
-/** The record, with zeros instead of the bytes of an image. */
+/** The record, with zeros instead of checkpoint data. */
 export function unpackScalar(record: PackedScalar): Scalar {
   if (record.kind !== "chunk") return record;
   const { length, ...rest } = record;

@@ -7,7 +7,7 @@ import type { Operation } from "../write-batch.ts";
 import type { IndexedDatabase } from "./platform.ts";
 import type { WebLock } from "./web-lock.ts";
 
-/** The start of the database's name in IndexedDB. */
+/** The prefix of the database's name in IndexedDB. */
 const PREFIX = "khonsu/";
 
 /** @param lock is released when the database is closed, or cannot be opened */
@@ -35,8 +35,8 @@ export async function openIndexedDb(location: string, lock: WebLock): Promise<Le
 }
 
 /**
- * Replaces `level.batch`, which cannot ask for strict durability. With the default of browsers, a transaction
- * completes before it is on the disk.
+ * Replaces `level.batch`, which cannot request strict durability. With the browsers' default, a transaction
+ * completes before it is on disk.
  */
 function write(
   db: IndexedDatabase,

@@ -1,4 +1,4 @@
-/** `LevelStorage` in browsers: the same records as in Node, in IndexedDB and without a journal. */
+/** `LevelStorage` in browsers: the same records as in Node, stored in IndexedDB and without a journal. */
 import type { LevelDatabase } from "../database.ts";
 import { DatabaseStorage } from "../database-storage.ts";
 import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "../options.ts";
@@ -8,10 +8,10 @@ import { acquireLock } from "./web-lock.ts";
 
 export class LevelStorage extends DatabaseStorage {
   /**
-   * Opens the database with this name, and checks all of it.
+   * Opens the database with this name, and verifies all its records.
    *
-   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is open already, in this tab or another one;
-   *   `KHONSU_STORAGE_FORMAT`, `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FAILED`, `KHONSU_ABORTED`.
+   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is already open, in this tab or another one;
+   * `KHONSU_STORAGE_FORMAT`, `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FAILED`, `KHONSU_ABORTED`.
    * @example
    * const db = await Khonsu.open({ storage: await LevelStorage.open("app") });
    */
@@ -25,7 +25,7 @@ export class LevelStorage extends DatabaseStorage {
   }
 
   /**
-   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * Creates a storage over an open database, for other implementations of `abstract-level`. Its default
    * encodings do not matter. The storage closes the database.
    */
   static over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {

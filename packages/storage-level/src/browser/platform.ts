@@ -1,7 +1,7 @@
 /** The browser APIs that the storage uses. The package is compiled without the types of the DOM. */
 
 export interface BrowserNavigator {
-  /** Only pages of secure origins have these two. */
+  /** Only secure origins have these two APIs. */
   readonly locks?: {
     request(name: string, options: { signal: AbortSignal }, hold: () => Promise<void>): Promise<void>;
   };

@@ -1,6 +1,6 @@
 /**
- * Refuses commits that add data before the browser's quota is used up. The store then stays open for reads
- * and deletions, whereas a write that exceeds the quota stops it. The browser only gives an estimate.
+ * Rejects commits that add data before the browser's quota is used up. The store then stays open for reads
+ * and deletions, whereas a write that exceeds the quota stops it. The browser only provides an estimate.
  */
 import { KhonsuError } from "@khonsu/core";
 import { mebibytes } from "../failures.ts";
@@ -22,7 +22,7 @@ export class Quota {
     this.#reserveBytes = reserveBytes;
   }
 
-  /** Answers by the last estimate, and asks for a new one in the background. */
+  /** Uses the last estimate, and requests a new one in the background. */
   refusal(): KhonsuError | undefined {
     const message = this.#message;
     if (message !== undefined || performance.now() - this.#measuredAt >= AGE_MAX_MS) void this.measure();
@@ -39,6 +39,6 @@ export class Quota {
     this.#message =
       quota - usage >= needed
         ? undefined
-        : `Cannot add data to ${this.#location}: this site uses ${mebibytes(usage)} of its storage quota of ${mebibytes(quota)}, and ${mebibytes(needed)} stay free. Nothing was changed. Delete some data, and write again`;
+        : `Cannot add data to ${this.#location}: this site uses ${mebibytes(usage)} of its storage quota of ${mebibytes(quota)}, and ${mebibytes(needed)} must stay free. Nothing was changed. Delete some data, and write again`;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * One tab at a time has a database open (SF-13). A store keeps its data in memory, so a second one would
+ * One tab at a time may have a database open (SF-13). A store keeps its data in memory, so a second one would
  * overwrite the commits of the first. The browser releases the lock when its page is closed or crashes.
  */
 import { KhonsuError } from "@khonsu/core";
@@ -7,7 +7,7 @@ import { failed, waitAborted } from "../failures.ts";
 import type { LevelStorageOptions } from "../options.ts";
 import { browserNavigator } from "./platform.ts";
 
-/** After a reload the former page may hold the lock for a moment, so even "refuse" waits this long. */
+/** After a reload the previous page may hold the lock for a moment, so even "refuse" waits this long. */
 const GRACE_MS = 1000;
 
 export interface WebLock {
@@ -22,7 +22,7 @@ export async function acquireLock({ location, ifLocked, signal }: LevelStorageOp
   if (locks === undefined)
     throw failed(
       `Cannot open ${location}`,
-      "Web Locks are missing. Serve the page by HTTPS or from localhost",
+      "Web Locks are missing. Serve the page over HTTPS or from localhost",
     );
   const grace = ifLocked === "wait" ? undefined : AbortSignal.timeout(GRACE_MS);
   const options = { signal: AbortSignal.any([signal, grace].filter((each) => each !== undefined)) };

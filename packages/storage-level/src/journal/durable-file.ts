@@ -1,7 +1,7 @@
 /**
- * A file whose writes are on the disk when they resolve. Overwriting bytes takes half as long as making a
- * file longer, which also changes the metadata of the file. So the file grows in large steps, with zeros
- * after the written bytes.
+ * A file whose writes are durable when they resolve. Overwriting bytes takes half as long as extending a
+ * file, which also changes the metadata of the file. So the file grows in large steps, with zeros after the
+ * written bytes.
  */
 import { close, constants, fdatasync, fstatSync, openSync, write } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
@@ -10,7 +10,7 @@ import { dirname, resolve } from "node:path";
 /** The number of bytes by which the file grows. */
 const ROOM_BYTES = 2 ** 18;
 
-/** On Linux this flag makes one call of a write and its `fdatasync`. */
+/** On Linux this flag combines a write and its `fdatasync` into one system call. */
 const DSYNC: number = process.platform === "linux" ? constants.O_DSYNC : 0;
 
 export class DurableFile {
@@ -58,8 +58,8 @@ export class DurableFile {
 }
 
 /**
- * Creates the directory at `path` unless it exists, and those that it is in. They are on the disk when this
- * resolves. Otherwise a crash could lose a new directory with all that was written into it.
+ * Creates the directory at `path` and its parents, unless they exist. They are durable when this resolves.
+ * Otherwise a crash could lose a new directory and everything in it.
  */
 export async function makeDirectory(path: string, sync = syncDirectory): Promise<void> {
   const first = await mkdir(path, { recursive: true });
@@ -68,11 +68,12 @@ export async function makeDirectory(path: string, sync = syncDirectory): Promise
   for (let created = resolve(path); created !== top; created = dirname(created)) await sync(dirname(created));
 }
 
-/** Writes the entries of the directory at `path` to the disk, so that new files survive a crash. */
+/** Syncs the directory at `path`, so that new files survive a crash. */
 export async function syncDirectory(path: string): Promise<void> {
   const isWindows = process.platform === "win32";
   try {
-    // Windows flushes only what may be written to. Other systems open directories for reading only.
+    // Windows flushes only handles that are opened for writing. Other systems open directories for reading
+    // only.
     const directory = await open(path, isWindows ? "r+" : "r");
     try {
       await directory.sync();
@@ -80,7 +81,7 @@ export async function syncDirectory(path: string): Promise<void> {
       await directory.close();
     }
   } catch (error) {
-    // Some file systems of Windows refuse to flush a directory. The user's own files can still be written.
+    // Some Windows file systems refuse to flush a directory. The user's own files can still be written.
     if (!isWindows || !REFUSALS.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
   }
 }

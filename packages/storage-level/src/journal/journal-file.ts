@@ -1,11 +1,11 @@
 /**
- * One of the two files of a journal: a header, and records with consecutive numbers. A file is used again
- * from its beginning, and keeps its old bytes. Old records are not taken for new ones, because their numbers
- * are lower and their checksums begin with another salt.
+ * One of the two files of a journal: a header, and records with consecutive numbers. A file is reused from
+ * its beginning, and keeps its old bytes. Old records are not mistaken for new ones, because their numbers
+ * are lower and their checksums use a different salt.
  *
- * The header has 32 bytes in one sector of the disk, so that a crash leaves either the old or the new one:
- * the CRC-32 of the rest, the mark `KJ01`, the number of the first record, the first record that may be
- * missing in LevelDB, and the salt.
+ * The header has 32 bytes in one disk sector, so that a crash leaves either the old or the new one: the
+ * CRC-32 of the rest, the mark `KJ01`, the number of the first record, the first record that may be missing
+ * in LevelDB, and the salt.
  */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ const MARK = Buffer.from("KJ01", "latin1").readUInt32LE(0);
 export interface FileHeader {
   /** The number of the first record in the file. */
   readonly first: number;
-  /** All records with lower numbers are in LevelDB's tables on the disk. */
+  /** All records with lower numbers are in LevelDB's tables on disk. */
   readonly settled: number;
   readonly salt: number;
 }
@@ -42,8 +42,8 @@ export class JournalFile {
   #end = FILE_HEADER_BYTES;
 
   /**
-   * @param header the present header of the file. Its records must not be needed, because `append` replaces
-   *   them.
+   * @param header the current header of the file. Its records must not be needed, because `append` replaces
+   * them.
    */
   constructor(path: string, header: FileHeader) {
     this.#file = new DurableFile(path);
@@ -59,7 +59,7 @@ export class JournalFile {
     return this.#end;
   }
 
-  /** Begins the file again, without records. */
+  /** Resets the file, so that it has no records. */
   async begin(first: number, settled: number): Promise<void> {
     const salt = randomBytes(4).readUInt32LE(0);
     const bytes = Buffer.alloc(FILE_HEADER_BYTES);

@@ -8,8 +8,7 @@
  * | 8      | 8     | sequence number                                                                 |
  * | 16     |       | the operations; zeros up to a multiple of 8                                     |
  *
- * An operation is the length of its key, the length of its value, 2^32 - 1 for a deletion, the key and the
- * value.
+ * An operation consists of the key length, the value length (2^32 - 1 for a deletion), the key and the value.
  */
 import { crc32 } from "node:zlib";
 import type { Operation } from "../write-batch.ts";
@@ -31,7 +30,7 @@ export function bytesOf(operations: readonly Operation[]): number {
 /**
  * A record with `operations`. `bytes` is `bytesOf(operations)`.
  *
- * @param spare is overwritten with the record if that fits
+ * @param spare is overwritten with the record if it fits
  */
 export function encodeRecord(
   operations: readonly Operation[],
@@ -60,7 +59,7 @@ export function encodeRecord(
   return record;
 }
 
-/** The end of the record at `at`; undefined unless the record is whole and has this sequence number. */
+/** The end of the record at `at`; undefined unless the record is complete and has this sequence number. */
 export function endOfRecord(file: Buffer, at: number, sequence: number, salt: number): number | undefined {
   const begin = at + RECORD_HEADER_BYTES;
   if (begin > file.byteLength || readUint64(file, at + 8) !== sequence) return undefined;
@@ -69,7 +68,7 @@ export function endOfRecord(file: Buffer, at: number, sequence: number, salt: nu
   return file.readUInt32LE(at) === checksum(file, at, bytes, salt) ? alignedUp(begin + bytes) : undefined;
 }
 
-/** The operations of the whole record at `at`. Views of `file`. */
+/** The operations of the complete record at `at`. Views of `file`. */
 export function decodeRecord(file: Buffer, at: number): Operation[] {
   const operations: Operation[] = [];
   const end = at + RECORD_HEADER_BYTES + file.readUInt32LE(at + 4);

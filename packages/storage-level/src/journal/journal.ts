@@ -1,7 +1,7 @@
 /**
- * The journal of a LevelDB. Each write batch becomes a record, which is on the disk before LevelDB gets the
- * batch. Two files take turns. A file is used again only once all its records are in LevelDB's tables on the
- * disk (SF-9). So the two files have every batch that LevelDB may lose in a crash.
+ * The journal, a write-ahead log in front of a LevelDB. Each write batch becomes a record, which is durable
+ * before LevelDB gets the batch. Two files are used alternately. A file is reused only once all its records
+ * are in LevelDB's tables on disk (SF-9). So the two files have every batch that LevelDB may lose in a crash.
  */
 
 import type { Operation } from "../write-batch.ts";
@@ -12,14 +12,14 @@ import type { JournalContents } from "./read-journal.ts";
 
 /** Sizes, in bytes. */
 export interface JournalLimits {
-  /** The size of a file. The journal changes files if a record does not fit. Default: 8 MiB. */
+  /** The size of a file. The journal switches files if a record does not fit. Default: 8 MiB. */
   readonly fileBytesMax: number;
   /**
    * Larger batches bypass the journal, because writing them twice would take longer than a sync of LevelDB.
    * Default: 1 MiB.
    */
   readonly batchBytesMax: number;
-  /** LevelDB gets batches together once they have this size. Default: it gets each one by itself. */
+  /** Batches are passed to LevelDB together once they reach this size. Default: each is passed separately. */
   readonly gatheredBytes?: number;
 }
 
@@ -27,7 +27,7 @@ export const JOURNAL_LIMITS: JournalLimits = { fileBytesMax: 2 ** 23, batchBytes
 
 const SPARE_BYTES = 2 ** 19;
 
-/** Resolves once all batches whose `append` has resolved are in LevelDB's tables on the disk. */
+/** Resolves once all batches whose `append` has resolved are in LevelDB's tables on disk. */
 export type Settle = () => Promise<void>;
 
 export class Journal {
@@ -53,7 +53,7 @@ export class Journal {
     this.#limits = limits;
   }
 
-  /** Creates the journal of a database that has none. Its two files are on the disk when this resolves. */
+  /** Creates the journal of a database that has none. Its two files are durable when this resolves. */
   static async create(location: string, limits: JournalLimits): Promise<Journal> {
     const none = { first: 0, settled: 0, salt: 0 };
     const files = [
@@ -79,14 +79,12 @@ export class Journal {
     return new Journal(files, newest, next, limits);
   }
 
-  /** Whether all records are in LevelDB's tables on the disk. */
+  /** Whether all records are in LevelDB's tables on disk. */
   get isEmpty(): boolean {
     return this.#current.header.settled === this.#next;
   }
 
-  /**
-   * Writes `operations` as the next record, which is on the disk when this resolves. Calls must not overlap.
-   */
+  /** Writes `operations` as the next record, which is durable when this resolves. Calls must not overlap. */
   append(operations: readonly Operation[], settle: Settle): Promise<void> {
     const bytes = bytesOf(operations);
     const { end } = this.#current;
@@ -95,7 +93,7 @@ export class Journal {
     return this.#turn(settle).then(() => this.#write(operations, bytes));
   }
 
-  /** Empties the journal once LevelDB has all its records on the disk. */
+  /** Empties the journal once LevelDB has all its records on disk. */
   async clear(settle: Settle): Promise<void> {
     if (this.isEmpty) return;
     await this.#settling;
@@ -114,7 +112,7 @@ export class Journal {
     );
   }
 
-  /** Changes to the other file. LevelDB then writes the records of this one to its tables. */
+  /** Switches to the other file. LevelDB then writes the records of this one to its tables. */
   async #turn(settle: Settle): Promise<void> {
     await this.#settling;
     await this.#begin(this.#current.header.first);

@@ -1,8 +1,8 @@
 /**
  * A LevelDB with a journal. A batch is first written to the journal, with a sync. LevelDB gets it afterwards,
- * without a sync, while the journal writes the next one. After a crash all records of the journal are written
- * to LevelDB again, in order. That gives the last state, whichever of them LevelDB had already, because it
- * never has a batch that the journal has not (SF-9).
+ * without a sync, while the journal writes the next one. After a crash all records of the journal are
+ * replayed into LevelDB in order. That restores the last state regardless of which records LevelDB already
+ * had, because it never has a batch that the journal lacks (SF-9).
  */
 import type { LevelDatabase } from "../database.ts";
 import type { Operation } from "../write-batch.ts";
@@ -10,10 +10,10 @@ import { JOURNAL_LIMITS, Journal, type JournalLimits } from "./journal.ts";
 import { bytesOf } from "./journal-record.ts";
 import type { JournalContents } from "./read-journal.ts";
 
-/** The size of the batches in which records are written to LevelDB again. */
+/** The size of the batches in which records are replayed into LevelDB. */
 const REPLAYED_OPERATIONS = 1024;
 
-/** Handing so many operations to LevelDB takes the event loop about a millisecond. */
+/** Passing this many operations to LevelDB blocks the event loop for about a millisecond. */
 const GATHERED_OPERATIONS_MAX = 512;
 
 type IteratorOptions = Parameters<LevelDatabase["iterator"]>[0];
@@ -23,7 +23,7 @@ const UNSYNCED = { sync: false };
 /** The LevelDB that has the journal. */
 export interface Below {
   readonly database: LevelDatabase;
-  /** Resolves once everything in the database is in its tables on the disk. */
+  /** Resolves once everything in the database is in its tables on disk. */
   readonly flush: () => Promise<void>;
 }
 
@@ -33,12 +33,12 @@ export class JournaledDatabase implements LevelDatabase {
   readonly #below: Below;
   readonly #journal: Journal;
   readonly #limits: JournalLimits;
-  /** The operations that the journal has and LevelDB has not been given yet, and their size. */
+  /** The operations that are in the journal but not yet submitted to LevelDB, and their size. */
   #pending: Operation[] | undefined = undefined;
   #pendingBytes = 0;
-  /** Resolves once LevelDB has all batches that it was given. */
+  /** Resolves once LevelDB has applied all submitted batches. */
   #applied: Promise<void> = Promise.resolve();
-  /** The number of batches that the journal has and LevelDB has not. */
+  /** The number of batches that are in the journal but not in LevelDB. */
   #behind = 0;
   #isApplicationDue = false;
 
@@ -49,7 +49,7 @@ export class JournaledDatabase implements LevelDatabase {
     this.pristine = below.database.pristine ?? true;
   }
 
-  /** Gives a journal to a database that has none. */
+  /** Adds a journal to a database that has none. */
   static async create(
     location: string,
     below: Below,
@@ -60,7 +60,7 @@ export class JournaledDatabase implements LevelDatabase {
     return new JournaledDatabase(below, await Journal.create(location, limits), limits);
   }
 
-  /** Writes all records of the journal to the database, and empties the journal. */
+  /** Replays all journal records into the database, and empties the journal. */
   static async resume(
     location: string,
     contents: JournalContents,
@@ -73,7 +73,7 @@ export class JournaledDatabase implements LevelDatabase {
     return new JournaledDatabase(below, journal, limits);
   }
 
-  /** The database without its journal. Only directly after `resume`, when the journal is empty. */
+  /** The database without its journal. Only valid directly after `resume`, when the journal is empty. */
   async withoutJournal(): Promise<LevelDatabase> {
     await this.#journal.close();
     return { ...this.#below.database, isJournaled: true };
@@ -93,8 +93,8 @@ export class JournaledDatabase implements LevelDatabase {
     this.#gather(operations, bytes);
     if (!isDue || this.#isApplicationDue) return;
     this.#isApplicationDue = true;
-    // LevelDB gets the batch later in this turn of the event loop, so that the caller is answered first and
-    // can send the next one.
+    // LevelDB gets the batch later in this turn of the event loop, so that the caller's write resolves first
+    // and it can send the next one.
     setImmediate(() => {
       this.#isApplicationDue = false;
       void this.#apply();
@@ -110,7 +110,7 @@ export class JournaledDatabase implements LevelDatabase {
     return this.#behind === 0 ? this.#below.database.iterator(options) : this.#iteratorOnceApplied(options);
   }
 
-  /** Closes both. An error of LevelDB does not matter here, because the journal has the batch. */
+  /** Closes both. A LevelDB error does not matter here, because the journal has the batch. */
   async close(): Promise<void> {
     await this.#apply().catch(() => {});
     await this.#journal.close();
@@ -118,8 +118,8 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   /**
-   * Writes a batch past the journal. The journal is emptied first, or a replay would put older records
-   * over the batch.
+   * Writes a batch directly, bypassing the journal. The journal is emptied first, or a replay would overwrite
+   * the batch with older records.
    */
   async writeDirectly(operations: Operation[]): Promise<void> {
     await this.#journal.clear(this.#settle);
@@ -143,7 +143,7 @@ export class JournaledDatabase implements LevelDatabase {
     this.#pendingBytes += bytes;
   }
 
-  /** Gives LevelDB the pending batch, after the earlier ones. */
+  /** Submits the pending batch to LevelDB, after the earlier ones. */
   #apply(): Promise<void> {
     const operations = this.#pending;
     if (operations === undefined) return this.#applied;

@@ -49,7 +49,7 @@ function hasRecords(file: Buffer | undefined): boolean {
   return file?.subarray(FILE_HEADER_BYTES).some((byte) => byte !== 0) ?? false;
 }
 
-/** Adds the records of the file with numbers from `from` on, and returns the number after the last one. */
+/** Adds the records of the file starting at number `from`, and returns the number after the last one. */
 function readRecords(
   file: Buffer,
   { first, salt }: FileHeader,
@@ -62,7 +62,7 @@ function readRecords(
     const end = endOfRecord(file, at, sequence, salt);
     if (end === undefined) {
       if (isRecordBehind(file, at, sequence, salt))
-        throw damaged(location, `record ${sequence} cannot be read, and there are others behind it`);
+        throw damaged(location, `record ${sequence} cannot be read, and others follow it`);
       return sequence;
     }
     if (sequence >= from) records.push(decodeRecord(file, at));
@@ -70,10 +70,10 @@ function readRecords(
   }
 }
 
-/** More than the number of records in a file. */
+/** An upper bound on the number of records in a file. */
 const RECORDS_MAX = 2 ** 20;
 
-/** Whether there is a whole record with a number above `sequence` anywhere after `at`. */
+/** Whether there is a complete record with a number above `sequence` anywhere after `at`. */
 function isRecordBehind(file: Buffer, at: number, sequence: number, salt: number): boolean {
   for (
     let candidate = at + ALIGNMENT;

@@ -1,7 +1,7 @@
 /**
- * Checks the files of a LevelDB before LevelDB opens them. LevelDB itself ignores damage: it takes a
- * directory without the file CURRENT for empty and deletes its files, does not notice a missing log, and
- * skips unreadable parts of a log.
+ * Checks the files of a LevelDB before LevelDB opens them. LevelDB itself ignores damage: it treats a
+ * directory without the file CURRENT as empty and deletes its files, does not notice a missing log, and skips
+ * unreadable parts of a log.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,14 +16,14 @@ export interface Files {
   readonly pristine: boolean;
 }
 
-/** The manifest that a database is created with; the first opening writes the next. */
+/** The manifest that a database is created with; the first open writes the next one. */
 const FIRST_MANIFEST = "MANIFEST-000001";
 
 /**
  * Checks the directory at `location`, which need not exist.
  *
- * @param isCovered whether a journal has everything that the logs may have lost. The logs are not checked
- *   then.
+ * @param isCovered whether a journal has everything that the logs may have lost. If so, the logs are not
+ * checked.
  */
 export async function checkFiles(location: string, isCovered = false): Promise<Files> {
   const files: string[] = await readdir(location).catch(() => []);
@@ -34,7 +34,7 @@ export async function checkFiles(location: string, isCovered = false): Promise<F
     const remains = [...logs, ...tables, ...manifests, ...(isCovered ? ["a journal"] : [])];
     if (remains.length === 0) return { pristine: true };
     throw corrupt(
-      `${location} has ${remains.join(", ")} but not the file CURRENT that says which of them count`,
+      `${location} has ${remains.join(", ")} but not the file CURRENT that identifies the valid ones`,
     );
   }
   const current = (await readFile(join(location, "CURRENT"), "utf8")).trim();

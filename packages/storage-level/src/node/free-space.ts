@@ -1,17 +1,17 @@
 /**
- * Watches the free space of a disk. LevelDB cannot be opened or read again on a full disk, because it writes
- * at open. So commits that add data are refused while some space is left. What is there can then be read, and
- * deleted, and commits are taken again as soon as there is space.
+ * Monitors the free space of a disk. LevelDB cannot be opened or read again on a full disk, because it writes
+ * at open. So commits that add data are rejected while some space is still left. Existing data can then be
+ * read and deleted, and commits are accepted again as soon as there is space.
  */
 import { statfsSync } from "node:fs";
 import { KhonsuError } from "@khonsu/core";
 import { mebibytes } from "../failures.ts";
 import { RESERVE_BYTES, RESERVE_SHARE } from "../options.ts";
 
-/** Other programs may fill the disk, so it is looked at again after this time, in milliseconds. */
+/** Other programs may fill the disk, so it is checked again after this time, in milliseconds. */
 const AGE_MAX_MS = 1000;
 
-/** The size of a disk, as `statfs` gives it. */
+/** The size of a disk, as `statfs` returns it. */
 export interface DiskSize {
   readonly bavail: number;
   readonly blocks: number;
@@ -19,7 +19,7 @@ export interface DiskSize {
 }
 
 export interface FreeSpaceOptions {
-  /** How many bytes stay free. Default: `RESERVE_BYTES`, and at most a quarter of the disk. */
+  /** How many bytes must stay free. Default: `RESERVE_BYTES`, and at most a quarter of the disk. */
   readonly reserveBytes?: number | undefined;
   readonly look?: (path: string) => DiskSize;
   /** In milliseconds. */
@@ -44,10 +44,10 @@ export class FreeSpace {
     this.#now = now;
   }
 
-  /** Why no data may be added at the moment: KhonsuError `KHONSU_STORAGE_FULL`; undefined if it may. */
+  /** Returns a KhonsuError `KHONSU_STORAGE_FULL` if no data may be added now, otherwise undefined. */
   refusal(): KhonsuError | undefined {
     const now = this.#now();
-    // A full disk is looked at each time, so that the first commit after a deletion of files is taken.
+    // A full disk is checked each time, so that the first commit after space is freed is accepted.
     if (this.#isFull || now - this.#lookedAt >= AGE_MAX_MS) {
       this.#lookedAt = now;
       this.#measure();
@@ -61,12 +61,12 @@ export class FreeSpace {
     try {
       size = this.#look(this.#path);
     } catch {
-      // Some file systems do not tell their size. A write then fails when the disk is full.
+      // Some file systems do not report their size. A write then fails when the disk is full.
       return;
     }
     const free = size.bavail * size.bsize;
     const needed = Math.min(this.#reserveBytes, size.blocks * size.bsize * RESERVE_SHARE);
     this.#isFull = free < needed;
-    this.#message = `Cannot add data: the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} stay free so that it can be read. Nothing was changed. Free some space, and write again`;
+    this.#message = `Cannot add data: the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} must stay free so that it can be read. Nothing was changed. Free some space, and write again`;
   }
 }

@@ -8,16 +8,16 @@ import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from 
 import { FreeSpace } from "./free-space.ts";
 import { openDatabase } from "./open-database.ts";
 
-/** LevelDB cannot wait for its lock, so `open` tries again after this time, in milliseconds. */
+/** LevelDB cannot wait for its lock, so `open` retries after this time, in milliseconds. */
 const LOCK_POLL_MS = 100;
 
 export class LevelStorage extends DatabaseStorage {
   /**
-   * Opens the database and checks all of it. It is LevelDB in Node, and IndexedDB in a browser.
+   * Opens the database and verifies all its records. It is LevelDB in Node, and IndexedDB in a browser.
    *
-   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is open already, here or in another process or tab.
-   * @throws KhonsuError `KHONSU_STORAGE_FORMAT` if it is no Khonsu store, or has a version that this package
-   *   does not read.
+   * @throws KhonsuError `KHONSU_STORAGE_LOCKED` if it is already open, here or in another process or tab.
+   * @throws KhonsuError `KHONSU_STORAGE_FORMAT` if it is not a Khonsu store, or has a version that this
+   * package does not read.
    * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if it is damaged. The message names the key or record.
    * @throws KhonsuError `KHONSU_STORAGE_FAILED` if reading or writing the disk fails.
    * @example
@@ -30,7 +30,7 @@ export class LevelStorage extends DatabaseStorage {
   }
 
   /**
-   * Makes a storage of an open database, for other implementations of `abstract-level`. Its default
+   * Creates a storage over an open database, for other implementations of `abstract-level`. Its default
    * encodings do not matter. The storage closes the database.
    */
   static over(level: LevelDatabase, options: OpenedStorageOptions = {}): Promise<LevelStorage> {

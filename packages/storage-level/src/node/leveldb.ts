@@ -8,7 +8,7 @@ import type { Operation } from "../write-batch.ts";
 
 export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 
-/** How many bytes an iterator reads ahead while it goes through the whole database. */
+/** How many bytes an iterator reads ahead while it scans the whole database. */
 const READ_AHEAD_BYTES = 2 ** 20;
 
 /**
@@ -32,21 +32,21 @@ export function plain(level: OpenLevel, pristine: boolean): LevelDatabase {
   };
 }
 
-/** A key after those of all records. */
+/** A key that sorts after all record keys. */
 const BEHIND_ALL = Uint8Array.of(0xff);
 
 /** LevelDB may still be deleting an old log when the first attempt ends. */
 const FLUSHES_MAX = 3;
 
-/** Resolves once everything that was written to `level` is in its tables on the disk. */
+/** Resolves once everything that was written to `level` is in its tables on disk. */
 export async function flush(level: OpenLevel): Promise<void> {
   const before = await logsOf(level);
   for (let attempt = 0; attempt < FLUSHES_MAX; attempt++) {
-    // Compacting any range first writes the table in memory to the disk. It reports no failure, but after
-    // most of them the next write fails.
+    // Compacting any range first flushes the memtable to disk. It reports no failure, but after most failures
+    // the next write fails.
     await level.compactRange(BEHIND_ALL, BEHIND_ALL);
     await level.batch().del(BEHIND_ALL).write();
-    // No write fails after LevelDB could not begin its next log. But it deletes a log only once all of its
+    // Writes do not fail when LevelDB cannot start its next log. But it deletes a log only once all of its
     // records are in tables.
     const after = await logsOf(level);
     if (!before.some((log) => after.includes(log))) return flushDrive(level);
@@ -55,8 +55,8 @@ export async function flush(level: OpenLevel): Promise<void> {
 }
 
 /**
- * On macOS, LevelDB's sync only brings data to the drive, which may still lose it. A sync by Node of any file
- * there makes the drive write everything that it has (F_FULLFSYNC). Other systems do so at each sync.
+ * On macOS, LevelDB's sync only transfers data to the drive, which may still lose it. Node's sync of any file
+ * on that drive flushes the drive's whole cache (F_FULLFSYNC). Other systems do so at each sync.
  */
 async function flushDrive({ location }: OpenLevel): Promise<void> {
   if (process.platform !== "darwin") return;

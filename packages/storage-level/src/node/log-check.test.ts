@@ -1,4 +1,4 @@
-/** Tests that damage in a LevelDB log is found, and that a torn end is not taken for damage. */
+/** Tests that damage in a LevelDB log is detected, and that a torn end is not mistaken for damage. */
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { damageInLog } from "./log-check.ts";
 
-/** The log that LevelDB writes for values of these lengths, and where it was after each of them. */
+/** The log that LevelDB writes for values of these lengths, and its length after each of them. */
 async function logOf(lengths: readonly number[]): Promise<{ bytes: Buffer; ends: number[] }> {
   const location = await mkdtemp(join(tmpdir(), "khonsu-log-"));
   const level = new Level<string, Uint8Array>(location, { valueEncoding: "view" });
@@ -31,7 +31,7 @@ async function logOf(lengths: readonly number[]): Promise<{ bytes: Buffer; ends:
 /** Records within a block, over several blocks, and ending just before a block's end. */
 const LENGTHS = [10, 100, 40_000, 0, 100_000, 20_000, 5, 7];
 
-test("a log as LevelDB writes it is not damaged, nor is it when it is cut off anywhere", async () => {
+test("a log written by LevelDB is not reported as damaged, even if truncated at any position", async () => {
   const { bytes } = await logOf(LENGTHS);
   expect(damageInLog(bytes)).toBeUndefined();
   fc.assert(
@@ -41,7 +41,7 @@ test("a log as LevelDB writes it is not damaged, nor is it when it is cut off an
   );
 });
 
-test("a change of any byte before the last record is damage, of one in the last record a torn end", async () => {
+test("a changed byte before the last record is damage, and one in the last record is a torn end", async () => {
   const { bytes, ends } = await logOf(LENGTHS);
   const lastBegins = ends.at(-2)!;
   fc.assert(
@@ -55,13 +55,13 @@ test("a change of any byte before the last record is damage, of one in the last 
   );
 });
 
-test("a damaged record is found if only a record over several blocks follows", async () => {
+test("a damaged record is detected if only a multi-block record follows", async () => {
   const { bytes, ends } = await logOf([10, 40_000]);
   bytes[ends[0]! - 1]! ^= 1;
   expect(damageInLog(bytes)).toBe(0);
 });
 
-test("a record without its beginning or its end is damage, though all checksums hold", async () => {
+test("a record without its beginning or its end is damage, even if all checksums match", async () => {
   const block = 32_768;
   const { bytes } = await logOf([100_000, 10]);
   expect(damageInLog(bytes.subarray(block))).toBe(0);

@@ -1,5 +1,5 @@
 /**
- * Finds damage in a log file of LevelDB. LevelDB silently skips what it cannot read in its log. That may be a
+ * Detects damage in a LevelDB log file. LevelDB silently skips unreadable parts of its log. That may be a
  * torn end, the group that was being written when the process died. But it may also be a group that was
  * acknowledged long ago, and with it the rest of the block. Nothing is ever written after a torn end. So if a
  * record begins after unreadable bytes, the log is damaged (SF-8).
@@ -34,14 +34,14 @@ export function damageInLog(bytes: Uint8Array): number | undefined {
     const type = readableFragment(bytes, at);
     if (type === undefined) return recordBeginsAfter(bytes, at) ? at : undefined;
     const begins = type === FULL || type === FIRST;
-    if (begins === inRecord) return at; // the rest of the record before is missing, or the beginning of this one
+    if (begins === inRecord) return at; // the previous record lacks its end, or this one its start
     inRecord = type === FIRST || (inRecord && type !== LAST);
     at += HEADER_BYTES + lengthAt(bytes, at);
   }
   return undefined;
 }
 
-/** The type of the fragment at `at`; undefined if it is cut off or its checksum does not hold. */
+/** The type of the fragment at `at`; undefined if it is truncated or its checksum does not match. */
 function readableFragment(bytes: Uint8Array, at: number): number | undefined {
   const room = Math.min(BLOCK_BYTES - (at % BLOCK_BYTES), bytes.byteLength - at);
   if (room < HEADER_BYTES) return undefined;

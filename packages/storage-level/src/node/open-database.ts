@@ -1,6 +1,6 @@
 /**
- * Opens the LevelDB in a directory, with its journal if it has one. It refuses damage that LevelDB itself
- * would pass over, and another process's directory.
+ * Opens the LevelDB in a directory, with its journal if it has one. It rejects damage that LevelDB itself
+ * would ignore, and a directory that another process has locked.
  */
 import { KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
@@ -22,7 +22,7 @@ export interface DatabaseOptions {
   readonly limits?: JournalLimits;
 }
 
-/** Opens the LevelDB at `location`, or creates it, and writes to it what only its journal has. */
+/** Opens the LevelDB at `location`, or creates it, and replays its journal. */
 export async function openDatabase(location: string, options: DatabaseOptions = {}): Promise<LevelDatabase> {
   // The journal may cover losses in LevelDB's logs. It is read again once the database is locked, because
   // another process may be writing it now.
@@ -60,7 +60,7 @@ async function openLevel(location: string): Promise<OpenLevel> {
   return level;
 }
 
-/** Writes the records of the journal to `level`, and puts a journal before it if `journaled` is set. */
+/** Replays the journal into `level`, and puts a journal in front of it if `journaled` is set. */
 async function withJournal(
   location: string,
   level: OpenLevel,
@@ -69,7 +69,7 @@ async function withJournal(
 ): Promise<LevelDatabase> {
   const said = formatIn(await level.get(FORMAT_KEY));
   const isJournaled = said !== undefined && needsJournal(said);
-  // The caller refuses a database with another format, so nothing in it is changed here.
+  // The caller rejects a database with another format, so nothing in it is changed here.
   if (said !== undefined && !readableFormats(true).some((known) => isSame(known, said))) return database;
   const below = { database, flush: () => flush(level) };
   const contents = await readJournal(location);

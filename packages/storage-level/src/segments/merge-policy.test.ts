@@ -3,9 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MERGE_FANOUT, mergeDue, SEALED_BYTES, type Sized, tierOf } from "./merge-policy.ts";
 
-/**
- * Appends segments one by one, merging whenever the policy says so; counts how many rows are written again.
- */
+/** Appends segments one by one, merging whenever the policy requires it, and counts the rewritten rows. */
 function grow(appends: readonly Sized[]): { segments: Sized[]; rewritten: number } {
   const segments: Sized[] = [];
   let rewritten = 0;
@@ -22,7 +20,7 @@ function grow(appends: readonly Sized[]): { segments: Sized[]; rewritten: number
   return { segments, rewritten };
 }
 
-test("a key has at most seven segments a tier besides the sealed ones, whatever is appended", () => {
+test("a key has at most seven segments per tier besides the sealed ones, for any appends", () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 5 }), { maxLength: 400 });
   fc.assert(
     fc.property(sizes, (magnitudes) => {
@@ -36,13 +34,13 @@ test("a key has at most seven segments a tier besides the sealed ones, whatever 
   );
 });
 
-test("single rows are written again at most once a tier", () => {
+test("single rows are rewritten at most once per tier", () => {
   const { segments, rewritten } = grow(Array.from({ length: 8 ** 5 }, () => ({ rows: 1, bytes: 300 })));
   expect(rewritten).toBeLessThanOrEqual(5 * 8 ** 5);
   expect(segments.length).toBeLessThanOrEqual(7 * 6);
 });
 
-test("sealed segments are left alone", () => {
+test("sealed segments are not merged", () => {
   const sealed = { rows: 1, bytes: SEALED_BYTES };
   expect(mergeDue(Array.from({ length: 20 }, () => sealed))).toBe(0);
   const small = Array.from({ length: 7 }, () => ({ rows: 1, bytes: 100 }));

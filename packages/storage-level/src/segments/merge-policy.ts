@@ -1,14 +1,14 @@
 /**
  * Decides when segments of a key are merged, so that a key with many small appends has few segments. The tier
- * of a segment is the logarithm of its rows to the base 8, rounded down. If at least the last 8 segments of a
+ * of a segment is the base-8 logarithm of its row count, rounded down. If at least the last 8 segments of a
  * key have the tier of the last one or a lower one, they are merged. So each row is rewritten at most once
- * for each tier. A key has at most 7 segments of each tier, besides sealed ones, which are large and never
- * merged again (SF-7).
+ * per tier. A key has at most 7 segments of each tier, besides sealed ones, which are large and never merged
+ * again (SF-7).
  */
 
 /** The number of segments that are merged into one of the next tier. */
 export const MERGE_FANOUT = 8;
-/** The size from which on a segment is sealed. Fewer segments of this size would not load faster. */
+/** The size at which a segment is sealed. Fewer segments of this size would not load faster. */
 export const SEALED_BYTES = 4 * 2 ** 20;
 
 /** The sizes that the policy compares. */
@@ -25,7 +25,7 @@ export function tierOf(segment: Sized): number {
 
 /**
  * How many segments at the end of `segments` should be merged, or 0. If the merged segment would complete 8
- * of the next tier, those are merged with it at once.
+ * of the next tier, those are merged with it in the same step.
  */
 export function mergeDue(segments: readonly Sized[]): number {
   if (segments.length < MERGE_FANOUT) return 0;

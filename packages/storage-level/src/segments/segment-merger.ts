@@ -1,7 +1,7 @@
 /**
- * Merges the segments of keys when `merge-policy.ts` says so. It reads the segments and combines their rows,
- * and the next group of commits replaces them by one segment. Both are in one atomic batch, so a crash cannot
- * separate them (SF-7).
+ * Merges the segments of keys when `merge-policy.ts` requires it. It reads the segments and combines their
+ * rows, and the next group of commits replaces them with one segment. Both are in one atomic batch, so a
+ * crash cannot separate them (SF-7).
  */
 import { type CommitTimestamp, concatBatches } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
@@ -13,10 +13,10 @@ import { segmentKey } from "../key-codec.ts";
 import { mergeDue } from "./merge-policy.ts";
 import { decodeSegment } from "./segment-reader.ts";
 
-/** A group takes no further merge once its merges have this size. The others wait for the next group. */
+/** A group accepts no further merges once they reach this size. The others wait for the next group. */
 const GROUP_BYTES_MAX = 8 * 2 ** 20;
 
-/** The segments of `key` from `keep` on as one batch. */
+/** The segments of `key` starting at index `keep`, as one batch. */
 export interface MergedSegments {
   readonly key: string;
   readonly keep: number;
@@ -28,7 +28,7 @@ export interface MergedSegments {
 export class SegmentMerger {
   readonly #database: LevelDatabase;
   readonly #contents: StoreContents;
-  /** Keys whose segments had to be merged when they were last written. */
+  /** Keys whose segments were due for a merge when they were last written. */
   readonly #due = new Set<string>();
 
   constructor(database: LevelDatabase, contents: StoreContents) {

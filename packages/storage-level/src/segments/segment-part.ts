@@ -15,7 +15,7 @@ export interface Part {
   readonly bytes: number;
 }
 
-/** Encodes `chunks` into segments. A segment takes chunks until it is large enough to be sealed. */
+/** Encodes `chunks` into segments. A segment accumulates chunks until it is large enough to be sealed. */
 export function packed(chunks: readonly RecordBatch[]): Part[] {
   const { schema } = chunks[0]!;
   const kind = hasDictionary(schema) ? SEGMENT_KIND.streams : SEGMENT_KIND.messages;

@@ -61,7 +61,7 @@ export function decodeChunk(
   });
 }
 
-/** The record of a row as it stands in the database. */
+/** The record of a row as stored in the database. */
 export interface RowRecord {
   readonly place: number;
   readonly recordKey: Uint8Array;
@@ -75,7 +75,7 @@ export function decodeRows(
   schemas: SchemaTable,
 ): { readonly rows: TableRow[]; readonly timestamp: number } {
   const rows: TableRow[] = [];
-  /** Rows under one schema, which are decoded together: to open a reader costs more than a row. */
+  /** Rows under one schema, which are decoded together: opening a reader costs more than a row. */
   const together = new Map<number, { readonly places: number[]; readonly contents: Uint8Array[] }>();
   let timestamp = 0;
   for (const { place, recordKey, value } of records) {
@@ -105,7 +105,7 @@ export function decodeRows(
 
 function headerOf(place: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
   const header = unseal(recordKey, value) === undefined ? undefined : decodeSegmentHeader(value);
-  if (header === undefined) throw corrupt(`the checksum of ${place} does not hold`);
+  if (header === undefined) throw corrupt(`the checksum of ${place} does not match`);
   return header;
 }
 
@@ -113,7 +113,7 @@ function decoded<T>(place: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    throw corrupt(`${place} does not hold what its header says`, error);
+    throw corrupt(`${place} does not match its header`, error);
   }
 }
 

@@ -82,7 +82,7 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(names).toEqual(["item 0", "ü\0", "item 2"]);
   });
 
-  test("a second tab is refused or waits, and then has every commit of the first", async () => {
+  test("a second tab is rejected or waits, and then has every commit of the first", async () => {
     const [first, second] = [await tabWith("tabs", 1), await newTab()];
     const [refused, aborted] = await second.evaluate(() =>
       Promise.all([
@@ -108,7 +108,7 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(await page.evaluate(() => program.names())).toEqual(["item 0"]);
   });
 
-  test("near the quota, commits that add data are refused while deletions work", async () => {
+  test("near the quota, commits that add data are rejected while deletions work", async () => {
     const page = await tabWith("estimate", 1);
     const report = (usage: number) =>
       page.evaluate((usage) => {
@@ -123,7 +123,7 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     await expect.poll(add, { timeout: 30_000 }).toBe("ok");
   });
 
-  test("a commit beyond the quota is refused, and all acknowledged ones are kept", async () => {
+  test("a commit beyond the quota is rejected, and all acknowledged ones are kept", async () => {
     // Chromium caches the free space of an origin, so the test needs one that has not written yet.
     const origin = served.origin.replace("127.0.0.1", "localhost");
     const page = await browser!.newPage();

@@ -7,7 +7,7 @@ import { Int32, tableFromArrays, Utf8 } from "apache-arrow";
 
 export const Item = rowType({ id: new Int32(), name: new Utf8() }, { key: "id" });
 
-/** The writing transactions of IndexedDB, as the page has seen them. */
+/** The IndexedDB write transactions that the page has observed. */
 export const writes: { durability: string; bytes: number; isComplete: boolean }[] = [];
 
 const { transaction } = IDBDatabase.prototype;

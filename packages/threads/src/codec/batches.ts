@@ -1,7 +1,6 @@
 /**
- * Writes and reads Arrow data. Small batches are copied into the entry. Each large column goes into a shared
- * buffer of its own, which all replicas use without a copy, also when a later value has the same column
- * (TH-11).
+ * Writes and reads Arrow data. Small batches are copied into the entry. Each large column goes into its own
+ * shared buffer, which all replicas use without a copy, even when a later value has the same column (TH-11).
  */
 import { batchOfColumns, encodeStream } from "@khonsu/core/replication";
 import { emptyBatchOf } from "@khonsu/core/tables";

@@ -172,7 +172,7 @@ export class Reader {
     return text;
   }
 
-  /** As `text`. Most entries have the key of the entry before, and that string already knows its hash. */
+  /** Like `text`. Most entries have the same key as the previous one, and that string has its hash cached. */
   key(): string {
     const last = this.#lastKey;
     const at = this.#at + 4;

@@ -12,7 +12,7 @@ import { readValue, writeValue } from "./values.ts";
 
 const Kind = { plainRows: 1, rows: 2, put: 3, delete: 4, ensure: 5, merge: 6, added: 7, change: 8 } as const;
 
-/** As `writeCommit`, for effects that are known to be plain rows. */
+/** Like `writeCommit`, for effects that are known to be plain rows. */
 export function writeRowCommit(writer: Writer, effects: readonly Entry[]): void {
   writer.integer(effects.length);
   for (let i = 0; i < effects.length; i++) {
@@ -47,7 +47,9 @@ export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
   }
 }
 
-/** @param manager of a replica whose tables have the schemas that they had just before this commit */
+/**
+ * @param manager the manager of a replica whose tables have the schemas that they had just before this commit
+ */
 export function readCommit(reader: Reader, manager: Manager): Entry[] {
   const effects = new Array<Entry>(reader.integer());
   for (let i = 0; i < effects.length; i++) {

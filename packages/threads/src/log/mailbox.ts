@@ -14,10 +14,10 @@ export interface Payload {
   readonly buffers: readonly SharedArrayBuffer[];
 }
 
-/** The store's contents before a position of the log. */
+/** The store's contents before a log position. */
 export interface Checkpoint extends Payload {
   readonly position: number;
-  /** Why the sender could not make the checkpoint, which is empty then. */
+  /** Why the sender could not make the checkpoint, which is then empty. */
   readonly failure?: string;
 }
 
@@ -66,7 +66,7 @@ export class Mailbox {
   readonly #member: number;
   readonly #incoming: readonly BroadcastChannel[];
   readonly #outgoing = new Map<number, BroadcastChannel>();
-  /** By position, and then by sender: several writers may try for one position. */
+  /** Keyed by position, and then by sender, because several writers may compete for one position. */
   readonly #attachments = new Map<number, Map<number, readonly SharedArrayBuffer[]>>();
   #spills: Spill[] = [];
   #checkpoint: Checkpoint | undefined = undefined;
@@ -103,7 +103,7 @@ export class Mailbox {
   }
 
   takeAttachments(position: number, writer: number): readonly SharedArrayBuffer[] | undefined {
-    // A later message replaces that of an attempt which failed.
+    // A later message replaces that of a failed attempt.
     this.#drainFrom(writer);
     const buffers = this.#attachments.get(position)?.get(writer);
     this.#attachments.delete(position);

@@ -1,6 +1,6 @@
 /**
  * Each member holds a named lock, which Node releases when its thread ends. The locks assign member numbers
- * and tell whether a member is alive (TH-9). No transaction waits for one.
+ * and show whether a member is alive (TH-9). No transaction waits for one.
  */
 import * as threads from "node:worker_threads";
 import { KhonsuError } from "@khonsu/core";

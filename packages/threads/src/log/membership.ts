@@ -23,7 +23,7 @@ export class Membership {
     return new Membership(store, memory, OPENER, (await lockMember(store, OPENER))!);
   }
 
-  /** Takes the first number that no living member has. */
+  /** Takes the first number that no live member has. */
   static async join(store: string, memory: SharedMemory): Promise<Membership> {
     const { maxThreads } = memory.layout;
     for (let member = OPENER + 1; member < maxThreads; member++) {
@@ -38,7 +38,7 @@ export class Membership {
     return Atomics.load(this.#record, Field.status) === Status.active;
   }
 
-  /** From now on writers send the member what it needs for the positions from `position` on. */
+  /** After this call, writers send the member the data that it needs for `position` and later. */
   activate(member: number, position: number): void {
     const record = this.memory.records[member]!;
     Atomics.store(record, Field.position, position);
@@ -63,7 +63,7 @@ export class Membership {
     return this.#others((record) => Atomics.exchange(record, Field.wantsCheckpoint, 0) === 1);
   }
 
-  /** Whether another living member has a replica, or may have one. */
+  /** Whether another live member has a replica, or may have one. */
   async isReplicaElsewhere(): Promise<boolean> {
     const holders = this.#others((record) => Atomics.load(record, Field.hasReplica) === 1);
     return (await this.#living(holders)).length > 0;

@@ -9,7 +9,7 @@
 import { type Mailbox, type Message, type Spill, weigh } from "./mailbox.ts";
 import { Control, Field, OPENER, SEGMENTS, type SharedMemory, Status } from "./shared-memory.ts";
 
-/** A slot has two halves: the lap of its entry, from 1, and the entry's index in `memory.entries`. */
+/** A slot has two halves: the lap of its entry, counted from 1, and the entry's index in `memory.entries`. */
 const slot = new BigInt64Array(1);
 const halves = new Int32Array(slot.buffer);
 const LAP = 0;
@@ -22,7 +22,7 @@ const NOTIFIED_ENTRIES_MAX = 1024;
 export type ReadResult = "entry" | "end" | "missing";
 
 export class Ring {
-  /** The next position to read. All entries before it have been handed to the caller. */
+  /** The next position to read. All entries before it have been returned to the caller. */
   position = 0;
   /** The entry that `read` has copied last, and its writer. */
   readonly entry: Int32Array;
@@ -75,7 +75,7 @@ export class Ring {
       const at = halves[ADDRESS]!;
       this.#copy(entries, at + 1, entries[at]!);
       this.writer = Math.floor(at / this.#spaceWords);
-      // TH-5: the copy is whole only if the horizon has not passed it meanwhile.
+      // TH-5: the copy is intact only if the horizon has not passed it meanwhile.
       if (this.#loadHorizon() <= position) return "entry";
     }
     return this.#readSpilled();
@@ -95,7 +95,9 @@ export class Ring {
     return this.#load(this.position) === this.#lapBefore(this.position);
   }
 
-  /** A position that the log has reached, and that follows all entries which were there at the call. */
+  /**
+   * A position that the log has reached, and that follows all entries that existed at the time of the call.
+   */
   findEnd(): number {
     // No entry is a whole lap beyond the horizon.
     let [low, high] = [this.position, this.#loadHorizon() + this.#slotCount];
@@ -124,7 +126,8 @@ export class Ring {
     const { slots, control } = this.#memory;
     const index = position & (this.#slotCount - 1);
     if (position - this.#slotCount >= this.#horizon) this.#raiseHorizon(position - this.#slotCount + 1);
-    // TH-2: the swap expects the word of the lap before, so a writer that was paused replaces no later entry.
+    // TH-2: the swap expects the word of the previous lap, so a writer that was paused replaces no later
+    // entry.
     const before = slots[index]!;
     slot[0] = before;
     if (halves[LAP] !== this.#lapBefore(position)) return false;

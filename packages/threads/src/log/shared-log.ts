@@ -22,7 +22,7 @@ const Kind = {
   final: 5,
 } as const;
 
-/** Unneeded messages are dropped this often, also in a thread that never returns to its event loop. */
+/** Unneeded messages are dropped this often, even in a thread that never returns to its event loop. */
 const DRAINED_ENTRIES = 4096;
 const NO_BUFFERS: readonly SharedArrayBuffer[] = [];
 
@@ -151,7 +151,7 @@ export class SharedLog {
     if (!membership.isActive) membership.activate(membership.member, position);
   }
 
-  /** An error of `write` goes to the members that need the checkpoint. This one is not affected. */
+  /** An error of `write` goes to the members that need the checkpoint. This member is not affected. */
   sendCheckpoint(members: readonly number[], write: () => Payload): void {
     const { position } = this;
     let checkpoint: Checkpoint;

@@ -19,9 +19,9 @@ export const Control = {
   armed: 3,
   /** Incremented by each notification. */
   signal: 4,
-  /** When the priority of a starving writer expires; 0 without one. */
+  /** When the priority of a starving writer expires; 0 if there is none. */
   priority: 5,
-  /** The lengths of the messages; 0 without one. */
+  /** The lengths of the messages; 0 if there is none. */
   failure: 6,
   refusal: 7,
 } as const;
@@ -102,7 +102,7 @@ export class SharedMemory {
     return length === 0 ? undefined : this.#message(word).toString("utf8", 0, length);
   }
 
-  /** A message that is already there stays, because another thread may be reading it. */
+  /** An existing message is kept, because another thread may be reading it. */
   writeMessage(word: MessageWord, text: string | undefined): void {
     if (text === undefined) Atomics.store(this.control, word, 0);
     else if (Atomics.load(this.control, word) === 0) {

@@ -8,7 +8,7 @@ import { Control, type SharedMemory } from "./shared-memory.ts";
 const POLL_MS = 100;
 
 export interface Sleeper {
-  /** Whether the member wants to learn of the next entry. */
+  /** Whether the member wants to be notified of the next entry. */
   isListening(): boolean;
   /** Whether its thread must stay alive for that. */
   isAwaited(): boolean;

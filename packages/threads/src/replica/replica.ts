@@ -34,7 +34,7 @@ import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
 
 const LOSSES_BEFORE_PRIORITY = 3;
 const CHASED_ENTRIES_MAX = 64;
-/** A request for a checkpoint is repeated after this many polls, and then ever less often. */
+/** A request for a checkpoint is repeated after this many polls, and then with increasing backoff. */
 const POLLS_BEFORE_REPEAT = 8;
 
 export class ThreadReplica extends ReplicaHost {
@@ -256,7 +256,7 @@ export class ThreadReplica extends ReplicaHost {
     return this.#reloading === undefined;
   }
 
-  /** Returns whether it has replayed all entries that were there at the call. */
+  /** Returns whether it has replayed all entries that existed at the time of the call. */
   #replayEntries(): boolean {
     const log = this.#log;
     this.#isBusy = true;
@@ -399,7 +399,7 @@ export class ThreadReplica extends ReplicaHost {
     }
   }
 
-  /** This may be the last replica, so evicted members get a checkpoint before it goes. */
+  /** This may be the last replica, so evicted members get a checkpoint before it leaves. */
   async #handOver(): Promise<void> {
     const isWhole = this.#reloading === undefined && this.stopped?.code === "KHONSU_STORE_CLOSED";
     if (!isWhole || this.#hasEnded()) return;

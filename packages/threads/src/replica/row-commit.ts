@@ -1,6 +1,6 @@
 /**
- * A shortcut for the most common transaction, which only reads and changes single rows (TH-13). No check can
- * refuse it unless another commit has touched one of these rows. So it is appended before its rows are
+ * A fast path for the most common transaction, which only reads and changes single rows (TH-13). No check can
+ * reject it unless another commit has touched one of these rows. So it is appended before its rows are
  * merged, and it keeps its entry when it loses a slot to a commit of other rows.
  */
 import { nameOfRow } from "@khonsu/core/isolation";
@@ -9,13 +9,13 @@ import { type RowChange, RowsOperation } from "@khonsu/core/transactions";
 import type { Rows } from "@khonsu/core/values";
 import { arePlainRows } from "../codec/rows.ts";
 
-/** How many commits the shortcut passes before it replays them. */
+/** How many commits the fast path skips before it replays them. */
 export const PASSED_COMMITS_MAX = 64;
-/** More than the transaction and the commits that it passes can add to a column. */
+/** More than the transaction and the commits that it skips can add to a column. */
 const SPARE_BYTES_MIN = 2 ** 26;
 const ROWS_MAX = 64;
 
-/** Whether the shortcut applies. If so, each write has its `base`. */
+/** Whether the fast path applies. If so, each write has its `base`. */
 export function isRowCommit({ active, writes, rowReads }: TransactionState, manager: Manager): boolean {
   const { reads } = active;
   if (reads === undefined || reads.versions.length > 0 || reads.ranges !== undefined) return false;

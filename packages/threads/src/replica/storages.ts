@@ -1,6 +1,6 @@
 /**
- * Durability across threads (TH-12). The opener writes every commit to the real storage, and publishes how
- * far it has come. For the other members, writing a commit means waiting until the opener has written it.
+ * Durability across threads (TH-12). The opener writes every commit to the real storage, and publishes its
+ * progress. For the other members, writing a commit means waiting until the opener has written it.
  */
 import {
   BEFORE_ANY,

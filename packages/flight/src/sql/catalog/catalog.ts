@@ -1,4 +1,4 @@
-/** What describes the database: schemas, tables, keys, and what the server can do. There are no catalogs. */
+/** Database metadata: schemas, tables, keys and server capabilities. There are no catalogs. */
 import type { Message } from "@bufbuild/protobuf";
 import { Binary, Int32, type Schema, Uint8, Utf8 } from "apache-arrow";
 import { schemaBytes } from "../../arrow/batch-encoder.ts";
@@ -144,7 +144,7 @@ export class Catalog {
     return rowsFrom(PRIMARY_KEYS, rows);
   }
 
-  /** The tables that fit the patterns, in the order of their schemas and names. */
+  /** The tables that match the patterns, ordered by schema and name. */
   async #find(
     wish: {
       readonly catalog?: string | undefined;
@@ -154,7 +154,7 @@ export class Catalog {
     columns: boolean,
     call: FlightCall,
   ): Promise<readonly SqlTable[]> {
-    // An empty name stands for tables without a catalog, which all are.
+    // An empty name selects tables without a catalog, which is all of them.
     if (wish.catalog) return [];
     const isSchema = matcher(wish.dbSchemaFilterPattern);
     const isTable = matcher(wish.tableNameFilterPattern);

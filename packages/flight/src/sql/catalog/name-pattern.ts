@@ -1,12 +1,12 @@
 /**
- * The patterns of names: `%` is any text, `_` any one character, and a backslash takes their meaning away.
- * The time is at most the product of both lengths; a regular expression could take for ever.
+ * Name patterns: `%` matches any text, `_` any one character, and a backslash escapes them. The time is at
+ * most the product of both lengths, whereas a regular expression could take exponential time.
  */
 const ANY_TEXT = Symbol("%");
 const ANY_CHARACTER = Symbol("_");
 type Part = string | typeof ANY_TEXT | typeof ANY_CHARACTER;
 
-/** Whether a name fits a pattern. Without a pattern, all do. */
+/** Whether a name matches a pattern. Without a pattern, all do. */
 export function matcher(pattern: string | undefined): (name: string) => boolean {
   if (pattern === undefined) return () => true;
   const parts = partsOf(pattern);
@@ -29,7 +29,7 @@ function partsOf(pattern: string): readonly Part[] {
   return parts;
 }
 
-/** After a mismatch, the latest `%` takes one character more. Earlier ones need not be tried again. */
+/** After a mismatch, the latest `%` consumes one more character. Earlier ones need not be tried again. */
 function fits(parts: readonly Part[], name: readonly string[]): boolean {
   let part = 0;
   let at = 0;

@@ -1,6 +1,6 @@
 /**
- * What the server can do, by numbers. JDBC reads all of them when a tool looks at a database, and takes an
- * absent one for a fault. ADBC ends its process if the schema differs from this one.
+ * The server's capabilities, keyed by number. JDBC reads all of them when a tool inspects a database, and
+ * treats a missing one as an error. ADBC crashes if the schema differs from this one.
  */
 import {
   Bool,
@@ -26,7 +26,7 @@ export interface Product {
   readonly version: string;
 }
 
-/** The order in which the kinds of values stand in the union. */
+/** The order of the value kinds in the union. */
 const KINDS = ["text", "flag", "long", "number", "list", "map"] as const;
 type Kind = (typeof KINDS)[number];
 type Info = Partial<Readonly<Record<Kind, unknown>>>;
@@ -61,7 +61,7 @@ const no: Info = { flag: false };
 const unlimited: Info = { long: 0n };
 const none: Info = { number: 0 };
 const words = (text: string): Info => ({ list: text === "" ? [] : text.split(" ") });
-/** A set of the numbers of an enumeration. */
+/** A bit set of enumeration values. */
 const set = (...numbers: readonly number[]): Info => ({
   number: numbers.reduce((bits, each) => bits | (1 << each), 0),
 });
@@ -76,7 +76,7 @@ const INFOS: Readonly<
   FLIGHT_SQL_SERVER_READ_ONLY: no,
   FLIGHT_SQL_SERVER_SQL: yes,
   FLIGHT_SQL_SERVER_SUBSTRAIT: no,
-  // Transactions, and no savepoints. Clients believe only a number of 32 bits.
+  // Transactions, and no savepoints. Clients accept only a 32-bit integer.
   FLIGHT_SQL_SERVER_TRANSACTION: { number: 1 },
   FLIGHT_SQL_SERVER_CANCEL: yes,
   FLIGHT_SQL_SERVER_BULK_INGESTION: yes,
@@ -150,7 +150,7 @@ const INFOS: Readonly<
   SQL_MAX_TABLE_NAME_LENGTH: unlimited,
   SQL_MAX_TABLES_IN_SELECT: unlimited,
   SQL_MAX_USERNAME_LENGTH: unlimited,
-  // JDBC wants a number of 64 bits, unlike the specification. 4 is serializable there; JDBC passes it on
+  // JDBC expects a 64-bit integer, unlike the specification. 4 is serializable there; JDBC passes it on
   // unchanged, and its own constant 4 means repeatable read.
   SQL_DEFAULT_TRANSACTION_ISOLATION: { long: 4n },
   SQL_TRANSACTIONS_SUPPORTED: yes,
@@ -169,7 +169,7 @@ const INFOS: Readonly<
   SQL_STORED_FUNCTIONS_USING_CALL_SYNTAX_SUPPORTED: no,
 };
 
-/** @param wanted only these numbers; all if there are none. Unknown ones are left out. */
+/** @param wanted only these numbers; all if there are none. Unknown ones are omitted. */
 export function infoRows({ name, version }: Product, wanted: readonly number[]): Rows {
   const infos: readonly (readonly [number, Info])[] = Object.entries({
     FLIGHT_SQL_SERVER_NAME: { text: name },
@@ -186,7 +186,7 @@ export function infoRows({ name, version }: Product, wanted: readonly number[]):
   return rowsOfColumns(INFO_SCHEMA, chosen.length, [numbers, values]);
 }
 
-/** Each kind of value has a column of its own. A row names the kind, and the place in that column. */
+/** Each kind of value has its own column. A row names the kind, and the offset in that column. */
 function unionOf(infos: readonly Info[]): Data {
   const columns = KINDS.map((): unknown[] => []);
   const places = infos.map((info) => {
@@ -198,7 +198,7 @@ function unionOf(infos: readonly Info[]): Data {
     length: infos.length,
     typeIds: Int8Array.from(places, ([kind]) => kind),
     valueOffsets: Int32Array.from(places, ([, place]) => place),
-    // A column without values gets one that no row names, since it needs its buffers all the same.
+    // A column without values gets a dummy value that no row refers to, since it still needs its buffers.
     children: VALUE.children.map(({ type }, i) =>
       dataOf(columns[i]!.length === 0 ? [null] : columns[i]!, type),
     ),

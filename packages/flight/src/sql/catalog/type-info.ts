@@ -1,4 +1,4 @@
-/** The types of SQL, as JDBC and ODBC want them described. */
+/** The SQL types, described as JDBC and ODBC expect. */
 import { Bool, Field, Int32, List, Utf8 } from "apache-arrow";
 import type { Rows } from "../../flight-source.ts";
 import { optional, required, rowsFrom, schemaOf } from "./build-rows.ts";
@@ -44,7 +44,7 @@ interface SqlType {
   readonly datetime?: number;
 }
 
-/** In the order of their codes, then of their names. */
+/** Ordered by code, then by name. */
 const TYPES: readonly SqlType[] = [
   { name: "BOOLEAN", code: -7, size: 1 },
   { name: "TINYINT", code: -6, size: 3, number: {} },
