@@ -1,5 +1,5 @@
 /**
- * `@khonsu/transport-connect`: the network of a cluster, between nodes and from clients to nodes.
+ * `@khonsu/transport-connect`: cluster networking, between nodes and from clients to nodes.
  *
  * - `clients/`: the client of a cluster. Start at `cluster-client.ts`.
  * - `clients/server/`: what a node offers to clients. Start at `client-routes.ts`.

@@ -34,7 +34,7 @@ let now: number;
 let tokens: TokenFile;
 let cluster: MemoryCluster;
 
-/** In one step: a store of tokens that watches the file never reads a part of it. */
+/** Atomic, so that a token store that watches the file never reads a partial write. */
 function write(content: unknown): void {
   writeFileSync(`${path}.new`, typeof content === "string" ? content : JSON.stringify(content));
   renameSync(`${path}.new`, path);
@@ -56,7 +56,7 @@ afterEach(async () => {
 });
 
 describe("a client", () => {
-  test("with the token comes in", async () => {
+  test("with the token is admitted", async () => {
     const client = await cluster.connect({ token: TOKEN });
     await client.transact((tx) => tx.write("k", one(1)));
     await client.close();
@@ -65,14 +65,14 @@ describe("a client", () => {
   test.each([
     ["none", undefined],
     ["a wrong one", "x".repeat(30)],
-  ])("with %s is told so at once", async (_, token) => {
+  ])("with %s is rejected immediately", async (_, token) => {
     await expect(cluster.connect({ token })).rejects.toMatchObject({
       code: "KHONSU_UNAUTHENTICATED",
       retryable: false,
     });
   });
 
-  test("whose token expires is let in no more, in the middle of its session", async () => {
+  test("whose token expires is rejected in the middle of its session", async () => {
     const client = await cluster.connect({ token: TOKEN });
     await client.transact((tx) => tx.write("k", one(1)));
     now = Date.parse("2027-01-01T00:00:00Z");
@@ -82,7 +82,7 @@ describe("a client", () => {
     await client.close();
   });
 
-  test("whose token is exchanged in the file uses the new one from the next connection on", async () => {
+  test("whose token is replaced in the file uses the new one from the next connection on", async () => {
     let token = TOKEN;
     const client = await cluster.connect({ token: () => token });
     await client.transact((tx) => tx.write("k", one(1)));
@@ -104,7 +104,7 @@ describe("without a token", () => {
   };
 
   test.each(Object.entries(transports))(
-    "nothing is done by %s, and the error says so",
+    "%s has no effect, and the error says so",
     async (_, transport) => {
       const refused = { code: Code.Unauthenticated };
       const khonsu = createClient(KhonsuService, transport());
@@ -144,7 +144,7 @@ describe("without a token", () => {
     expect(await health.check({})).toMatchObject({ status: 1 });
   });
 
-  test("the answer comes before the body of the request", async () => {
+  test("the response arrives before the request body is sent", async () => {
     const [host, port] = cluster.addresses[0]!.split(":");
     const status = await new Promise((resolve, reject) => {
       const headers = { "content-type": "application/json", "content-length": "1000000" };
@@ -166,8 +166,8 @@ describe("without a token", () => {
   });
 });
 
-describe("the file of tokens", () => {
-  test("that becomes unusable leaves those from before in force", async () => {
+describe("the token file", () => {
+  test("that becomes unusable leaves the previous tokens valid", async () => {
     const failures: string[] = [];
     const own = new TokenFile({
       path,
@@ -175,7 +175,7 @@ describe("the file of tokens", () => {
       pollMs: 10,
       onFailure: ({ message }) => failures.push(message),
     });
-    // At once: no change is missed, however soon it comes.
+    // Immediately: no change is missed, however soon it happens.
     write("{ this is no JSON");
     await expect.poll(() => failures).toHaveLength(1);
     expect(own.authenticate(TOKEN)).toMatchObject({ name: "alice" });
@@ -188,12 +188,12 @@ describe("the file of tokens", () => {
     ["is no JSON", "nonsense"],
     ["has no list", { tokens: {} }],
     ["has an entry without a name", { tokens: [{ token: TOKEN }] }],
-    ["has a token that is short", { tokens: [{ name: "a", token: "short" }] }],
+    ["has a token that is too short", { tokens: [{ name: "a", token: "short" }] }],
     ["has both a token and a digest", { tokens: [{ name: "a", token: TOKEN, sha256: "0".repeat(64) }] }],
     ["has neither", { tokens: [{ name: "a", expires: date }] }],
-    ["has a digest that is none", { tokens: [{ name: "a", sha256: "00" }] }],
-    ["has a date that is none", { tokens: [{ name: "a", token: TOKEN, expires: "soon" }] }],
-    ["has a field that means nothing", { tokens: [{ name: "a", token: TOKEN, expiry: date }] }],
+    ["has an invalid digest", { tokens: [{ name: "a", sha256: "00" }] }],
+    ["has an invalid date", { tokens: [{ name: "a", token: TOKEN, expires: "soon" }] }],
+    ["has an unknown field", { tokens: [{ name: "a", token: TOKEN, expiry: date }] }],
     [
       "has a token twice",
       {
@@ -219,7 +219,7 @@ describe("a page in a browser", () => {
       ...(method === "POST" && { body: JSON.stringify({ key: "k" }) }),
     });
 
-  test("of an origin that is allowed may ask, and read the answer", async () => {
+  test("from an allowed origin may send requests and read the responses", async () => {
     const preflight = await ask("https://app.example");
     expect(preflight.status).toBe(204);
     expect(preflight.headers.get("access-control-allow-origin")).toBe("https://app.example");
@@ -229,13 +229,13 @@ describe("a page in a browser", () => {
     expect(response.headers.get("access-control-allow-origin")).toBe("https://app.example");
   });
 
-  test("of another origin may not", async () => {
+  test("from another origin may not", async () => {
     expect((await ask("https://evil.example")).status).toBe(403);
     expect((await ask("https://evil.example", "POST")).headers.get("access-control-allow-origin")).toBeNull();
   });
 });
 
-describe("where clients must show a certificate", () => {
+describe("when clients must present a certificate", () => {
   const makeWorld = async () => {
     const [peers, clients] = [await makeCa("peers"), await makeCa("clients")];
     const tls = { ...(await signedBy(peers)), clientAuthority: clients.certificate };
@@ -254,7 +254,7 @@ describe("where clients must show a certificate", () => {
   };
   const shownOf = ({ certificate, key }: ClientTls) => ({ certificate, key });
 
-  test("one of the clients' authority lets a client in, with its token; none, and one of another authority, does not", async () => {
+  test("a certificate from the client CA admits a client with its token; no certificate or another CA's does not", async () => {
     const { peers, clients, cluster, connect } = await makeWorld();
     const mine = shownOf(await signedBy(clients, "client"));
     const client = await connect(mine);
@@ -270,7 +270,7 @@ describe("where clients must show a certificate", () => {
     await cluster.close();
   });
 
-  test("a chain is followed by its signatures: a name that two authorities share gets nobody in as a peer", async () => {
+  test("a chain is verified by signature, so a name shared by two CAs admits no caller as a peer", async () => {
     const [peers, clients] = [await makeCa("authority"), await makeCa("authority")];
     const [ofPeers, ofClients] = [peers, clients].map(({ certificate }) => [
       new X509Certificate(certificate),
@@ -282,7 +282,7 @@ describe("where clients must show a certificate", () => {
     expect(isSignedBy([peer], [])).toBe(false);
   });
 
-  test("a certificate without its key, or with that of another, is refused before anybody is called", async () => {
+  test("a certificate without its key, or with the wrong key, is rejected before any node is called", async () => {
     const { certificate } = await signedBy(await makeCa("a"));
     const { key } = await signedBy(await makeCa("b"));
     const connect = (shown: ClientTls) => connectCluster({ addresses: ["127.0.0.1:1"], tls: shown });
@@ -291,7 +291,7 @@ describe("where clients must show a certificate", () => {
   });
 });
 
-test("over TLS a client comes in that believes in the authority, and no other", async () => {
+test("over TLS only a client that trusts the CA connects", async () => {
   const authority = await makeCa("authority");
   const tls = await signedBy(authority);
   const secret = await MemoryCluster.open({ tls, routes: { authenticate: tokens } });

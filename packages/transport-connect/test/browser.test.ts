@@ -33,7 +33,7 @@ const PROGRAM = `
   }
 `;
 
-/** What every browser has of what is used here, and nothing else besides the language itself. */
+/** The browser globals that the client uses. Nothing else is available besides the language itself. */
 const BROWSER_GLOBALS = [
   "AbortController",
   "AbortSignal",
@@ -55,7 +55,7 @@ const BROWSER_GLOBALS = [
   "setTimeout",
 ] as const;
 
-test("the bundle runs with what browsers have, over HTTP/1.1", async () => {
+test("the bundle runs with only browser globals, over HTTP/1.1", async () => {
   const { outputFiles, metafile } = await build({
     stdin: { contents: PROGRAM, resolveDir: new URL("..", import.meta.url).pathname, loader: "ts" },
     bundle: true,
@@ -79,7 +79,7 @@ test("the bundle runs with what browsers have, over HTTP/1.1", async () => {
   await cluster.close();
 });
 
-test("watches of many shards, and waits, share few connections", async () => {
+test("watches of many shards and long polls share few connections", async () => {
   const cluster = await MemoryCluster.open({ shards: 32 });
   const client = await connectCluster({ addresses: cluster.addresses });
   const watch = client.watch();
@@ -99,7 +99,7 @@ test("watches of many shards, and waits, share few connections", async () => {
   await cluster.close();
 });
 
-test("a page whose node is lost continues with another one", async () => {
+test("a page fails over when its node is lost", async () => {
   const cluster = await MemoryCluster.open({ nodes: 2 });
   const client = await connectCluster({ addresses: cluster.addresses });
   await client.transact((tx) => tx.write("k", one(1)));

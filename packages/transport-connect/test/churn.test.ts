@@ -1,6 +1,6 @@
 /**
  * Starts and stops nodes and makes them known to each other, in random order. No node may throw, and each
- * question must end once. At the end, every pair of nodes must have exactly one link.
+ * request must complete once. At the end, every pair of nodes must have exactly one link.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -20,7 +20,7 @@ type Step = typeof step extends fc.Arbitrary<infer S> ? S : never;
 class Churn {
   readonly nodes = new Map<number, TestNode>();
   readonly known = new Map<number, Map<number, string>>();
-  /** What became of each question. */
+  /** The outcome of each request. */
   readonly asked: Promise<string>[] = [];
 
   async take(what: Step): Promise<void> {
@@ -72,7 +72,7 @@ class Churn {
 
 const OUTCOMES = new Set(["answered", "KHONSU_PEER_UNREACHABLE", "KHONSU_TRANSPORT_CLOSED"]);
 
-test("whatever came before, all pairs are linked in the end", async () => {
+test("all pairs end up linked after any sequence of events", async () => {
   await fc.assert(
     fc
       .asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {

@@ -1,6 +1,6 @@
 /**
  * Tests a client against a small cluster: transactions over one and several shards, invalid options, and
- * questions of all sizes.
+ * requests of all sizes.
  */
 import { systemRuntime } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
@@ -13,7 +13,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("what one client commits another one reads, over one shard and several", async () => {
+test("one client reads what another commits, in one shard and across several", async () => {
   const cluster = await MemoryCluster.open({ nodes: 3 });
   const first = await cluster.connect();
   const second = await cluster.connect({ addresses: [cluster.addresses[2]!] });
@@ -33,14 +33,14 @@ test("what one client commits another one reads, over one shard and several", as
 });
 
 test.each([[[]], [["10.0.0.1"]], [["http://10.0.0.1:1"]], [["a:b"]], [["10.0.0.1:1/x"]]])(
-  "addresses that cannot be are refused before anything is tried: %j",
+  "invalid addresses are rejected before any connection attempt: %j",
   async (addresses) => {
     await expect(connectCluster({ addresses })).rejects.toMatchObject({ code: "KHONSU_INVALID_OPTION" });
   },
 );
 
-/** CL-7: the client's own clock is nowhere asked; what it goes by is the node's, and the time that passes. */
-test("a client whose clock is centuries off commits at the time of the node", async () => {
+/** CL-7: the client's wall clock is never read; it uses the node's time plus the elapsed time. */
+test("a client whose clock is centuries off commits with the node's time", async () => {
   const cluster = await MemoryCluster.open();
   const clock = vi.spyOn(Date, "now").mockReturnValue(0);
   const client = await cluster.connect({
@@ -59,7 +59,7 @@ test("a client whose clock is centuries off commits at the time of the node", as
   await cluster.close();
 });
 
-test("what is no id of a transaction of the cluster is refused", async () => {
+test("an id that is not a transaction id of this cluster is rejected", async () => {
   const cluster = await MemoryCluster.open({ shards: 2 });
   const client = await cluster.connect();
   const malformed = { code: "KHONSU_REQUEST_MALFORMED" };
@@ -69,7 +69,7 @@ test("what is no id of a transaction of the cluster is refused", async () => {
   await cluster.close();
 });
 
-test("questions of all sizes up to the largest go together, and no frame is larger than the node takes", async () => {
+test("requests of all sizes up to the maximum are batched, and no frame exceeds the node's limit", async () => {
   let commits = 0;
   const cluster = await MemoryCluster.open({
     server: { messageBytesMax: 400_000 },
@@ -94,8 +94,7 @@ test("questions of all sizes up to the largest go together, and no frame is larg
   );
   const found = await client.transact((tx) => Promise.all(sizes.map((_, i) => tx.read(`k${i}`))));
   expect(found.map((batch) => batch?.numRows)).toEqual(sizes);
-  // A frame that is too large would have ended the session, and all would have been asked again in another
-  // one.
+  // An oversized frame would have ended the session, and all requests would have been resent in a new one.
   expect(commits).toBe(sizes.length);
   await client.close();
   await cluster.close();

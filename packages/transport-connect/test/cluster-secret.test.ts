@@ -1,4 +1,4 @@
-/** Tests the secret of a cluster, which the nodes of each link prove to each other (WIRE-12). */
+/** Tests the cluster secret, which the nodes of each link prove to each other (WIRE-12). */
 import { create, toBinary } from "@bufbuild/protobuf";
 import { afterEach, expect, test } from "vitest";
 import {
@@ -49,7 +49,7 @@ test("nodes with the same secret prove it to each other, whichever dials", async
   expect([a, b].map(({ network }) => network.status()[0]!.link?.knowsSecret)).toEqual([true, true]);
 });
 
-test("a node with another secret, and one with none, is refused; both sides tell the reason", async () => {
+test("a node with a different secret or none is rejected, and both sides report the reason", async () => {
   const a = await startNode(1, { secret });
   const wrong = await startNode(2, { secret: other });
   introduce(a, wrong);
@@ -64,7 +64,7 @@ test("a node with another secret, and one with none, is refused; both sides tell
   expect(a.events).toContainEqual(expect.objectContaining({ kind: "refused", code: UNAUTHENTICATED }));
 });
 
-test("while a cluster changes over, nodes without a secret are linked with, and those with another are not", async () => {
+test("while a cluster introduces a secret, nodes without one may connect, but not those with a different one", async () => {
   const changing = { ...secret, isOptional: true };
   const [a, b] = [await startNode(1, { secret: changing }), await startNode(2, { secret: changing })];
   const [without, wrong] = [
@@ -74,7 +74,7 @@ test("while a cluster changes over, nodes without a secret are linked with, and 
   introduce(a, b, without);
   await up(a, b, without);
   expect(a.network.status().map(({ link }) => link?.knowsSecret)).toEqual([true, false]);
-  // The last step: nodes that insist are linked with those that do not yet.
+  // The last step: nodes that require the secret connect to those that do not require it yet.
   const strict = await startNode(5, { secret });
   introduce(a, strict);
   await up(a, strict);
@@ -82,7 +82,7 @@ test("while a cluster changes over, nodes without a secret are linked with, and 
   await reasons(a, wrong);
 });
 
-test("a secret is replaced without an interruption: each node accepts both, then proves the new one", async () => {
+test("a secret is rotated without interruption: each node accepts both, then proves the new one", async () => {
   const [first, second] = ["the first secret", "the second secret"];
   const steps = [[first], [first, second], [second, first], [second]];
   for (const [i, texts] of steps.slice(1).entries()) {
@@ -109,13 +109,16 @@ function isEnded(event: PeerEvent): boolean {
   return "message" in event && event.message.includes("no longer accepted");
 }
 
-test("a secret that is replaced while nodes run ends only links that have not proved one of its texts", async () => {
+test("rotating the secret at run time closes only links that have not proved one of its values", async () => {
   const [first, second] = ["the first secret", "the second secret"];
   const nodes = [await startNode(1), await startNode(2)] as const;
   const [a, b] = nodes;
   introduce(a, b);
   await up(a, b);
-  /** How many links a node has ended so far because of their secret, and whether the present one has it. */
+  /**
+   * How many links a node has closed so far because of their secret, and whether the current link has proved
+   * it.
+   */
   const after = async (...texts: readonly (string | undefined)[]) => {
     const accepted = texts.filter((text) => text !== undefined);
     for (const { network } of nodes)
@@ -135,12 +138,12 @@ test("a secret that is replaced while nodes run ends only links that have not pr
   await reasons(a, b);
 });
 
-test("a changed secret ends the second one of two links as well, which stays for its open questions", async () => {
+test("a changed secret also closes a replaced link that stays open for its pending requests", async () => {
   const b = await startNode(2);
   const a = await startNode(1, { limits: { heartbeatMs: 60_000 } });
   a.network.setPeers(new Map([[2, b.address]]));
   await until(() => stateOf(a, b) === "up");
-  // Of two links, that of the node with the lower number is used.
+  // Of two links, the one dialled by the lower-numbered node is used.
   const second = rawLink(a.address);
   second.say(hello({ node: 2 }));
   expect((await second.hear())!.welcome).toMatchObject({ node: 1 });
@@ -149,7 +152,7 @@ test("a changed secret ends the second one of two links as well, which stays for
   expect(a.network.status()).toMatchObject([{ node: 2, links: 1 }]);
 });
 
-test("a node that insists leaves a server that asks for no proof, as one of an older release", async () => {
+test("a node that requires the secret disconnects from a server that asks for no proof, like an older release", async () => {
   const respond = async function* () {
     yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
   };
@@ -163,7 +166,7 @@ test("a node that insists leaves a server that asks for no proof, as one of an o
   await older.stop(0);
 });
 
-test("WIRE-12: a server that has heard a proof, and cannot give its own, gets no link", async () => {
+test("WIRE-12: a server that has received a proof but cannot give its own gets no link", async () => {
   const respond = async function* () {
     yield { challenge: nonce };
     yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
@@ -182,7 +185,7 @@ test("WIRE-12: a server that has heard a proof, and cannot give its own, gets no
   await fake.stop(0);
 });
 
-test("WIRE-12: a node proves the secret once a link, and not to a server that asks again", async () => {
+test("WIRE-12: a node proves the secret once per link, and not to a server that asks again", async () => {
   const proofs: Uint8Array[] = [];
   const asking = async function* (requests: AsyncIterable<{ readonly proof: Uint8Array }>) {
     for await (const { proof } of requests) {
@@ -201,14 +204,14 @@ test("WIRE-12: a node proves the secret once a link, and not to a server that as
   await fake.stop(0);
 });
 
-test("a caller that has the secret to prove, and says nothing more, is left alone after a while", async () => {
+test("a caller that stalls before proving the secret is disconnected after a timeout", async () => {
   const hasty = await startNode(1, { secret, limits: { dialTimeoutMs: 50 } });
   const link = rawLink(hasty.address);
   link.say(hello({ nonce }));
   await expect(endOf(link)).rejects.toSatisfy((error) => codeOf(error) === "KHONSU_PEER_TIMEOUT");
 });
 
-test("a node that is to join waits for no server that is silent", async () => {
+test("a joining node times out on a silent server", async () => {
   const silence = Promise.withResolvers<void>();
   const silent = async function* () {
     yield* await silence.promise.then(() => []);
@@ -225,7 +228,7 @@ test("a node that is to join waits for no server that is silent", async () => {
   await server.stop(0);
 });
 
-test("WIRE-12: no proof of one link holds for another, nor that of the other side, and nobody loses a link", async () => {
+test("WIRE-12: a proof from another link or from the other side is rejected, and existing links stay up", async () => {
   const [a, b] = [await startNode(1, { secret }), await startNode(2, { secret })];
   introduce(a, b);
   await up(a, b);
@@ -262,7 +265,7 @@ test("WIRE-12: no proof of one link holds for another, nor that of the other sid
   expect(a.network.status()).toMatchObject([{ node: 2, links: 1, state: "up" }]);
 });
 
-test("WIRE-12: the id of a link, which others may have read, opens no second stream on it", async () => {
+test("WIRE-12: the id of a link, which others may have read, cannot be used to open a second stream on it", async () => {
   const a = await startNode(1, { secret });
   const link = rawLink(a.address);
   const request = hello({ nonce });
@@ -281,12 +284,12 @@ test("WIRE-12: the id of a link, which others may have read, opens no second str
   }
   const stranger = rawClient(a.address).bulk(bulk())[Symbol.asyncIterator]();
   await expect(stranger.next()).rejects.toSatisfy((error) => codeOf(error) === "KHONSU_PEER_MISMATCH");
-  // The owner of the link, on its own connection, is let in.
+  // The owner of the link, on its own connection, is admitted.
   expect((await link.client.bulk(bulk())[Symbol.asyncIterator]().next()).done).toBe(false);
   link.hangUp();
 });
 
-test("a node that is to join learns what it needs, if it knows the secret", async () => {
+test("a joining node gets the introduction if it knows the secret", async () => {
   const introduction = {
     cluster: "small",
     members: [{ node: 1, address: "a:1" }],

@@ -1,4 +1,4 @@
-/** Tests that a node on a copy of its disk is refused and told so, and that restarts are not (WIRE-13). */
+/** Tests that a node on a copy of its disk is rejected and told why, and that restarts are not (WIRE-13). */
 import type { SeenStart } from "@khonsu/cluster";
 import { afterEach, expect, test } from "vitest";
 import { introduce, startNode, stateOf, stopAll, type TestNode, until, up } from "./helpers/nodes.ts";
@@ -13,7 +13,7 @@ function disowned({ events }: TestNode): string | undefined {
   return event?.kind === "disowned" ? event.error.message : undefined;
 }
 
-test.each([1, 3])("node %i on an old copy is refused, also after both have restarted", async (node) => {
+test.each([1, 3])("node %i on an old copy is rejected, even after both have restarted", async (node) => {
   const seen = new Map<number, SeenStart>();
   const memory = {
     get: (of: number) => seen.get(of),
@@ -42,7 +42,7 @@ test.each([1, 3])("node %i on an old copy is refused, also after both have resta
   expect(disowned(again)).toBeUndefined();
 });
 
-test("a second process on a copy does not take over from one that runs", async () => {
+test("a second process on a copy does not take over from a running one", async () => {
   const [witness, original] = [await startNode(2), await startNode(3, { starts: FIRST })];
   introduce(witness, original);
   await up(witness, original);
@@ -54,7 +54,7 @@ test("a second process on a copy does not take over from one that runs", async (
   expect(witness.network.status()[0]!.links).toBe(1);
 });
 
-test("a node that does not count its starts is linked with as before", async () => {
+test("a node that does not count its starts can still connect", async () => {
   const [witness, original] = [await startNode(2, { starts: FIRST }), await startNode(3, { starts: SECOND })];
   introduce(witness, original);
   await up(witness, original);

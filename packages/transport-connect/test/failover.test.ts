@@ -15,7 +15,7 @@ const openCluster = async (options: MemoryClusterOptions) => closing(await Memor
 const connect = async (cluster: MemoryCluster, options: Parameters<MemoryCluster["connect"]>[0] = {}) =>
   closing(await cluster.connect(options));
 
-/** What a node does with commits that come to it, in the place of its coordinator. */
+/** Replaces a node's coordinator, to control how it handles incoming commits. */
 function commits(
   id: number,
   how: (commit: () => ReturnType<CommitCoordinator["commit"]>) => ReturnType<CommitCoordinator["commit"]>,
@@ -34,7 +34,7 @@ function commits(
 
 const never = () => new Promise<never>(() => {});
 
-test("a client whose node is lost continues with another one", async () => {
+test("a client fails over when its node is lost", async () => {
   const cluster = await openCluster({ nodes: 3 });
   const client = await connect(cluster);
   await client.transact((tx) => tx.write("k", one(1)));
@@ -53,7 +53,7 @@ test.each([
 ])("a commit whose node is lost %s takes effect once, through another node", async (_, how) => {
   let cluster: MemoryCluster | undefined;
   const around = commits(1, (commit) => {
-    // The node goes as soon as the commit has come to it, or is done.
+    // The node stops as soon as the commit has arrived, or has completed.
     const doing = how === never ? undefined : commit();
     void Promise.resolve(doing).then(() => cluster?.cutOff(1));
     return never();
@@ -76,15 +76,14 @@ test.each([
   });
 });
 
-describe("with one node alone", () => {
+describe("with a single node", () => {
   /** Its address is all that clients know. */
   const alone = { nodes: 1, shards: 2 } as const;
-  /** More than a client's patience. */
+  /** Longer than a client's timeout. */
   const LONG_MS = 20_000;
 
   /**
-   * A client that soon gives up. On a busy machine it may give up before it is connected, and then tries
-   * again.
+   * A client with short timeouts. On a busy machine it may time out before it is connected, and then retries.
    */
   async function connectHasty(cluster: MemoryCluster): ReturnType<typeof connect> {
     try {
@@ -99,7 +98,7 @@ describe("with one node alone", () => {
     ["committed", true],
     ["not-applied", false],
   ] as const)(
-    "a commit that is not answered is in doubt, and by its id found to be %s",
+    "a commit without a response is in doubt, and its id shows it to be %s",
     async (outcome, isDone) => {
       const clock = new SkippingClock();
       const cluster = await openCluster({
@@ -127,7 +126,7 @@ describe("with one node alone", () => {
     },
   );
 
-  test("a commit that no node has taken on was not applied, and may be tried again", async () => {
+  test("a commit that no node has accepted was not applied and can be retried", async () => {
     const cluster = await openCluster(alone);
     const client = await connectHasty(cluster);
     await cluster.cutOff(1);
@@ -139,7 +138,7 @@ describe("with one node alone", () => {
     });
   });
 
-  test("a commit that the node refuses is not in doubt", async () => {
+  test("a commit that the node rejects is not in doubt", async () => {
     const began = Promise.withResolvers<void>();
     const around = commits(1, () => {
       began.resolve();
@@ -156,7 +155,7 @@ describe("with one node alone", () => {
     expect(await doubtful).toMatchObject({ code: "KHONSU_IN_DOUBT" });
   });
 
-  test("who is closed with a commit in progress does not know what became of it", async () => {
+  test("a commit in progress is in doubt when its client is closed", async () => {
     const began = Promise.withResolvers<void>();
     const cluster = await openCluster({
       ...alone,
@@ -177,7 +176,7 @@ describe("with one node alone", () => {
   });
 });
 
-test("a node that falls silent is given up on, though its connections stay", async () => {
+test("a node that stops responding is abandoned, although its connections stay open", async () => {
   const cluster = await openCluster({ nodes: 2, routes: {} });
   const proxy = closing(await CutProxy.open(cluster.addresses[0]!));
   const client = closing(
@@ -193,8 +192,8 @@ test("a node that falls silent is given up on, though its connections stay", asy
   expect(client.address).not.toBe(proxy.address);
 });
 
-/** An error that nobody listens to would end the process of the client. */
-test("connections that are reset are errors of nobody: the client continues", async () => {
+/** An error event without a listener would crash the client's process. */
+test("connection resets raise no unhandled error, and the client continues", async () => {
   const cluster = await openCluster({ nodes: 1, routes: { describe: () => alone } });
   const alone = { clusterId: "test", node: 1, members: [] };
   const proxy = closing(await CutProxy.open(cluster.addresses[0]!));
@@ -207,7 +206,7 @@ test("connections that are reset are errors of nobody: the client continues", as
   expect(valuesOf(await client.transact((tx) => tx.read("k")))).toEqual([1, 2, 3, 4, 5]);
 });
 
-test("a node of another cluster is passed over", async () => {
+test("a node of another cluster is skipped", async () => {
   const mine = await openCluster({ nodes: 1, clusterId: "mine" });
   const other = await openCluster({ nodes: 1, clusterId: "other" });
   const proxy = closing(await CutProxy.open(mine.addresses[0]!));
@@ -224,9 +223,9 @@ test("a node of another cluster is passed over", async () => {
   expect(client.address).toBe(mine.addresses[0]);
 });
 
-/** Links that break at any moment, again and again, under commits of one shard and of several. */
-test("what was acknowledged is there once, what was not is there once or not at all, and the id tells", async () => {
-  // Clients know the proxies alone.
+/** Links break repeatedly at random moments during single-shard and multi-shard commits. */
+test("acknowledged commits are applied once, others at most once, and the id reveals which", async () => {
+  // Clients know only the proxies.
   const describe = () => ({ clusterId: "test", node: 1, members: [] });
   const cluster = await openCluster({ nodes: 3, shards: 4, routes: { describe } });
   const proxies = await Promise.all(
@@ -238,7 +237,7 @@ test("what was acknowledged is there once, what was not is there once or not at 
   let cuts = 0;
   const note = (value: number, isCommitted: boolean) => {
     outcomes.set(value, isCommitted);
-    // The other writers are in the middle of something.
+    // The other writers are in the middle of a commit.
     if (outcomes.size % 3 === 0) for (const proxy of proxies) proxy.sever();
     if (outcomes.size % 3 === 0) cuts++;
   };

@@ -29,7 +29,7 @@ const SHARDS = 3;
 const map = new KeyMap({ shardCount: SHARDS });
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-/** A commit of one write, as a client would ask for it. */
+/** A commit of one write, as a client would request it. */
 function commitOf(key: string): Uint8Array {
   const home = map.shardOf(key);
   return encodeCoordinatorRequest({
@@ -89,7 +89,7 @@ function mutated(bytes: Uint8Array): fc.Arbitrary<Uint8Array<ArrayBuffer>> {
     });
 }
 
-describe("bytes of any kind", () => {
+describe("arbitrary bytes", () => {
   let cluster: MemoryCluster;
   const failures: string[] = [];
   beforeAll(async () => {
@@ -98,7 +98,10 @@ describe("bytes of any kind", () => {
   });
   afterAll(() => cluster.close());
 
-  /** That everything is as it should be: all keys where they belong, nothing prepared, and others served. */
+  /**
+   * Asserts that the cluster is intact: all keys are in their shards, nothing is prepared, and other clients
+   * are served.
+   */
   async function assertWhole() {
     const { node } = cluster.members[0]!;
     for (let shard = 0; shard < SHARDS; shard++) {
@@ -110,7 +113,7 @@ describe("bytes of any kind", () => {
     await client.transact((tx) => tx.write("fine", one(5)));
     expect(valuesOf(await client.transact((tx) => tx.read("fine")))).toEqual([5]);
     await client.close();
-    // Whatever came, it was the client's fault, and the client was told so.
+    // Every failure was the client's fault and was reported to the client.
     expect(failures).toEqual([]);
   }
 
@@ -139,7 +142,7 @@ describe("bytes of any kind", () => {
     }),
   };
 
-  test.each(Object.entries(paths))("%s answers mutated requests with a status", async (method, bytes) => {
+  test.each(Object.entries(paths))("%s responds to mutated requests with a status", async (method, bytes) => {
     const property = fc.asyncProperty(
       fc.oneof(mutated(bytes), fc.uint8Array({ maxLength: 80 })),
       async (body) => {
@@ -153,7 +156,7 @@ describe("bytes of any kind", () => {
           return;
         }
         const { code, message } = (await response.json()) as { code: string; message: string };
-        // The library's own status for what is no message at all.
+        // The library's own status for bytes that are not a message at all.
         if (code === "internal") expect(message).toMatch(/^parse binary/);
         else expect(["invalid_argument", "failed_precondition", "data_loss"]).toContain(code);
       },
@@ -162,7 +165,7 @@ describe("bytes of any kind", () => {
     await assertWhole();
   });
 
-  test("questions with mutated contents are answered, or refused, one by one", async () => {
+  test("requests with mutated contents are answered or rejected individually", async () => {
     const client = createClient(
       ClientService,
       createConnectTransport({ baseUrl: cluster.url, httpVersion: "2" }),
@@ -189,7 +192,7 @@ describe("bytes of any kind", () => {
     await assertWhole();
   });
 
-  test("frames that are none end the stream they came on, and no other", async () => {
+  test("malformed frames end only the stream on which they arrived", async () => {
     const other = await cluster.connect();
     const session = connectHttp2(cluster.url);
     session.on("error", () => {});
@@ -243,7 +246,7 @@ describe("limits", () => {
   const clientOf = (cluster: MemoryCluster) =>
     createClient(ClientService, createGrpcTransport({ baseUrl: cluster.url }));
 
-  test("a message that is too large is refused, by the node and by the client before it sends it", () =>
+  test("a message that is too large is rejected by the node and by the client before it sends it", () =>
     withCluster(
       { server: { messageBytesMax: 100_000 }, routes: { limits: { questionBytesMax: 50_000 } } },
       async (cluster) => {
@@ -260,14 +263,14 @@ describe("limits", () => {
         );
         await expect(large).rejects.toMatchObject({
           code: "KHONSU_FRAME_TOO_LARGE",
-          message: expect.stringContaining("the node takes up to 49936"),
+          message: expect.stringContaining("the node accepts up to 49936"),
         });
         await client.transact((tx) => tx.write("k", one(1)));
         await client.close();
       },
     ));
 
-  test("a value that is larger than a frame comes in parts", () =>
+  test("a value that is larger than a frame arrives in parts", () =>
     withCluster({}, async (cluster) => {
       const values = Array.from({ length: 200_000 }, (_, i) => i);
       const client = await cluster.connect();
@@ -276,7 +279,7 @@ describe("limits", () => {
       await client.close();
     }));
 
-  test("questions beyond those that may be in progress are answered with an error each", () => {
+  test("session requests beyond the concurrency limit each get an error", () => {
     const never = { commit: () => new Promise<never>(() => {}), recover: () => new Promise<never>(() => {}) };
     const limits = { questionsMax: 3, waitsMax: 2 };
     return withCluster({ routes: { limits }, around: () => ({ coordinator: never }) }, async (cluster) => {
@@ -302,7 +305,7 @@ describe("limits", () => {
     });
   });
 
-  test("requests beyond those that may be in progress are refused before they are read, until others have ended", () =>
+  test("HTTP requests beyond the concurrency limit are rejected unread until others have ended", () =>
     withCluster({ routes: { limits: { requestsMax: 2 } } }, async (cluster) => {
       const khonsu = createClient(
         KhonsuService,
@@ -326,11 +329,11 @@ describe("limits", () => {
           ),
         )
         .toBe("done");
-      // Those that ended by themselves have left as well.
+      // Requests that ended on their own are no longer counted either.
       for (let more = 0; more < 5; more++) await put();
     }));
 
-  test("a client of another version of the protocol is told which ones the node speaks", () =>
+  test("a client with another protocol version is told which versions the node supports", () =>
     withCluster({}, async (cluster) => {
       const refused = clientOf(cluster).describe({ versionMin: 7, versionMax: 9 });
       await expect(refused).rejects.toMatchObject({
@@ -339,7 +342,7 @@ describe("limits", () => {
       });
     }));
 
-  test("a client holds back what the node would refuse, and all of it is answered in the end", () =>
+  test("a client queues requests that the node would reject, and all are eventually answered", () =>
     withCluster({ routes: { limits: { questionsMax: 2 } } }, async (cluster) => {
       const client = await cluster.connect();
       const sessions = Array.from({ length: 20 }, () => client.session());
@@ -348,7 +351,7 @@ describe("limits", () => {
       await client.close();
     }));
 
-  test("a session from which nothing comes is ended, and its client told why", () =>
+  test("a silent session is closed, and its client is told why", () =>
     withCluster({ routes: { limits: { silenceMs: 50 } } }, async (cluster) => {
       const opened = Promise.withResolvers<void>();
       async function* silent(): AsyncGenerator<SessionRequest> {
@@ -364,7 +367,7 @@ describe("limits", () => {
       opened.resolve();
     }));
 
-  test("a client whose replies wait is read no further until they have left, and is answered all the same", () =>
+  test("a client with queued replies is not read until they are sent, and still gets all responses", () =>
     withCluster({ routes: { limits: { replyBytesSoft: 1, silenceMs: 10_000 } } }, async (cluster) => {
       const values = Array.from({ length: 20_000 }, (_, i) => i);
       const client = await cluster.connect();
@@ -375,7 +378,7 @@ describe("limits", () => {
       await client.close();
     }));
 
-  test("a client that asks for much and reads nothing is cut off, and takes no memory any more", () =>
+  test("a client that requests much and reads nothing is disconnected, and its memory is released", () =>
     withCluster(
       { routes: { limits: { replyBytesSoft: 2 ** 30, replyBytesMax: 4 * 2 ** 20 } } },
       async (cluster) => {

@@ -27,7 +27,7 @@ import { codeOf, hello, LINK_ID, rawClient, rawLink, refusalOf } from "./helpers
 
 afterEach(stopAll);
 
-/** Two nodes that are linked, and stay so whatever a third does. */
+/** Two linked nodes that must stay linked whatever a third one does. */
 async function pair(options: Parameters<typeof startNode>[1] = {}): Promise<[TestNode, TestNode]> {
   const [a, b] = [await startNode(1, options), await startNode(2, options)];
   introduce(a, b);
@@ -41,7 +41,7 @@ async function expectUnharmed(a: TestNode, b: TestNode): Promise<void> {
   expect(a.network.status().find(({ node }) => node === 2)!.links).toBe(1);
 }
 
-test("WIRE-2: another cluster, another node, a version that is not spoken: refused with the reason", async () => {
+test("WIRE-2: a wrong cluster, a wrong node and an unsupported version are rejected with the reason", async () => {
   const [a, b] = await pair();
   const refused = async (fields: Parameters<typeof hello>[0]) => {
     const link = rawLink(a.address);
@@ -65,7 +65,7 @@ test("WIRE-2: another cluster, another node, a version that is not spoken: refus
   await expectUnharmed(a, b);
 });
 
-test("both sides of a mismatch tell which", async () => {
+test("both sides of a mismatch report it", async () => {
   const [a, b] = [await startNode(1, { clusterId: "blue" }), await startNode(2, { clusterId: "green" })];
   introduce(a, b);
   const code = "KHONSU_PEER_MISMATCH";
@@ -87,7 +87,7 @@ test("a node that belongs to no cluster yet links with one", async () => {
   await up(a, b);
 });
 
-test("WIRE-3: an incarnation below one that was seen is refused, the one that is there stays", async () => {
+test("WIRE-3: a lower incarnation than one already seen is rejected, and the existing link stays up", async () => {
   const [a, b] = await pair({ incarnation: 3 });
   const stale = rawLink(a.address);
   stale.say(hello({ node: 2, incarnation: 2n }));
@@ -95,7 +95,7 @@ test("WIRE-3: an incarnation below one that was seen is refused, the one that is
   await expectUnharmed(a, b);
 });
 
-test("a node that lost its disk, and does not know its incarnation yet, is linked with", async () => {
+test("a node that lost its disk, and does not know its incarnation yet, can connect", async () => {
   const [a, b] = await pair({ incarnation: 3 });
   await b.stop();
   const wiped = await startNode(2, { port: b.server.port, clusterId: "", incarnation: 0 });
@@ -103,7 +103,7 @@ test("a node that lost its disk, and does not know its incarnation yet, is linke
   expect(text(await wiped.network.ask(1, "directory", bytes("admit me")))).toBe("1 to 2: directory admit me");
 });
 
-test("whoever does not begin with hello, or says nothing, is turned away", async () => {
+test("a caller that does not begin with hello, or sends nothing, is rejected", async () => {
   const [a, b] = await pair();
   const rude = rawLink(a.address);
   rude.say({ frames: bytes("?") });
@@ -119,7 +119,7 @@ test("whoever does not begin with hello, or says nothing, is turned away", async
   await expectUnharmed(a, b);
 });
 
-/** Says hello, then the frames, and returns what the link is ended with. */
+/** Sends hello and then the frames, and returns the error that ends the link. */
 async function afterWelcome(
   a: TestNode,
   frames: Uint8Array,
@@ -134,7 +134,7 @@ async function afterWelcome(
   return code;
 }
 
-test("WIRE-4: frames that are damaged or none end their link, with the reason, and no other", async () => {
+test("WIRE-4: corrupt or malformed frames end only their own link, with the reason", async () => {
   const [a, b] = await pair();
   expect(await afterWelcome(a, bytes("no frames"))).toBe("KHONSU_FRAME_MALFORMED");
   expect(await afterWelcome(a, Uint8Array.of(10, 2, 8, 3), 0)).toBe("KHONSU_FRAME_MALFORMED"); // checksum
@@ -144,7 +144,7 @@ test("WIRE-4: frames that are damaged or none end their link, with the reason, a
   await expectUnharmed(a, b);
 });
 
-test("answers that nobody asked for, and any group number, do no harm", async () => {
+test("unsolicited responses and arbitrary group numbers are harmless", async () => {
   const [a, b] = await pair();
   const link = rawLink(a.address);
   link.say(hello());
@@ -159,7 +159,7 @@ test("answers that nobody asked for, and any group number, do no harm", async ()
   await expectUnharmed(a, b);
 });
 
-test("WIRE-5: a frame above the limit is refused before it is there", async () => {
+test("WIRE-5: an oversized frame is rejected before its body arrives", async () => {
   const [a, b] = await pair({ limits: { messageBytesMax: 100_000, batchBytesMax: 10_000 } });
   expect(await afterWelcome(a, new Uint8Array(200_000))).toBe("KHONSU_FRAME_TOO_LARGE");
   await expectUnharmed(a, b);
@@ -170,7 +170,7 @@ test("WIRE-5: a frame above the limit is refused before it is there", async () =
   await expectUnharmed(a, b);
 });
 
-test("an answer above the limit is told as such", async () => {
+test("an oversized response is reported as too large", async () => {
   const limits = { messageBytesMax: 1000 };
   const [a] = await pair({ limits, onAsk: async () => new Uint8Array(1001) });
   await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
@@ -178,7 +178,7 @@ test("an answer above the limit is told as such", async () => {
   });
 });
 
-test("WIRE-8: a link whose other side gives no sign of life is given up", async () => {
+test("WIRE-8: a link without heartbeats from the other side is closed", async () => {
   const [a, b] = await pair({ limits: { heartbeatMs: 20, silentHeartbeatsMax: 3 } });
   const dead = rawLink(a.address);
   dead.say(hello());
@@ -188,7 +188,7 @@ test("WIRE-8: a link whose other side gives no sign of life is given up", async 
   await expectUnharmed(a, b);
 });
 
-test("WIRE-7: who does not read gets no more than its queue; the rest is dropped and counted", async () => {
+test("WIRE-7: messages to a peer that does not read are bounded by its queue; the rest are dropped and counted", async () => {
   const limits = { queueBytesMax: 300_000, streamWindowBytes: 65_535, connectionWindowBytes: 65_535 };
   const [a, b] = await pair({ limits });
   const slow = rawLink(a.address);
@@ -207,7 +207,7 @@ test("WIRE-7: who does not read gets no more than its queue; the rest is dropped
   slow.hangUp();
 });
 
-test("more questions than are answered at a time are refused", async () => {
+test("requests beyond the concurrency limit are rejected", async () => {
   let respond = (_body: Uint8Array) => {};
   const held = new Promise<Uint8Array>((resolve) => {
     respond = resolve;
@@ -222,7 +222,7 @@ test("more questions than are answered at a time are refused", async () => {
   expect(await Promise.all([asked[0], asked[1]])).toEqual(["done", "done"]);
 });
 
-test("WIRE-1: peers need a certificate of the peers' authority", async () => {
+test("WIRE-1: peers need a certificate signed by the peer CA", async () => {
   const authority = await makeCa("peers");
   const others = await makeCa("others");
   const [a, b] = [
@@ -238,7 +238,7 @@ test("WIRE-1: peers need a certificate of the peers' authority", async () => {
     link.say(hello());
     expect(await refusalOf(link)).toBe("KHONSU_PEER_UNAUTHENTICATED");
   }
-  // The other way round: a node does not talk to a server that the authority did not sign.
+  // The other way round: a node does not talk to a server that the CA did not sign.
   const impostor = await startNode(3, { tls: wrong });
   a.network.setPeers(
     new Map([
@@ -252,7 +252,7 @@ test("WIRE-1: peers need a certificate of the peers' authority", async () => {
     link: undefined,
     lastError: { code: "KHONSU_PEER_UNREACHABLE" },
   });
-  // And without TLS nobody gets anywhere.
+  // Without TLS no connection succeeds.
   const plain = connect(a.server.port, "127.0.0.1").end("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   plain.on("error", () => {});
   plain.resume();
@@ -260,7 +260,7 @@ test("WIRE-1: peers need a certificate of the peers' authority", async () => {
   await expectUnharmed(a, b);
 });
 
-test("WIRE-2: of the versions that both speak the highest is used", async () => {
+test("WIRE-2: the highest common protocol version is used", async () => {
   const [a] = await pair();
   const link = rawLink(a.address);
   link.say(hello({ protocolMin: 0, protocolMax: 9 }));
@@ -268,7 +268,7 @@ test("WIRE-2: of the versions that both speak the highest is used", async () => 
   link.hangUp();
 });
 
-/** What node 1 makes of a server that answers like this in place of node 2. */
+/** Node 1's reaction to a server that responds like this in place of node 2. */
 async function dialled(respond: () => AsyncGenerator<LinkResponseInit>): Promise<string | undefined> {
   const impostor = await startServer({
     routes: (router) => router.service(PeerService, { link: respond, bulk: async function* () {} }),
@@ -284,7 +284,7 @@ async function dialled(respond: () => AsyncGenerator<LinkResponseInit>): Promise
 
 type LinkResponseInit = MessageInitShape<typeof LinkResponseSchema>;
 
-test("a server that is no node, or answers as none would, is left with the reason", async () => {
+test("a server that is not a node, or responds unlike one, is disconnected with the reason", async () => {
   const welcome = (fields: object): LinkResponseInit => ({
     welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n, ...fields }),
   });
@@ -309,7 +309,7 @@ test("a server that is no node, or answers as none would, is left with the reaso
   await nobody.stop(0);
 });
 
-/** Stands between two nodes and keeps what the one that dialled sent. */
+/** A proxy between two nodes that records what the dialling node sent. */
 async function recording(
   target: TestNode,
 ): Promise<{ address: string; sent: () => Buffer; stop: () => void }> {
@@ -333,7 +333,7 @@ async function recording(
   return { address: `127.0.0.1:${address.port}`, sent: () => Buffer.concat(chunks), stop };
 }
 
-/** Sends the bytes and waits until the server has closed, or has nothing more to say. */
+/** Sends the bytes and waits until the server has closed, or has gone quiet. */
 async function replay(port: number, sent: Uint8Array): Promise<void> {
   const socket = connect(port, "127.0.0.1");
   socket.on("error", () => {});
@@ -342,7 +342,7 @@ async function replay(port: number, sent: Uint8Array): Promise<void> {
   await once(socket, "close");
 }
 
-test("any bytes, and a conversation that was changed here and there: the others notice nothing", async () => {
+test("arbitrary bytes and mutated conversations do not affect other links", async () => {
   const [a, b] = await pair();
   const proxy = await recording(a);
   const c = await startNode(9);
@@ -368,7 +368,7 @@ test("any bytes, and a conversation that was changed here and there: the others 
     { numRuns: howMany(50, 300) },
   );
   await expectUnharmed(a, b);
-  // Nothing of it is left.
+  // No connection is left over.
   await until(() => a.server.connections <= 2);
   expect(a.network.status().filter(({ node, state }) => node !== 2 && state === "up")).toEqual([]);
 });

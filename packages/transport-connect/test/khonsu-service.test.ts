@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** As curl does it: JSON over HTTP/1.1. */
+/** Like curl: JSON over HTTP/1.1. */
 async function post(method: string, body: unknown) {
   const response = await fetch(`${cluster.url}/khonsu.client.v1.KhonsuService/${method}`, {
     method: "POST",
@@ -41,7 +41,7 @@ describe("by JSON", () => {
     expect((await post("Get", { key: "j" })).body).toEqual({});
   });
 
-  test("a read without a majority tells the age of the rows, and refuses what is too old", async () => {
+  test("a stale read reports the age of the rows, and rejects data that is too old", async () => {
     await post("Put", { key: "near", rows: base64(encodeBatches([one(3)])) });
     const { body } = await post("Get", { key: "near", available: {} });
     expect(valuesIn(Buffer.from(body.rows!, "base64"))).toEqual([3]);
@@ -84,7 +84,7 @@ describe("by JSON", () => {
     // These may still take effect.
     ["Put", { key: "a", rows: rowsOfOne }, "unknown"],
     ["Delete", { key: "a" }, "unknown"],
-  ])("%s of %j ends at its deadline, though no shard answers: %s", async (method, message, code) => {
+  ])("%s of %j ends at its deadline, although no shard responds: %s", async (method, message, code) => {
     const never = () => new Promise<never>(() => {});
     const { placement } = cluster.members[0]!.node.router;
     const around = () => ({
@@ -100,7 +100,7 @@ describe("by JSON", () => {
     expect(await response.json()).toMatchObject({ code });
   });
 
-  test("an error has a status, the stable code, and says whether to try again", async () => {
+  test("an error has a status, the stable code, and says whether to retry", async () => {
     const put = await post("Put", {
       key: "e",
       rows: base64(encodeBatches([one(1)])),
@@ -120,7 +120,7 @@ describe("by JSON", () => {
     ["no operations", "Transact", {}, "invalid_argument"],
     ["an empty operation", "Transact", { operations: [{}] }, "invalid_argument"],
     ["what is no id", "Outcome", { transactionId: "x" }, "invalid_argument"],
-    ["an id of no shard", "Outcome", { transactionId: "1.2.99" }, "invalid_argument"],
+    ["an id whose home shard does not exist", "Outcome", { transactionId: "1.2.99" }, "invalid_argument"],
     [
       "a version that is too large",
       "Delete",
@@ -169,7 +169,7 @@ for (const [name, transport] of Object.entries(transports)) {
       expect(valuesIn((await c.get({ key: key("a") })).rows)).toEqual([1, 2]);
     });
 
-    test("an Arrow file is taken as well as a stream, batches as one", async () => {
+    test("an Arrow file is accepted as well as a stream, and its batches are combined", async () => {
       const c = client();
       await c.put({
         key: `${name}/file`,
@@ -178,7 +178,7 @@ for (const [name, transport] of Object.entries(transports)) {
       expect(valuesIn((await c.get({ key: `${name}/file` })).rows)).toEqual([1, 2]);
     });
 
-    test("a scan gives keys in order, within bounds", async () => {
+    test("a scan returns keys in order, within bounds", async () => {
       const c = client();
       for (const letter of ["x", "y", "z"])
         await c.put({ key: `${name}-scan/${letter}`, rows: encodeBatches([one(1)]) });
@@ -193,7 +193,7 @@ for (const [name, transport] of Object.entries(transports)) {
       await expect(keysOf({ selection: { prefix: "a", key: "b" } })).rejects.toThrow("Cannot select keys");
     });
 
-    test("a watch tells where it begins, then what is committed, and continues from there", async () => {
+    test("a watch reports its starting position, then the commits, and can resume from there", async () => {
       const c = client();
       const ended = new AbortController();
       const selection = { prefix: `${name}-watch/` };
@@ -214,7 +214,7 @@ for (const [name, transport] of Object.entries(transports)) {
       over.abort();
     });
 
-    test("the outcome of a transaction that nobody knows is that it was never applied", async () => {
+    test("an unknown transaction is reported as never applied", async () => {
       const { outcome } = await client().outcome({ transactionId: `${Date.now() * 2048}.7.1` });
       expect(outcome).toBe(OutcomeClass.NOT_APPLIED);
     });

@@ -1,4 +1,4 @@
-/** Tests answers that are too large for one message: between nodes, and from a node to its clients. */
+/** Tests responses that are too large for one message: between nodes, and from a node to its clients. */
 import { encodeShardResponse, type Serve, type ShardRequest, type ShardResponse } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
@@ -14,7 +14,7 @@ afterEach(stopAll);
 const request: ShardRequest = { kind: "identities", keys: ["a"] };
 const response: ShardResponse = { kind: "unavailable", message: "x".repeat(10_000) };
 
-test("a node fetches a large answer of another in pieces, and reports its progress", async () => {
+test("a node fetches a large response from another in pieces, and reports its progress", async () => {
   const limits = { messageBytesMax: 2000 };
   const held = new HeldResponses({ runtime: systemRuntime, pieceBytes: 1000 });
   const serve: Serve = async () => response;
@@ -50,7 +50,7 @@ test("clients read, scan and watch values for which their stream has no room", a
   await cluster.close();
 });
 
-/** Holds each answer for 100 ms of a clock that the test moves. */
+/** Holds each response for 100 ms of a test-controlled clock. */
 function holding(options: Partial<HeldResponsesOptions>) {
   const clock = new ManualClock();
   let drawn = 0;
@@ -59,7 +59,7 @@ function holding(options: Partial<HeldResponsesOptions>) {
   return { clock, held: new HeldResponses({ runtime, keepMs: 100, ...options }) };
 }
 
-test("an answer is held for as long as its pieces are fetched, and no longer", async () => {
+test("a response is held only while its pieces are being fetched", async () => {
   const { clock, held } = holding({ pieceBytes: 1000 });
   const [fetched, left] = [encodeShardResponse(response), new Uint8Array(3000)];
   const first = held.hold(fetched);
@@ -82,7 +82,7 @@ test("an answer is held for as long as its pieces are fetched, and no longer", a
   expect(held.bytes).toBe(0);
 });
 
-test("an answer that nobody fetches is forgotten, and there is a limit for all together", async () => {
+test("an unfetched response is discarded, and the total size is limited", async () => {
   const { clock, held } = holding({ bytesMax: 15_000 });
   const first = held.hold(encodeShardResponse(response));
   expect(() => held.hold(encodeShardResponse(response))).toThrow(

@@ -1,6 +1,5 @@
 /**
- * Tests that clients send their questions to the leaders of shards, and that a wrong hint about a leader does
- * no harm.
+ * Tests that clients send their requests to shard leaders, and that a wrong hint about a leader does no harm.
  */
 import { KeyMap } from "@khonsu/cluster";
 import { expect, test } from "vitest";
@@ -11,12 +10,15 @@ import { MemoryCluster, type MemoryClusterOptions } from "./helpers/memory-clust
 
 const SHARDS = 3;
 const map = new KeyMap({ shardCount: SHARDS });
-/** A key of each shard. */
+/** One key for each shard. */
 const KEYS = Array.from({ length: SHARDS }, (_, shard) => {
   for (let i = 0; ; i++) if (map.shardOf(`key ${i}`) === shard) return `key ${i}`;
 });
 
-/** A cluster that tells who leads, and notes which node was asked for what: "read 0", "commit 2" by node. */
+/**
+ * A cluster that reports its leaders and records which requests each node received, such as "read 0" and
+ * "commit 2".
+ */
 async function open(leaders: (number | undefined)[], options: MemoryClusterOptions = {}) {
   const asked = new Map<number, string[]>();
   const note = (node: number, what: string) => asked.set(node, [...(asked.get(node) ?? []), what]);
@@ -54,7 +56,7 @@ async function readAndWrite(client: Client, key: string): Promise<void> {
     .transact(async (tx) => tx.write(key, one((valuesOf(await tx.read(key))?.[0] ?? 0) + 1)));
 }
 
-/** Reads and writes until each question was for the node that leads, for every shard. */
+/** Reads and writes until the requests for every shard go to its leader. */
 async function untilDirect(client: Client, asked: Map<number, string[]>, leaders: readonly number[]) {
   await expect
     .poll(async () => {
@@ -71,19 +73,19 @@ async function untilDirect(client: Client, asked: Map<number, string[]>, leaders
     );
 }
 
-test("what is asked goes to the node that leads the shard, and a commit to the one that leads its home", async () => {
+test("a request goes to the shard's leader, and a commit to the leader of its home shard", async () => {
   const leaders = [3, 1, 2];
   const { cluster, asked } = await open(leaders);
   const client = closing(await cluster.connect({ addresses: [cluster.addresses[0]!] }));
   await untilDirect(client, asked, leaders);
   expect(client.nodes).toEqual([1, 3, 2]);
   expect(client.address).toBe(cluster.addresses[0]);
-  // Those that lead change, and the client hears of it on the sessions that it has.
+  // The leaders change, and the client learns of it through its open sessions.
   leaders.splice(0, SHARDS, 2, 2, 3);
   await untilDirect(client, asked, leaders);
 });
 
-test("a client whose leader is gone asks another node at once, and what was in progress takes effect once", async () => {
+test("a client whose leader is gone tries another node immediately, and an in-flight commit takes effect once", async () => {
   let cluster: MemoryCluster | undefined;
   const doomed: MemoryClusterOptions["around"] = (node, self) => ({
     coordinator: {
@@ -109,7 +111,7 @@ test("a client whose leader is gone asks another node at once, and what was in p
   expect(valuesOf(await client.transact((tx) => tx.read(KEYS[0]!)))).toEqual([1]);
 });
 
-test("the node that is always there is lost: another one to which there is a link takes its place", async () => {
+test("when the main node is lost, another linked node takes its place", async () => {
   const leaders = [1, 2, 3];
   const { cluster, asked } = await open(leaders);
   const client = closing(await cluster.connect({ addresses: [cluster.addresses[0]!] }));
@@ -119,8 +121,8 @@ test("the node that is always there is lost: another one to which there is a lin
   expect(cluster.addresses.slice(1)).toContain(client.address);
 });
 
-/** Were a request to wait for such a node, it would wait for ever. */
-test("a leader that only others reach costs a client nothing but an attempt in the background", async () => {
+/** A request that waited for such a node would wait forever. */
+test("a leader that only other nodes can reach costs a client only a background attempt", async () => {
   let swallowed: CutProxy | undefined;
   const members = () => [
     { node: 1, address: cluster.addresses[0]! },
@@ -137,7 +139,7 @@ test("a leader that only others reach costs a client nothing but an attempt in t
   expect(valuesOf(await client.transact((tx) => tx.read(KEYS[0]!)))).toEqual([3]);
 });
 
-test("an address that several members share is no more than one link", async () => {
+test("an address shared by several members gets only one link", async () => {
   const describe = () => ({
     clusterId: "test",
     node: 1,
@@ -147,7 +149,7 @@ test("an address that several members share is no more than one link", async () 
   ({ cluster } = await open([1, 2, 3], { nodes: 1, routes: { describe } }));
   const client = closing(await cluster.connect());
   for (let round = 0; round < 3; round++) for (const key of KEYS) await readAndWrite(client, key);
-  // What it has dialled in vain is closed again.
+  // The redundant connections are closed again.
   await expect.poll(() => cluster.members[0]!.server.connections).toBe(1);
   expect(client.nodes).toEqual([1]);
 });

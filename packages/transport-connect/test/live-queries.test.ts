@@ -1,4 +1,4 @@
-/** Live queries of remote clients (LQ-6), and the WebSocket that carries the waits of a page (CL-13). */
+/** Live queries of remote clients (LQ-6), and the WebSocket that carries a page's long polls (CL-13). */
 import { request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
@@ -49,7 +49,7 @@ test.each([
   expect([await query.next(), await during.next()]).toEqual([{ done: true }, { done: true }]);
 });
 
-test("a page whose WebSocket is refused waits with requests", async () => {
+test("a page whose WebSocket is refused falls back to HTTP long polls", async () => {
   const { address, write } = await open();
   class Misdirected extends globalThis.WebSocket {
     constructor(url: string, protocols: string[]) {
@@ -96,7 +96,7 @@ test("the WebSocket needs a token and an allowed origin, and a revoked token end
   await expect(query.next()).rejects.toMatchObject({ code: "KHONSU_UNAUTHENTICATED" });
 });
 
-test("a request that offers an upgrade to another protocol is served as it is", async () => {
+test("a request that offers an upgrade to another protocol is served without upgrading", async () => {
   const { cluster } = await open();
   const headers = { connection: "upgrade", upgrade: "h2c", "content-type": "application/json" };
   const status = await new Promise((resolve, reject) => {

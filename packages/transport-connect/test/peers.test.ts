@@ -6,7 +6,7 @@ import { bytes, introduce, startNode, stateOf, stopAll, text, until, up } from "
 
 afterEach(stopAll);
 
-test("three nodes: each pair has one link, which the lower one dialled; messages and questions go all ways", async () => {
+test("each pair of three nodes has one link, dialled by the lower one, and messages and requests flow both ways", async () => {
   const nodes = [await startNode(1), await startNode(2), await startNode(3)];
   introduce(...nodes);
   await up(...nodes);
@@ -27,7 +27,7 @@ test("three nodes: each pair has one link, which the lower one dialled; messages
   }
 });
 
-test("what is sent and asked before the link is up goes out once it is", async () => {
+test("messages and requests made before the link is up are sent once it is", async () => {
   const [a, b] = [await startNode(1), await startNode(2)];
   introduce(a, b);
   a.network.send(2, 1, bytes("early"));
@@ -71,7 +71,7 @@ test("the node with the higher number dials when the lower one does not know its
   expect(a.network.status()).toMatchObject([{ node: 2, address: undefined, link: { dialledBy: 2 } }]);
 });
 
-test("a node is looked for at each of its addresses, even where another node answers", async () => {
+test("each address of a node is tried, even if a different node responds at one", async () => {
   const nodes = [await startNode(1), await startNode(2), await startNode(3)];
   const [a, b, c] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]];
   a.network.setPeers(new Map([[2, ["127.0.0.1:1", c.address, b.address]]]));
@@ -80,7 +80,7 @@ test("a node is looked for at each of its addresses, even where another node ans
   expect(a.network.status()).toMatchObject([{ node: 2, address: b.address }]);
 });
 
-test("WIRE-6: when both dial, the link of the lower one stays and nothing that was asked is lost", async () => {
+test("WIRE-6: when both nodes dial, the lower one's link is kept and no request is lost", async () => {
   for (let round = 0; round < 10; round++) {
     const limits = { courtesyMs: 1, heartbeatMs: 20 };
     const [a, b] = [await startNode(1, { limits }), await startNode(2, { limits })];
@@ -92,13 +92,13 @@ test("WIRE-6: when both dial, the link of the lower one stays and nothing that w
     );
     await Promise.all(asked);
     const settled = () => [a, b].every(({ network }) => network.status()[0]?.link?.dialledBy === 1);
-    // Where node 1 was linked already it has no reason to dial.
+    // If node 1 was already linked, it has no reason to dial.
     if (round % 2 === 1) await until(settled);
     await stopAll();
   }
 });
 
-test("a node that is gone is told apart at once, and linked with again when it is back", async () => {
+test("a stopped node is detected immediately, and linked again when it returns", async () => {
   const [a, b] = [await startNode(1), await startNode(2)];
   introduce(a, b);
   await up(a, b);
@@ -121,7 +121,7 @@ test("a node that is gone is told apart at once, and linked with again when it i
   expect(again.messages).toEqual(["1/1/found"]);
 });
 
-test("WIRE-9: what was asked is rejected when the link breaks, and when it is not answered in time", async () => {
+test("WIRE-9: a request is rejected when the link breaks or the response times out", async () => {
   const never = () => new Promise<Uint8Array>(() => {});
   const [a, b] = [await startNode(1), await startNode(2, { onAsk: never })];
   introduce(a, b);
@@ -140,7 +140,7 @@ test("WIRE-9: what was asked is rejected when the link breaks, and when it is no
   });
 });
 
-test("an answer that cannot be given says why; a handler that throws does not break the link", async () => {
+test("a failed request reports the reason, and a handler that throws does not break the link", async () => {
   const failing = () =>
     Promise.reject(Object.assign(new Error("no such shard"), { code: "KHONSU_UNAVAILABLE" }));
   const throwing = () => {
@@ -158,7 +158,7 @@ test("an answer that cannot be given says why; a handler that throws does not br
   expect(stateOf(a, b)).toBe("up");
 });
 
-test("when a node is gone the one with the higher number knows at once, and does not wait to be dialled", async () => {
+test("the higher-numbered node detects a stopped peer immediately, without waiting to be dialled", async () => {
   const [a, b] = [await startNode(1), await startNode(2, { limits: { courtesyMs: 1_000_000 } })];
   introduce(a, b);
   await up(a, b);
@@ -168,7 +168,7 @@ test("when a node is gone the one with the higher number knows at once, and does
   });
 });
 
-test("an address that is none, and one where nobody answers, are told", async () => {
+test("an invalid address and an unresponsive one are reported", async () => {
   const a = await startNode(1, { limits: { dialTimeoutMs: 50 } });
   const silent = createServer();
   silent.listen(0, "127.0.0.1");
@@ -189,7 +189,7 @@ test("an address that is none, and one where nobody answers, are told", async ()
   });
   silent.close();
   expect(() => a.network.send(2, -1, bytes("?"))).toThrow(RangeError);
-  // A network that is closed dials no more.
+  // A closed network stops dialling.
   a.network.close();
   expect(a.network.status().map(({ state }) => state)).not.toContain("up");
 });
@@ -200,7 +200,7 @@ test("a node that moves is dialled at its new address", async () => {
   await until(() => stateOf(a, b) === "down");
   introduce(a, b);
   expect(text(await a.network.ask(2, "shard", bytes("moved")))).toBe("2 to 1: shard moved");
-  // One that is configured no more is forgotten once its link has ended.
+  // A node that is no longer configured is forgotten once its link has ended.
   a.network.setPeers(new Map());
   expect(stateOf(a, b)).toBe("up");
   await b.stop();

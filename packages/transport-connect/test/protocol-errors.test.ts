@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** The first headers that answer a call, and whether they end the stream. */
+/** The first headers of the response to a call, and whether they end the stream. */
 async function call(method: string, contentType: string) {
   const session = connect(cluster.url);
   const path = `/khonsu.client.v1.KhonsuService/${method}`;
@@ -46,12 +46,12 @@ test.each(["Get", "Scan"])(
   },
 );
 
-test("a refusal by HTTP says how to sign in", async () => {
+test("an HTTP authentication failure names the scheme to use", async () => {
   const { headers } = await call("Get", "application/json");
   expect([headers[":status"], headers["www-authenticate"]]).toEqual([401, "Bearer"]);
 });
 
-test("a watch is told that its node stops", async () => {
+test("a watch is told that its node is stopping", async () => {
   const transport = createGrpcTransport({
     baseUrl: cluster.url,
     interceptors: [

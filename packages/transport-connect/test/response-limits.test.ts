@@ -31,7 +31,7 @@ test.each([
   ["JSON", 32_000, true],
   ["JSON", 40_000, false],
 ] as const)(
-  "a Transact in %s that reads twice %i bytes commits only if it answers",
+  "a Transact in %s that reads twice %i bytes commits only if it can respond",
   async (format, bytes, fits) => {
     const { client } = await open(format);
     await client.put({ key: "v", rows: rowsOf(bytes) });
@@ -77,7 +77,7 @@ test("a node that stops during a commit reports it as in doubt", async () => {
   });
 });
 
-test("a request is refused while others hold the memory, and served afterwards", async () => {
+test("a request is rejected while others hold the memory, and served afterwards", async () => {
   const [entered, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const { client } = await open("binary", {
     routes: { limits: { requestBytesTotalMax: LIMIT } },
@@ -101,7 +101,7 @@ test("a request is refused while others hold the memory, and served afterwards",
   await put("b");
 });
 
-test("the memory of calls admits one large call alone, and small calls always", () => {
+test("the memory limit admits a single large call, and always admits small calls", () => {
   const memory = new RequestMemory(LIMIT);
   const [large, small, other] = [memory.open(), memory.open(), memory.open()];
   large.hold("response", 3 * LIMIT);

@@ -47,7 +47,7 @@ async function get2(url: string, options: object = {}): Promise<string> {
   return text;
 }
 
-test("renewed certificates are used for new connections, unless they cannot be", async () => {
+test("renewed certificates are used for new connections, unless they are invalid", async () => {
   const [former, later] = [await makeCa("former"), await makeCa("later")];
   const server = await start({ tls: await signedBy(former) });
   const url = `https://127.0.0.1:${server.port}/hello`;
@@ -59,7 +59,7 @@ test("renewed certificates are used for new connections, unless they cannot be",
   await expect(get1(url, { ca: former.certificate })).rejects.toThrow();
 });
 
-/** What the server writes until it closes. */
+/** Everything that the server writes until it closes. */
 async function replyTo(socket: Socket, bytes: string | Buffer): Promise<string> {
   let text = "";
   socket.on("data", (chunk) => {
@@ -78,7 +78,7 @@ test("HTTP/1.1 and HTTP/2 without TLS on one port", async () => {
   expect((await get1(`http://127.0.0.1:${port}/other`)).status).toBe(404);
 });
 
-test("a preface that arrives byte by byte is HTTP/2 all the same", async () => {
+test("a preface that arrives byte by byte is still detected as HTTP/2", async () => {
   const { port } = await start();
   const socket = tcpConnect(port, "127.0.0.1").setNoDelay(true);
   const reply = once(socket, "data");
@@ -101,7 +101,7 @@ test("HTTP/1.1 and HTTP/2 over TLS on one port", async () => {
   expect(await get2(`https://127.0.0.1:${port}`, trusting)).toBe("hello over 2.0");
 });
 
-test("whoever sends nothing, or headers without an end, is cut off", async () => {
+test("a client that sends nothing, or never finishes its headers, is disconnected", async () => {
   const { port } = await start({ limits: { headerTimeoutMs: 100 } });
   expect(await replyTo(tcpConnect(port, "127.0.0.1"), "")).toBe("");
   expect(await replyTo(tcpConnect(port, "127.0.0.1"), "PRI * HT")).toBe("");
@@ -116,7 +116,7 @@ test("an HTTP/2 connection without a stream is closed after a while", async () =
   await once(session, "close");
 });
 
-test("a silent connection with a stream stays while it answers, and goes when it does not", async () => {
+test("a silent connection with a stream stays open only while it answers pings", async () => {
   let streams = 0;
   const http = () => ++streams > 0; // never answered
   const { port } = await start({ http, limits: { idleTimeoutMs: 30, headerTimeoutMs: 60 } });
@@ -125,7 +125,7 @@ test("a silent connection with a stream stays while it answers, and goes when it
   let pings = 0;
   await new Promise<void>((resolve) => alive.on("ping", () => ++pings === 3 && resolve()));
   expect(alive.closed).toBe(false);
-  // The same request by hand: settings, and a stream; then nothing, not even an answer to a ping.
+  // The same request written manually: settings and a stream, then nothing, not even a ping response.
   const dead = tcpConnect(port, "127.0.0.1");
   dead.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   dead.write(Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0));
@@ -136,7 +136,7 @@ test("a silent connection with a stream stays while it answers, and goes when it
   alive.destroy();
 });
 
-test("one connection too many is told so in its own protocol", async () => {
+test("a connection beyond the limit is rejected in its own protocol", async () => {
   const { port } = await start({ limits: { connectionsMax: 1 } });
   const first = http2Connect(`http://127.0.0.1:${port}`);
   await once(first, "connect");
@@ -152,7 +152,7 @@ test("one connection too many is told so in its own protocol", async () => {
   second.destroy();
 });
 
-test("a request that cannot be taken apart is refused and the server continues", async () => {
+test("an unparsable request is rejected and the server continues", async () => {
   const failures: string[] = [];
   const { port } = await start({ onFailure: (what) => failures.push(what), http: () => JSON.parse("{") });
   expect(await replyTo(tcpConnect(port, "127.0.0.1"), "GET /x HTTP/1.0\r\n\r\n")).toMatch(/^HTTP\/1.1 500/);
@@ -163,7 +163,7 @@ test("a request that cannot be taken apart is refused and the server continues",
   expect((await get1(`http://127.0.0.1:${port}/x`)).status).toBe(500);
 });
 
-test("stop lets a request finish, and says GOAWAY", async () => {
+test("stop lets a request finish, and sends GOAWAY", async () => {
   let finish = () => {};
   const asked = new Promise<void>((resolve) => {
     const http = (_request: NodeRequest, response: NodeResponse) => {
@@ -185,7 +185,7 @@ test("stop lets a request finish, and says GOAWAY", async () => {
   expect(running[0]!.connections).toBe(0);
 });
 
-test("stop cuts off what does not finish", async () => {
+test("stop closes requests that do not finish", async () => {
   const server = await start({ http: () => true });
   const failed = expect(get1(`http://127.0.0.1:${server.port}/`)).rejects.toThrow(
     /socket hang up|ECONNRESET/,
@@ -195,7 +195,7 @@ test("stop cuts off what does not finish", async () => {
   await failed;
 });
 
-test("errors: an address in use, a certificate that is none, a limit out of range", async () => {
+test("errors: an address in use, an invalid certificate, a limit out of range", async () => {
   const { port } = await start();
   await expect(start({ port })).rejects.toMatchObject({ code: "KHONSU_LISTEN_FAILED" });
   const tls = { certificate: "none", key: "none" };

@@ -1,6 +1,6 @@
 /**
- * Tests the cluster's `Transport` over real sockets: requests and answers arrive, and damaged ones are
- * refused.
+ * Tests the cluster's `Transport` over real sockets: requests and responses arrive, and corrupt ones are
+ * rejected.
  */
 import type { Serve, ShardRequest } from "@khonsu/cluster";
 import { afterEach, expect, test } from "vitest";
@@ -34,7 +34,7 @@ test("a shard of another node, and of this one", async () => {
   await expect(transport.ask(3, 17, request)).rejects.toMatchObject({ code: "KHONSU_PEER_UNREACHABLE" });
 });
 
-test("a question that is none is refused, and nobody is asked", async () => {
+test("a malformed request is rejected without reaching a shard", async () => {
   const serve = () => Promise.reject(new Error("unreachable"));
   await expect(serveShardRequest(serve, bytes("no question"))).rejects.toMatchObject({
     code: "KHONSU_FRAME_MALFORMED",

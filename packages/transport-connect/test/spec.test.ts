@@ -1,6 +1,6 @@
 /**
- * Checks the table at the end of `docs/internals/spec/wire.md`: the code and tests in each row must name its
- * rule.
+ * Checks the table at the end of `docs/internals/spec/wire.md`: the code and tests in each row must cite its
+ * invariant.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -21,7 +21,7 @@ test("every invariant has one row", () => {
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });
 
-test.each(rows)("$id is named by the code and the tests that its row names", ({ code, id, tests }) => {
+test.each(rows)("$id is cited by the code and tests listed in its row", ({ code, id, tests }) => {
   const paths = [...filesIn(code).map((file) => `src/${file}`), ...filesIn(tests)];
   expect(paths.length).toBeGreaterThan(1);
   for (const path of paths) {

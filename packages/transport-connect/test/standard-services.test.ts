@@ -43,7 +43,7 @@ test.each([
   ["v1", v1.ServerReflection],
   ["v1alpha", v1alpha.ServerReflection],
 ] as const)(
-  "reflection %s tells the services, and the files of a symbol with what they import",
+  "reflection %s lists the services, and the files of a symbol with their imports",
   async (_, service) => {
     const reflection = createClient(
       service as typeof v1.ServerReflection,

@@ -39,7 +39,7 @@ for (const [kind, connect] of kinds) {
   });
 }
 
-/** Every transaction that begins later sees no keys. */
+/** Deletes all keys, so that later transactions see none. */
 async function deleteAll(session: ClusterSession): Promise<void> {
   await session.transact(async (tx) => {
     for await (const [key] of tx.scan({})) tx.delete(key);

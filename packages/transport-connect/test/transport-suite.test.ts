@@ -28,7 +28,7 @@ class Loopback implements TransportNetwork {
   async stop(node: number): Promise<void> {
     const { network, server } = this.#nodes.get(node)!;
     this.#nodes.delete(node);
-    // As a kill would: the sockets go, nobody says goodbye.
+    // Like a kill: the sockets close without a graceful shutdown.
     await server.stop(0);
     network.close();
   }
@@ -37,7 +37,7 @@ class Loopback implements TransportNetwork {
     for (const node of this.#nodes.keys()) await this.stop(node);
   }
 
-  /** Nodes that are stopped keep their address with the others, where nobody answers. */
+  /** The other nodes keep the address of a stopped node, at which nothing responds. */
   #introduce(): void {
     const addresses = new Map(
       [...this.#nodes].map(([node, { server }]) => [node, `127.0.0.1:${server.port}`]),

@@ -5,17 +5,17 @@
 import type { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 
-/** A question, which may go over several links in turn. */
+/** A request, which may be tried on several links in turn. */
 export interface ClientRequest {
-  /** Undefined if the node's coordinator answers it. */
+  /** Undefined if the node's coordinator handles it. */
   readonly shard: number | undefined;
   /** A `ShardRequest` or a `CoordinatorRequest`. */
   readonly body: Uint8Array;
-  /** How long one replica may take, in milliseconds. 0: the node decides. */
+  /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
   readonly patienceMs: number;
-  /** Whether the question waits for a change, so that the answer may take long. */
+  /** Whether this is a long poll: it waits for a change, so the response may take long. */
   readonly isWait: boolean;
-  /** Set once the question is sent. The node may have carried it out from then on. */
+  /** Set once the request is sent. From then on the node may have executed it. */
   isSent: boolean;
 }
 
@@ -23,13 +23,13 @@ export interface ClientLink {
   readonly address: string;
   readonly description: DescribeResponse;
   /**
-   * Sends the question. Rejects with `KHONSU_PEER_UNREACHABLE` if the link breaks before the answer, and with
-   * `KHONSU_PEER_TIMEOUT` if there is none within `limitMs` milliseconds.
+   * Sends the request. Rejects with `KHONSU_PEER_UNREACHABLE` if the link breaks before the response, and
+   * with `KHONSU_PEER_TIMEOUT` if there is none within `limitMs` milliseconds.
    */
   ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array>;
-  /** Ends the link once all open questions are answered. */
+  /** Closes the link once all pending requests have their responses. */
   retire(reason: TransportError): void;
-  /** Ends the link and its open questions. */
+  /** Closes the link and rejects its pending requests. */
   close(reason: TransportError): void;
   /** Resolves when the link can no longer be used. */
   readonly broken: Promise<TransportError>;

@@ -1,5 +1,5 @@
 /**
- * Tests that each question of a client gets its own answer, and that no more questions are open than the node
+ * Tests that each client request gets its own response, and that no more requests are in flight than the node
  * allows.
  */
 import fc from "fast-check";
@@ -20,7 +20,7 @@ const asking = (isWait = false, bytes = 1): ClientRequest => ({
   isSent: false,
 });
 
-/** Questions over a link that is nothing but a list, and a clock that passes by hand. */
+/** Requests over a link that is just a list, with a manually advanced clock. */
 function open(questionsMax: number, waitsMax: number) {
   const sent: { number: number; isWait: boolean }[] = [];
   const clock = new ManualClock();
@@ -36,7 +36,7 @@ function open(questionsMax: number, waitsMax: number) {
 const bytesOf = (...bytes: number[]) => Uint8Array.from(bytes);
 
 /** CL-4, CL-5. */
-test("each question is answered once, with its own answer, in whatever order and parts; never more are in progress than allowed", () => {
+test("each request gets its own response once, in any order and in any parts, and the in-flight limit holds", () => {
   const plan = fc.record({
     kinds: fc.array(fc.boolean(), { minLength: 1, maxLength: 30 }),
     order: fc.array(fc.nat(), { minLength: 30, maxLength: 30 }),
@@ -58,7 +58,7 @@ test("each question is answered once, with its own answer, in whatever order and
       numbers.push(number);
       for (let part = 0; part < parts[step]!; part++) questions.onPart(number, bytesOf(part));
       questions.onAnswer(number, bytesOf(number));
-      // Once more: nobody is there any more.
+      // A duplicate response finds no pending request.
       questions.onAnswer(number, bytesOf(99));
     }
     const got = await Promise.all(responses);
@@ -68,7 +68,7 @@ test("each question is answered once, with its own answer, in whatever order and
   return fc.assert(property, { numRuns: howMany(50, 300) });
 });
 
-test("an answer that begins again forgets the parts from before", async () => {
+test("a restarted response discards the parts received earlier", async () => {
   const { questions, sent } = open(1, 1);
   const response = questions.ask(asking(true), LATE_MS);
   const { number } = sent[0]!;
@@ -79,7 +79,7 @@ test("an answer that begins again forgets the parts from before", async () => {
   expect(await response).toEqual(bytesOf(2, 3));
 });
 
-test("the end rejects what is in progress, what waits, and what comes later; who waits was not sent", async () => {
+test("ending rejects in-flight, queued and later requests, and queued ones are marked as not sent", async () => {
   const { questions } = open(1, 1);
   const asked = [asking(), asking(), asking()];
   const responses = asked.slice(0, 2).map((each) => questions.ask(each, LATE_MS));
@@ -91,14 +91,14 @@ test("the end rejects what is in progress, what waits, and what comes later; who
   expect(questions.bytes).toBe(0);
 });
 
-test("a question that the node would not take is refused before it is sent", async () => {
+test("a request that is too large for the node is rejected before it is sent", async () => {
   const { questions, sent } = open(1, 1);
   const large = questions.ask(asking(false, 1001), LATE_MS);
   await expect(large).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
   expect(sent).toEqual([]);
 });
 
-test("each question is late by its own time; one that waits is not sent then, one that was sent counts until it is answered", async () => {
+test("each request has its own timeout; a queued one is then never sent, and a sent one counts until its response arrives", async () => {
   const { questions, sent, clock } = open(1, 1);
   const asked = [asking(), asking(), asking()];
   const errors: unknown[] = [];
@@ -116,7 +116,7 @@ test("each question is late by its own time; one that waits is not sent then, on
   expect(errors).toEqual(["1 KHONSU_PEER_TIMEOUT", "0 KHONSU_PEER_TIMEOUT"]);
   expect(sent).toHaveLength(1);
   expect(questions.underWay).toBe(1);
-  // What comes after all makes room for the next.
+  // A late response makes room for the next request.
   questions.onPart(sent[0]!.number, bytesOf(1));
   questions.onAnswer(sent[0]!.number, bytesOf(1));
   expect(asked.map(({ isSent }) => isSent)).toEqual([true, false, true]);
@@ -125,7 +125,7 @@ test("each question is late by its own time; one that waits is not sent then, on
   expect(questions.bytes).toBe(0);
 });
 
-test("a thousand questions that are answered in time take one timer", async () => {
+test("a thousand requests that complete in time share one timer", async () => {
   const { questions, sent, clock } = open(10, 10);
   for (let i = 0; i < 1000; i++) {
     clock.pass(1);

@@ -1,7 +1,7 @@
 /**
- * CL-4, CL-5: the open questions of a client on one link. Each has a number and gets one answer, in any
- * order. The node limits how many may be open, and further questions wait here in order. Questions that wait
- * for a change have a limit of their own.
+ * CL-4, CL-5: a client's pending requests on one link. Each has a number and gets one response, in any order.
+ * The node limits how many may be in flight, and further requests are queued here in order. Long polls have a
+ * separate limit.
  */
 
 import { EarliestTimer } from "@khonsu/cluster";
@@ -14,16 +14,16 @@ import type { ClientRequest } from "./client-link.ts";
 import { fromFailure } from "./failure.ts";
 
 interface Pending {
-  /** 0 while the question waits here. */
+  /** 0 while the request is queued here. */
   number: number;
   readonly asked: ClientRequest;
   readonly limitMs: number;
-  /** Later with each part of the answer. */
+  /** The deadline, which each part of the response extends. */
   lateAt: number;
   readonly resolve: (response: Uint8Array) => void;
   readonly reject: (error: unknown) => void;
   parts: Uint8Array[] | undefined;
-  /** The client no longer waits for the answer, but the node still works on it. */
+  /** The client no longer waits for the response, but the node is still working on it. */
   isLate: boolean;
 }
 
@@ -31,15 +31,15 @@ export interface ClientRequestsOptions {
   readonly address: string;
   readonly limits: Pick<DescribeResponse, "questionsMax" | "waitsMax" | "questionBytesMax">;
   readonly runtime: Pick<Runtime, "now" | "schedule">;
-  /** Sends a question. */
+  /** Sends a request. */
   readonly send: (number: number, asked: ClientRequest) => void;
 }
 
-/** The most bytes that a frame adds to a question. */
+/** The maximum number of bytes that a frame adds to a request. */
 const OVERHEAD_BYTES = 64;
 /**
- * After so many questions their map is replaced. V8 keeps the former tables of a long-lived map until its
- * next full collection, and with them every question and answer that they had.
+ * The map of requests is replaced after this many requests. V8 keeps the old tables of a long-lived map until
+ * its next full collection, and with them every request and response that they held.
  */
 const RENEWED_EVERY = 1024;
 
@@ -49,7 +49,7 @@ export class ClientRequests {
   readonly #waiting = { questions: [] as Pending[], waits: [] as Pending[] };
   readonly #counts = { questions: 0, waits: 0 };
   #number = 0;
-  /** The size of the questions that are sent or waiting. */
+  /** The size of the requests that are in flight or queued. */
   #bytes = 0;
   #onIdle = () => {};
   #ended: TransportError | undefined;
@@ -60,12 +60,12 @@ export class ClientRequests {
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#expireLate(now));
   }
 
-  /** How many questions are sent and not answered. */
+  /** The number of requests in flight. */
   get underWay(): number {
     return this.#inProgress.size;
   }
 
-  /** The size of the questions that are sent or waiting. */
+  /** The size of the requests that are in flight or queued. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -74,7 +74,7 @@ export class ClientRequests {
     const { limits, runtime } = this.#options;
     const bytes = asked.body.length;
     if (bytes + OVERHEAD_BYTES > limits.questionBytesMax) {
-      const message = `Cannot ask: the question has ${bytes} bytes, the node takes up to ${limits.questionBytesMax - OVERHEAD_BYTES}`;
+      const message = `Cannot send the request: it has ${bytes} bytes, and the node accepts up to ${limits.questionBytesMax - OVERHEAD_BYTES}`;
       return Promise.reject(new TransportError("KHONSU_FRAME_TOO_LARGE", message));
     }
     return new Promise((resolve, reject) => {
@@ -110,19 +110,19 @@ export class ClientRequests {
     this.#settle(number)?.reject(error);
   }
 
-  /** Forgets the received parts of an answer, because the question is sent again. */
+  /** Discards the received parts of a response, because the request is being resent. */
   restart(number: number): void {
     const pending = this.#inProgress.get(number);
     if (pending !== undefined) pending.parts = undefined;
   }
 
-  /** Calls `run` once no question is open. */
+  /** Calls `run` once no request is pending. */
   whenIdle(run: () => void): void {
     this.#onIdle = run;
     if (this.#inProgress.size === 0) run();
   }
 
-  /** Rejects all questions. */
+  /** Rejects all requests. */
   end(error: TransportError): void {
     if (this.#ended !== undefined) return;
     this.#ended = error;
@@ -146,7 +146,8 @@ export class ClientRequests {
   }
 
   /**
-   * Ends a question, and sends the next waiting one. Returns undefined if the client no longer waits for it.
+   * Completes a request and sends the next queued one. Returns undefined if the client no longer waits for
+   * it.
    */
   #settle(number: number): Pending | undefined {
     const pending = this.#inProgress.get(number);
@@ -181,7 +182,7 @@ export class ClientRequests {
     return this.#number;
   }
 
-  /** Rejects late questions. @returns when the next one is late */
+  /** Rejects requests that have timed out. @returns the next deadline */
   #expireLate(now: number): number {
     let next = Number.POSITIVE_INFINITY;
     for (const pending of this.#all()) {
@@ -192,7 +193,7 @@ export class ClientRequests {
     return next;
   }
 
-  /** A question that waits here is never sent. One that is sent counts until the node has answered it. */
+  /** A queued request is never sent. A sent one counts against the limit until the node has responded. */
   #expire(pending: Pending): void {
     const { asked, limitMs, number } = pending;
     pending.isLate = true;
@@ -207,7 +208,7 @@ export class ClientRequests {
   }
 }
 
-/** The error of a link that broke for any reason. */
+/** The error for a link that broke for any reason. */
 export function linkLost(address: string, cause: unknown): TransportError {
   const message = `The link to ${address} broke: ${messageOf(cause)}`;
   return new TransportError("KHONSU_PEER_UNREACHABLE", message, { cause });

@@ -1,6 +1,6 @@
 /**
- * A client of a cluster. It has the sessions of a node, over connections that switch to another node when one
- * is lost.
+ * A cluster client. It offers the same sessions as a node, over connections that fail over to another node
+ * when one is lost.
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import {
@@ -28,14 +28,14 @@ import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */
 export interface ClientOptions {
-  /** Members of the cluster as host:port, at least one. The client learns the others from them. */
+  /** Members of the cluster as host:port, at least one. The client discovers the others from them. */
   readonly addresses: readonly string[];
-  /** The bearer token, or a function that gives it for each connection. Default: none. */
+  /** The bearer token, or a function that returns it for each connection. Default: none. */
   readonly token?: string | (() => string) | undefined;
-  /** How long an attempt to connect to one node may take, in milliseconds. Default 2,000. */
+  /** The timeout for connecting to one node, in milliseconds. Default 2,000. */
   readonly connectMs?: number;
   readonly patience?: Partial<RemoteTimeouts>;
-  /** Default: that of the machine. */
+  /** Default: the system runtime. */
   readonly runtime?: Runtime;
 }
 
@@ -87,7 +87,7 @@ export class ClusterClient {
       const bootstrapped = { shardCount, delimiter };
       const placement = new LiveKeyMap(keyLayout === undefined ? bootstrapped : decodeKeyLayout(keyLayout));
       if (probesOf(placement).join() !== probes.join()) {
-        const message = "Cannot connect: the cluster places keys by another hash function than this client";
+        const message = "Cannot connect: the cluster places keys with a different hash function than this client";
         throw new TransportError("KHONSU_PROTOCOL_VERSION", message);
       }
       const remote = new RemoteCluster(placement, connections, runtime, timeouts);
@@ -107,8 +107,8 @@ export class ClusterClient {
   }
 
   /**
-   * The node that the client is connected to, as host:port; undefined while it changes to another. Questions
-   * about a shard may go to other nodes, which lead the shard.
+   * The node that the client is connected to, as host:port; undefined during a failover. Requests for a shard
+   * may go to the node that leads that shard instead.
    */
   get address(): string | undefined {
     return this.#connections.address;
@@ -125,7 +125,7 @@ export class ClusterClient {
   }
 
   /**
-   * A new session. Each of its transactions sees what the earlier ones saw and wrote.
+   * Creates a session. Each of its transactions sees everything that the earlier ones read and wrote.
    *
    * @example
    * ```ts
@@ -248,8 +248,8 @@ export class ClusterClient {
   }
 
   /**
-   * Closes the connections. Open calls are rejected, and a commit among them is in doubt. A second call does
-   * nothing.
+   * Closes the connections. Pending calls are rejected, and a commit among them is in doubt. A second call
+   * does nothing.
    *
    * @example
    * ```ts

@@ -1,5 +1,5 @@
 /**
- * Clients in browsers. They use `fetch`, and send the questions of one turn of the event loop in one request.
+ * Clients in browsers. They use `fetch`, and send all requests of one event loop turn in one HTTP request.
  * This file and its imports do not need Node.
  */
 import { createClient } from "@connectrpc/connect";
@@ -12,17 +12,17 @@ import { ExchangeLink } from "./exchange-link.ts";
 import { explainingOrigin } from "./origin-check.ts";
 
 export interface BrowserOptions extends ClientOptions {
-  /** Whether to encrypt. Default: like the page itself. */
+  /** Whether to encrypt. Default: the same as the page. */
   readonly tls?: boolean | undefined;
-  /** Default: that of the platform. */
+  /** Default: the platform's `fetch`. */
   readonly fetch?: typeof globalThis.fetch | undefined;
 }
 
 /**
- * Connects to a cluster from a page. The nodes must list its origin in their setting `browserOrigins`.
+ * Connects to a cluster from a page. The nodes must list its origin in their `browserOrigins` setting.
  *
- * @throws as `connectCluster` of the package's main entry does; TransportError
- *   `KHONSU_PERMISSION_DENIED` if the origin is not allowed
+ * @throws the same errors as `connectCluster` of the package's main entry point; TransportError
+ * `KHONSU_PERMISSION_DENIED` if the origin is not allowed
  */
 export function connectCluster(options: BrowserOptions): Promise<ClusterClient> {
   const { runtime = systemRuntime } = options;

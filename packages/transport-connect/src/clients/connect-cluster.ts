@@ -16,13 +16,13 @@ import { NodeTimeouts } from "./node-timeouts.ts";
 import { SESSION_PATH } from "./protocol.ts";
 import { SessionLink } from "./session-link.ts";
 
-/** Certificates and keys as PEM texts. */
+/** PEM-encoded certificates and keys. */
 export interface ClientTls {
-  /** The authorities that the client trusts. Default: those of the machine. */
+  /** The CA certificates that the client trusts. Default: those of the system. */
   readonly ca?: string | undefined;
   /**
-   * The client's certificate, followed by those up to its authority, and its private key. Nodes may require
-   * both. Default: none.
+   * The client's certificate chain and its private key. Nodes may require a client certificate. Default:
+   * none.
    */
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
@@ -32,23 +32,22 @@ export interface ConnectOptions extends ClientOptions {
   /** Encrypts the connection. Default: no encryption. */
   readonly tls?: ClientTls | undefined;
   /**
-   * How long a node may send nothing while the client waits for an answer, in milliseconds. Sending large
-   * questions extends it, and a node that was silent and answers again gets up to 16 times as long. Default
-   * 1,000.
+   * How long a node may stay silent while the client waits for a response, in milliseconds. Sending large
+   * requests extends this, and a node that timed out and then responds again gets up to 16 times as long.
+   * Default 1,000.
    */
   readonly silenceMs?: number;
 }
 
 /**
- * The time between two messages on an idle session, in milliseconds. Nodes end sessions that are silent for
- * long.
+ * The keepalive interval of an idle session, in milliseconds. Nodes close sessions that stay silent for long.
  */
 const IDLE_MS = 10_000;
 
-/** Larger messages are refused. Nodes send large answers in parts. */
+/** Larger messages are rejected. Nodes send large responses in parts. */
 const FRAME_BYTES_MAX = 16 * 1024 * 1024;
 
-/** How many bytes a node may send before the client has read them, on the session and on the connection. */
+/** The flow control windows, in bytes, of the session and of the connection. */
 const WINDOW_BYTES = 1024 * 1024;
 
 /**
@@ -80,7 +79,8 @@ function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOp
         ClientService,
         createConnectTransport({ httpVersion: "2", baseUrl, sessionManager, interceptors }),
       );
-      // The connection may break after the description. A new one could take as long as the system allows.
+      // The connection may break after the `Describe` call, and reconnecting could take as long as the
+      // operating system allows.
       const giveUp = () => sessionManager.abort();
       signal.addEventListener("abort", giveUp, { once: true });
       try {
@@ -128,7 +128,7 @@ async function openSession(manager: Http2SessionManager, authorization: string |
 /** @throws TransportError `KHONSU_INVALID_OPTION`, `KHONSU_TLS_INVALID` */
 function secureOptions({ ca, certificate, key }: ClientTls = {}): SecureClientSessionOptions {
   if ((certificate === undefined) !== (key === undefined)) {
-    const message = "Cannot connect: a certificate and its key are given together, or neither";
+    const message = "Cannot connect: a certificate and its key must be given together";
     throw new TransportError("KHONSU_INVALID_OPTION", message);
   }
   if (certificate !== undefined && key !== undefined) assertUsable({ certificate, key });

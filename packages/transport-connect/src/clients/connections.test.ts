@@ -33,7 +33,7 @@ async function settle(): Promise<void> {
   for (let step = 0; step < 20; step++) await Promise.resolve();
 }
 
-test("a link that breaks after the client has left it takes no newer link to the same node along", async () => {
+test("an abandoned link that breaks does not remove a newer link to the same node", async () => {
   const { breaks, connections } = connectionsOf("a:1");
   const first = await connections.link(1000);
   connections.leave(first);
@@ -44,7 +44,7 @@ test("a link that breaks after the client has left it takes no newer link to the
   expect([connections.nodes, connections.linkTo(0)]).toEqual([[1], second]);
 });
 
-test("the link to a leader becomes the main link when that one breaks", async () => {
+test("a link to a leader becomes the main link when the main link breaks", async () => {
   const { breaks, connections } = connectionsOf("a:1");
   const main = await connections.link(1000);
   connections.onLeaders({ nodes: [2], members: [{ node: 2, address: "a:2" }] });
@@ -56,7 +56,7 @@ test("the link to a leader becomes the main link when that one breaks", async ()
   expect([connections.address, connections.linkTo(1)?.address]).toEqual(["a:2", "a:2"]);
 });
 
-test("addresses are missing at which no node answers; the others may be linked or not", async () => {
+test("addresses at which no node responds are reported missing, whether or not the others have links", async () => {
   const { connections, gone } = connectionsOf("a:1", "a:2", "a:3", "a:4");
   await connections.link(1000);
   gone.add("a:1").add("a:2").add("a:4");
@@ -64,7 +64,7 @@ test("addresses are missing at which no node answers; the others may be linked o
   expect(connections.nodes).toEqual([1, 3]);
 });
 
-test("if no node can be reached, the error has the reason of each", async () => {
+test("if no node can be reached, the error lists the reason for each", async () => {
   const { connections, gone } = connectionsOf("a:1", "a:2");
   gone.add("a:1").add("a:2");
   await expect(connections.link(0)).rejects.toMatchObject({

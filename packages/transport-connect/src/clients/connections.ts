@@ -1,8 +1,8 @@
 /**
- * The links of a client. The main link carries every question that has no better one. It goes to the first
- * node that answers, and to another one when that node is lost. Further links go to the nodes that lead the
- * shards in use. The client opens them in the background, at most one to each node, and no question waits for
- * them. The client learns the addresses of all members from the nodes, so that one right address is enough.
+ * The links of a client. The main link carries every request that has no better route. It goes to the first
+ * node that responds, and fails over when that node is lost. Additional links go to the leaders of the shards
+ * in use. The client opens them in the background, at most one per node, and no request waits for them. The
+ * client discovers the addresses of all members from the nodes, so one correct address is enough.
  */
 
 import { backoff, ClusterError, type ConnectionState, pause } from "@khonsu/cluster";
@@ -19,11 +19,11 @@ export interface ConnectionsOptions {
   readonly addresses: readonly string[];
   readonly open: OpenLink;
   readonly runtime: Runtime;
-  /** How long one attempt may take, in milliseconds. */
+  /** The timeout of one attempt, in milliseconds. */
   readonly connectMs: number;
 }
 
-/** Errors that another address would give as well. */
+/** Errors that another address would also return. */
 const FATAL: ReadonlySet<string> = new Set([
   "KHONSU_UNAUTHENTICATED",
   "KHONSU_PERMISSION_DENIED",
@@ -34,13 +34,13 @@ const FATAL: ReadonlySet<string> = new Set([
 /** A name or an IP address, IPv6 in brackets, and a port. */
 const ADDRESS = /^(\[[0-9a-fA-F:.]+\]|[^\s:/@?#[\]]+):\d{1,5}$/;
 
-/** How long open questions on an abandoned link may still be answered, in milliseconds. */
+/** How long pending requests on an abandoned link may still get a response, in milliseconds. */
 const RETIRED_MS = 30_000;
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 250;
-/** How long a node may take to answer before it counts as missing, in milliseconds. */
+/** How long a node may take to respond before it counts as missing, in milliseconds. */
 const MISSING_MS = 1000;
-/** How long the client opens no link to a node that failed, in milliseconds. It grows with each failure. */
+/** How long the client avoids a node that failed, in milliseconds. It grows with each failure. */
 const AVOID_MIN_MS = 1000;
 const AVOID_MAX_MS = 60_000;
 
@@ -50,7 +50,7 @@ interface Avoided {
 }
 
 export class Connections implements ConnectionState {
-  /** False from the time when all addresses have failed until a node answers. */
+  /** False from the time when all addresses have failed until a node responds. */
   isConnected = true;
   readonly #listeners = new Set<() => void>();
   readonly #options: ConnectionsOptions;
@@ -65,11 +65,11 @@ export class Connections implements ConnectionState {
   readonly #leaders = new LeaderMap();
   readonly #dialling = new Set<number>();
   readonly #avoided = new Map<number, Avoided>();
-  /** The cluster of the first node that answered. */
+  /** The cluster of the first node that responded. */
   #clusterId: string | undefined;
   #closed: TransportError | undefined;
   readonly #abort = new AbortController();
-  /** All links, including abandoned ones with open questions. */
+  /** All links, including abandoned ones with pending requests. */
   readonly #links = new Set<ClientLink>();
 
   constructor(options: ConnectionsOptions) {
@@ -78,7 +78,7 @@ export class Connections implements ConnectionState {
     if (this.#addresses.length === 0) throw invalid("there are no addresses");
     for (const address of this.#addresses) {
       if (!ADDRESS.test(address))
-        throw invalid(`${JSON.stringify(address)} is no address, such as "10.0.0.1:50051"`);
+        throw invalid(`${JSON.stringify(address)} is not an address such as "10.0.0.1:50051"`);
     }
   }
 
@@ -108,7 +108,7 @@ export class Connections implements ConnectionState {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Takes what a node reports about leaders. */
+  /** Processes a node's report of the shard leaders. */
   onLeaders(hints: LeaderHints): void {
     this.#leaders.take(hints);
     this.#learn(hints.members.map(({ address }) => address));
@@ -129,7 +129,7 @@ export class Connections implements ConnectionState {
   }
 
   /**
-   * The main link, which is opened if need be, until `deadline` by the clock of the runtime.
+   * The main link, which is opened if necessary, trying until `deadline` by the runtime's clock.
    *
    * @throws ClusterError `KHONSU_UNAVAILABLE` if no node can be reached in time, `KHONSU_STORE_CLOSED`
    * @throws the error of a node if another attempt cannot help
@@ -155,7 +155,7 @@ export class Connections implements ConnectionState {
     }
   }
 
-  /** The addresses at which no node answers at the moment. Takes no longer than `MISSING_MS`. */
+  /** The addresses at which no node currently responds. Takes no longer than `MISSING_MS`. */
   async missing(): Promise<readonly string[]> {
     const linked = new Set([...this.#byNode.values()].map(({ address }) => address));
     const others = this.#addresses.filter((address) => !linked.has(address));
@@ -164,7 +164,7 @@ export class Connections implements ConnectionState {
     return others.filter((_, index) => results[index]!.status === "rejected");
   }
 
-  /** Stops using a link. Its open questions may still be answered. */
+  /** Stops using a link. Its pending requests may still get a response. */
   leave(link: ClientLink): void {
     const { node } = link.description;
     if (this.#byNode.get(node) !== link) return;
@@ -172,7 +172,7 @@ export class Connections implements ConnectionState {
     this.#avoid(node, 0);
     const reason = new TransportError(
       "KHONSU_PEER_UNREACHABLE",
-      `The client has gone elsewhere from ${link.address}`,
+      `The client has switched from ${link.address} to another node`,
     );
     link.retire(reason);
     const cancel = this.#options.runtime.schedule(RETIRED_MS, () => link.close(reason));
@@ -195,7 +195,7 @@ export class Connections implements ConnectionState {
     const failed = () => this.#avoid(node, (this.#avoided.get(node)?.failures ?? 0) + 1);
     this.#attempt(address)
       .then((link) => this.#adopt(link))
-      // The address may be shared by several nodes, and have led to another one.
+      // Several nodes may share the address, so it may have led to a different node.
       .then((link) => (link.description.node === node ? this.#avoided.delete(node) : failed()), failed)
       .finally(() => this.#dialling.delete(node));
   }
@@ -241,7 +241,7 @@ export class Connections implements ConnectionState {
     }
   }
 
-  /** Adds a new link. If there is one to the same node already, that one is used. */
+  /** Adds a new link. If one to the same node already exists, that one is used. */
   #adopt(link: ClientLink): ClientLink {
     const { clusterId, addresses, node } = link.description;
     const wrong = this.#clusterId !== undefined && clusterId !== this.#clusterId;

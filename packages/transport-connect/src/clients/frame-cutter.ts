@@ -8,12 +8,12 @@ export class FrameCutter<T> {
   #sizes: number[] = [];
   #bytes = 0;
 
-  /** @param frameBytes the largest size of a frame with more than one item */
+  /** @param frameBytes the maximum size of a frame with more than one item */
   constructor(frameBytes: number) {
     this.#frameBytes = frameBytes;
   }
 
-  /** The size of the waiting items. */
+  /** The size of the queued items. */
   get bytes(): number {
     return this.#bytes;
   }

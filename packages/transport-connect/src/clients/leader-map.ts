@@ -1,6 +1,6 @@
 /**
- * The leaders of shards and the addresses of members, as nodes have reported them. The last report counts,
- * because a node reports whenever it learns something new. A wrong report costs one detour.
+ * The leaders of shards and the addresses of members, as reported by nodes. The latest report wins, because a
+ * node reports whenever it learns something new. A wrong report costs one extra hop.
  */
 import type { LeaderHints } from "./session-codec.ts";
 
@@ -8,7 +8,7 @@ export class LeaderMap {
   readonly #nodes: number[] = [];
   readonly #addresses = new Map<number, string>();
 
-  /** A node reports 0 for a shard that it knows nothing of. The earlier report stays then. */
+  /** A node reports 0 for a shard whose leader it does not know. The earlier report is then kept. */
   take({ nodes, members }: LeaderHints): void {
     for (const [shard, node] of nodes.entries()) if (node !== 0) this.#nodes[shard] = node;
     if (members.length === 0) return;

@@ -1,6 +1,6 @@
 /**
- * CL-7: the clock of a client. It continues the time that a node reported last, so that a wrong clock of the
- * client's machine does not matter.
+ * CL-7: the clock of a client. It extrapolates from the time that a node last reported, so that a wrong clock
+ * on the client's machine does not matter.
  */
 import type { Runtime } from "@khonsu/core";
 

@@ -1,9 +1,9 @@
-/** Tests how much time a client gives to nodes that were silent before. */
+/** Tests the timeouts that a client uses for nodes that have timed out before. */
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { NodeTimeouts } from "./node-timeouts.ts";
 
-test("a node that was silent gets twice the time on each connection, and after a while no more than others", () => {
+test("the timeout for a silent node doubles with each connection, and resets after a while", () => {
   const clock = new ManualClock();
   const timeouts = new NodeTimeouts(1000, clock);
   const times = Array.from({ length: 6 }, () => {

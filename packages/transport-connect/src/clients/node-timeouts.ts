@@ -1,12 +1,12 @@
 /**
- * How long a client lets each node be silent. A node that is busy with a large value may not answer for
- * longer than one that has failed should get. If it answers the next connection after all, it gets twice the
- * time, up to a limit.
+ * The silence timeout that a client applies to each node. A node that is busy with a large value may stay
+ * silent for longer than the timeout that suits a failed node. If it responds on the next connection, its
+ * timeout doubles, up to a limit.
  */
 import type { Runtime } from "@khonsu/core";
 
 const FACTOR_MAX = 16;
-/** After so long without silence, a node is treated like others again. */
+/** After this long without a timeout, a node gets the default timeout again. */
 const FORGOTTEN_MS = 60_000;
 
 export class NodeTimeouts {
@@ -14,7 +14,7 @@ export class NodeTimeouts {
   readonly #runtime: Pick<Runtime, "now">;
   readonly #silent = new Map<string, { readonly factor: number; readonly at: number }>();
 
-  /** @param silenceMs how long a node may be silent at first, in milliseconds */
+  /** @param silenceMs the initial timeout, in milliseconds */
   constructor(silenceMs: number, runtime: Pick<Runtime, "now">) {
     this.#silenceMs = silenceMs;
     this.#runtime = runtime;
@@ -25,7 +25,7 @@ export class NodeTimeouts {
     return this.#silenceMs * this.#factorOf(address);
   }
 
-  /** Notes that a connection to the node ended because it was silent. */
+  /** Records that a connection to the node ended because it was silent. */
   onSilent(address: string): void {
     const factor = Math.min(2 * this.#factorOf(address), FACTOR_MAX);
     this.#silent.set(address, { factor, at: this.#runtime.now() });

@@ -1,6 +1,7 @@
 /**
  * Explains a request that CORS has blocked. A page gets the same "Failed to fetch" as for a node that is
- * down. A request without CORS tells them apart: its answer cannot be read, but it succeeds if there is one.
+ * down. A request without CORS tells them apart: its response cannot be read, but it succeeds if the node
+ * responds.
  */
 import { ConnectError } from "@connectrpc/connect";
 import { TransportError } from "../errors.ts";
@@ -18,7 +19,7 @@ export interface OriginCheck {
   readonly isFinal: boolean;
 }
 
-/** @throws what `call` throws, or an error that names the setting if the node refuses the page's origin */
+/** @throws the error of `call`, or an error that names the setting if the node rejects the page's origin */
 export async function explainingOrigin<T>(call: () => Promise<T>, check: OriginCheck): Promise<T> {
   const { baseUrl, origin, isFinal } = check;
   try {

@@ -1,6 +1,6 @@
 /**
- * Finds out by its id how a transaction ended, for a client that got no answer to its commit. The result is
- * one of the three classes of `@khonsu/2pc`.
+ * Looks up a transaction's outcome by id, for a client that got no response to its commit. The result is one
+ * of the three classes of `@khonsu/2pc`.
  */
 import { type OutcomeClass, outcomeClass, parseTransactionId, type TransactionId } from "@khonsu/2pc";
 import { ClusterError, type CommitCoordinator, type KeyPlacement } from "@khonsu/cluster";
@@ -13,8 +13,8 @@ export interface TransactionOutcome {
 }
 
 /**
- * Asks the home of the transaction. If the home has not decided yet, it aborts the transaction, so that the
- * outcome is final.
+ * Queries the transaction's home shard. If that shard has not decided yet, it aborts the transaction, so that
+ * the outcome is final.
  */
 export async function outcomeOf(
   coordinator: CommitCoordinator,
@@ -35,12 +35,12 @@ export function parseOutcomeId(text: string, placement: KeyPlacement): Transacti
     const id = parseTransactionId(text);
     if (id.home < placement.shardCount) return id;
   } catch (cause) {
-    throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot resolve: this is no transaction id", {
+    throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot resolve: this is not a transaction id", {
       cause,
     });
   }
   throw new ClusterError(
     "KHONSU_REQUEST_MALFORMED",
-    `Cannot resolve ${text}: its home is no shard of this cluster`,
+    `Cannot resolve ${text}: its home is not a shard of this cluster`,
   );
 }

@@ -5,8 +5,8 @@
 import type { KeyPlacement } from "@khonsu/cluster";
 
 /**
- * The protocol versions that this code supports. From version 2 on a client knows that keys can move from one
- * shard to another.
+ * The protocol versions that this code supports. From version 2 on, a client knows that keys can move from
+ * one shard to another.
  */
 export const PROTOCOL_VERSION_MIN = 1;
 export const PROTOCOL_VERSION_MAX = 2;
@@ -22,17 +22,17 @@ export function probesOf(placement: KeyPlacement): number[] {
   return PROBE_KEYS.map((key) => placement.shardOf(key));
 }
 
-/** The largest size of a frame with more than one question or reply. */
+/** The maximum size of a frame with more than one request or reply. */
 export const FRAME_BYTES = 256 * 1024;
 
-/** Larger answers are sent in parts of this size. */
+/** Larger responses are sent in parts of this size. */
 export const PART_BYTES = 256 * 1024;
 
 /** The gRPC method of a session. */
 export const SESSION_PATH = "/khonsu.client.v1.ClientService/Session";
 
-/** The same messages over a WebSocket, without the prefix of gRPC. */
+/** The same messages over a WebSocket, without the gRPC prefix. */
 export const SOCKET_PATH = "/khonsu.client.v1.ClientService/Socket";
 export const SOCKET_PROTOCOL = "khonsu.session.v1";
-/** Browsers cannot set headers of a WebSocket, so a second subprotocol has the authorization, in hex. */
+/** Browsers cannot set headers on a WebSocket, so a second subprotocol carries the authorization, in hex. */
 export const AUTHORIZATION_PROTOCOL = "khonsu.authorization.";

@@ -17,14 +17,14 @@ import { DEFAULT_REMOTE_TIMEOUTS, RemoteCluster } from "./remote-cluster.ts";
 const ID = { birth: 5, random: 7, home: 0 };
 const ABORTED: CommitResult = { kind: "aborted", reason: { kind: "timeout" } };
 
-/** What the nodes answer to the same question in turn. The last answer is repeated. */
+/** The nodes' successive responses to the same request. The last one is repeated. */
 type Replies = readonly (TransportErrorCode | Uint8Array)[];
 
 /**
- * Asks two nodes that give these answers, and lets time pass until there is a result.
+ * Calls two nodes that give these responses, and advances time until there is a result.
  *
- * @param missing the addresses at which no node answers
- * @returns the result or the error, the nodes that were asked, and how long it took in milliseconds
+ * @param missing the addresses at which no node responds
+ * @returns the result or the error, the nodes that were called, and how long it took in milliseconds
  */
 async function callWith(
   responses: Replies,
@@ -80,14 +80,14 @@ const NOTHING_APPLIED = {
   retryable: true,
 };
 const CASES: readonly [string, Replies, unknown][] = [
-  ["nothing was applied if all nodes refuse it", ["KHONSU_OVERLOADED"], NOTHING_APPLIED],
+  ["not applied if all nodes reject it", ["KHONSU_OVERLOADED"], NOTHING_APPLIED],
   [
-    "in doubt if a link broke before all nodes refuse it",
+    "in doubt if a link broke before all nodes reject it",
     ["KHONSU_PEER_UNREACHABLE", "KHONSU_OVERLOADED"],
     { kind: "inDoubt" },
   ],
   [
-    "in doubt if links break after a node has refused it",
+    "in doubt if links break after a node has rejected it",
     ["KHONSU_OVERLOADED", "KHONSU_PEER_UNREACHABLE"],
     { kind: "inDoubt" },
   ],
@@ -105,8 +105,8 @@ test.each(CASES)("CL-2 a commit is reported as: %s", async (_name, responses, ex
 test.each<[string, Replies[0], string[]]>([
   ["another node after a link broke", "KHONSU_PEER_UNREACHABLE", ["a:1", "a:2"]],
   ["another node if the first one does not know the decision", IN_DOUBT, ["a:1", "a:2"]],
-  ["the same node if it had too much to do", "KHONSU_OVERLOADED", ["a:1", "a:1"]],
-])("a commit is repeated at %s", async (_name, first, nodes) => {
+  ["the same node if it was overloaded", "KHONSU_OVERLOADED", ["a:1", "a:1"]],
+])("a commit is retried at %s", async (_name, first, nodes) => {
   expect(await callWith([first, encodeCommitResult(ABORTED)], commit)).toMatchObject({
     result: ABORTED,
     asked: nodes,
@@ -116,14 +116,14 @@ test.each<[string, Replies[0], string[]]>([
 test.each<ShardResponse>([
   { kind: "unavailable", message: "the shard has no leader" },
   { kind: "clock-skew", clock: 5 as CommitTimestamp },
-])("the answer $kind of a shard is an error after which a transaction runs again", async (response) => {
+])("the shard response $kind is an error after which the transaction is retried", async (response) => {
   const { result } = await callWith([encodeShardResponse(response)], (cluster) =>
     cluster.ask(0, { kind: "identities", keys: ["a"] }),
   );
   expect(result).toMatchObject({ code: "KHONSU_UNAVAILABLE", retryable: true });
 });
 
-test("the error names the nodes that are missing once no other one has answered in time", async () => {
+test("the error names the missing nodes when no other node has responded in time", async () => {
   const read = (cluster: RemoteCluster) => cluster.ask(0, { kind: "identities", keys: ["a"] });
   const { result } = await callWith(["KHONSU_PEER_TIMEOUT"], read, ["a:2"]);
   expect(result).toMatchObject({
@@ -132,7 +132,7 @@ test("the error names the nodes that are missing once no other one has answered 
   });
 });
 
-test("a question that may wait for a change is repeated for longer than others", async () => {
+test("a long poll is retried for longer than other requests", async () => {
   const identities = { kind: "identities", keys: ["a"] } as const;
   const take = (timeoutMs: number) =>
     callWith(["KHONSU_OVERLOADED"], (cluster) => cluster.ask(0, identities, timeoutMs));

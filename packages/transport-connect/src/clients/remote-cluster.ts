@@ -1,9 +1,9 @@
 /**
- * The shards and the coordinator of a cluster, for the sessions of a remote client. A question goes to the
- * leader of its shard if the client knows it, and a commit to the leader of its home. If a node does not
- * answer, the client asks another one. Questions may be repeated. A commit is repeated under its id, so that
- * it takes effect at most once and every node gives the same answer (CL-1). It is in doubt only if no node
- * answers in time (CL-2).
+ * Access to a cluster's shards and coordinator for the sessions of a remote client. A request goes to its
+ * shard's leader if the client knows it, and a commit to the leader of its home shard. If a node does not
+ * respond, the client tries another one. Requests may be retried. A commit is retried under the same id, so
+ * that it takes effect at most once and every node gives the same response (CL-1). It is in doubt only if no
+ * node responds in time (CL-2).
  */
 
 import type { TransactionId } from "@khonsu/2pc";
@@ -34,18 +34,18 @@ import type { Connections } from "./connections.ts";
 import { isCoded } from "./failure.ts";
 
 export interface RemoteTimeouts {
-  /** How long one node may take to answer, in milliseconds. Default 3,000. */
+  /** How long one node may take to respond, in milliseconds. Default 3,000. */
   readonly answerMs: number;
   /** How long one node may take to commit, in milliseconds. Default 5,000. */
   readonly commitMs: number;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
   readonly totalMs: number;
   /**
-   * Whether a transaction ends if no node has answered in time. Default: `transact` runs it again, as after a
-   * conflict, so that an outage only delays it.
+   * Whether a transaction fails if no node has responded in time. By default `transact` retries it, as after
+   * a conflict, so that an outage only delays it.
    */
   readonly isFinal?: boolean;
-  /** Called for a request that is unanswered after two seconds, unless it waits for a change. */
+  /** Called for a request that has no response after two seconds, unless it is a long poll. */
   readonly onSlow?: () => void;
 }
 
@@ -64,7 +64,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
   "KHONSU_CLIENT_TOO_SLOW",
 ]);
 
-/** Codes that tell that the node has done nothing with the question. */
+/** Codes that guarantee that the node has not executed the request. */
 const UNTOUCHED: ReadonlySet<string> = new Set([
   "KHONSU_OVERLOADED",
   "KHONSU_REQUEST_MALFORMED",
@@ -97,7 +97,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   ask(shard: number, request: ShardRequest, timeoutMs = 0): Promise<ServedResponse> {
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
     const response = this.#ask(shard, request, timeoutMs, isWait);
-    // Renewals continue while the shard applies a large commit, and nobody waits for them.
+    // Renewals continue while the shard applies a large commit, and no caller waits for them.
     const isRenewal = request.kind === "upload" && request.step === "renew";
     return isWait || isRenewal ? response : this.#watched(response);
   }
@@ -141,8 +141,9 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
         const first = await link.ask(asked, isWait ? limitMs : this.#limitWithin(limitMs, deadline));
         return toResponse(await wholeResponse(first, fetchPiece));
       } catch (error) {
-        // A node that cannot reach a replica says so at once, and the transaction reads the other shards.
-        // One that knows no rows says so too, and the transaction changes whole tables.
+        // A node that cannot reach a replica reports that immediately, and the transaction reads the other
+        // shards. A node without row support reports that too, and the transaction falls back to changing
+        // whole tables.
         const isOnce = request.kind === "reach" || request.kind === "rules";
         const isResponse = isOnce && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
@@ -204,13 +205,13 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
     return true;
   }
 
-  /** The error if nothing was applied and nothing will be. */
+  /** The error if nothing was applied and nothing will be applied. */
   async #notApplied(id: TransactionId, cause: unknown): Promise<unknown> {
     if (!isCoded(cause) || !ELSEWHERE.has(cause.code)) return toClusterError(cause);
-    return this.#unavailable("Cannot commit: no node took it on, nothing was applied", cause, id);
+    return this.#unavailable("Cannot commit: no node accepted the request, nothing was applied", cause, id);
   }
 
-  /** The error if no node has answered in time. It names the nodes that are missing. */
+  /** The error if no node has responded in time. It names the nodes that are missing. */
   async #unavailable(what: string, cause: unknown, transactionId?: TransactionId): Promise<ClusterError> {
     const missing = await this.#connections.missing();
     const which = missing.length === 0 ? "" : `; no node answers at ${missing.join(", ")}`;
@@ -227,8 +228,8 @@ function toResponse(bytes: Uint8Array): ServedResponse {
 }
 
 /**
- * A session treats an error that is no `ClusterError` as an unknown outcome. Here it is known that nothing
- * was done.
+ * A session treats an error that is not a `ClusterError` as an unknown outcome. Here it is known that the
+ * request had no effect.
  */
 function toClusterError(error: unknown): unknown {
   if (error instanceof ClusterError || !isCoded(error)) return error;

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { SendQueue } from "./send-queue.ts";
 
 /**
- * A queue of numbers that weigh what they are, on a stream that takes `room` messages before it wants no
- * more.
+ * A queue of numbers whose size is their value, on a stream that accepts `room` messages before it signals
+ * backpressure.
  */
 function open(frameBytes: number) {
   const turns: (() => void)[] = [];
@@ -29,7 +29,7 @@ function open(frameBytes: number) {
   return { queue, messages, stream, endTurn, turns };
 }
 
-test("what comes within a turn leaves at its end, in order, in messages of bounded size and no more than are needed", () => {
+test("items added in one turn are sent at its end, in order, in as few bounded messages as possible", () => {
   const property = fc.property(
     fc.array(fc.array(fc.integer({ min: 1, max: 20 }), { maxLength: 20 }), { maxLength: 5 }),
     (batches) => {
@@ -54,7 +54,7 @@ test("what comes within a turn leaves at its end, in order, in messages of bound
   fc.assert(property);
 });
 
-test("nothing leaves while the stream has as much as it wants, and what waits is counted", () => {
+test("nothing is sent under backpressure, and queued bytes are counted", () => {
   const { queue, messages, stream, endTurn, turns } = open(10);
   stream.room = 1;
   for (const item of [9, 8, 7]) queue.put(item, item);
@@ -73,7 +73,7 @@ test("nothing leaves while the stream has as much as it wants, and what waits is
   expect(messages.at(-1)).toEqual([6]);
 });
 
-test("the end forgets what waits, and nothing leaves any more", () => {
+test("ending the queue discards queued items and stops sending", () => {
   const { queue, messages, endTurn } = open(10);
   queue.put(1, 1);
   queue.end();

@@ -1,20 +1,20 @@
 /**
- * A queue of items to send on a stream. Items that are added at the same moment leave as one message of
- * limited size. None leaves while the stream is full. The caller checks `bytes` before it adds more.
+ * A queue of items to send on a stream. Items that are added together are sent as one message of limited
+ * size. Nothing is sent while the stream applies backpressure. The caller checks `bytes` before it adds more.
  */
 import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import { FrameCutter } from "./frame-cutter.ts";
 
 export interface SendQueueOptions<T> {
-  /** The largest size of a message with more than one item. */
+  /** The maximum size of a message with more than one item. */
   readonly frameBytes: number;
-  /** Decides when a message leaves. */
+  /** Decides when a message is sent. */
   readonly departure: FlushScheduler;
   readonly stream: Pick<PeerStream, "write">;
-  /** Makes a message of some items, including its prefix. */
+  /** Encodes items as a message, including its prefix. */
   readonly encode: (items: readonly T[]) => Uint8Array;
-  /** Called after each message. Default: no call. */
+  /** Called after each message. Default: none. */
   readonly onSent?: () => void;
 }
 
@@ -31,7 +31,7 @@ export class SendQueue<T> {
     this.#waiting = new FrameCutter(options.frameBytes);
   }
 
-  /** The size of the waiting items. */
+  /** The size of the queued items. */
   get bytes(): number {
     return this.#waiting.bytes;
   }
@@ -47,13 +47,13 @@ export class SendQueue<T> {
     this.#sendLater();
   }
 
-  /** The stream has room again. */
+  /** Called when the stream has drained. */
   resume(): void {
     this.#isPaused = false;
     if (!this.isEmpty) this.#sendLater();
   }
 
-  /** Drops the waiting items, and takes no more. */
+  /** Drops the queued items and accepts no more. */
   end(): void {
     this.#isEnded = true;
     this.#waiting.clear();

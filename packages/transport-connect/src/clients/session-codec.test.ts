@@ -59,7 +59,7 @@ function toReply(item: ReplyItem) {
   return create(ReplySchema, { number: item.number, reply: { case: item.kind, value: item.body } });
 }
 
-/** What `readResponse` hands on, as items. */
+/** The items that `readResponse` passes to its handlers. */
 function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number })[] {
   const items: (ReplyItem | { kind: "empty"; number: number })[] = [];
   readResponse(bytes, {
@@ -73,7 +73,7 @@ function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number }
   return items;
 }
 
-test("questions have the bytes of the generated code, and are read from them", () => {
+test("requests are encoded and decoded exactly like the generated code", () => {
   const property = fc.property(fc.array(request, { maxLength: 10 }), (requests) => {
     const writer = new WireWriter();
     for (const each of requests) writeRequest(writer, each.number, { ...each, isWait: false, isSent: false });
@@ -87,7 +87,7 @@ test("questions have the bytes of the generated code, and are read from them", (
   fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
-test("replies, the clock and who leads have the bytes of the generated code, and are read from them", () => {
+test("replies, the clock and leader hints are encoded and decoded exactly like the generated code", () => {
   const all = fc.record({
     replies: fc.array(reply, { maxLength: 10 }),
     clock: fc.option(fc.integer({ min: 1, max: 2 ** 53 - 1 }), { nil: undefined }),
@@ -111,7 +111,7 @@ test("replies, the clock and who leads have the bytes of the generated code, and
   fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
-test("fields of a later version are passed over, of whichever type", () => {
+test("fields from a later version are skipped, whatever their type", () => {
   // Fields 15 to 18 of the frame: a varint, eight bytes, a text and four bytes.
   const later = Uint8Array.of(
     0x78,
@@ -151,12 +151,12 @@ test("fields of a later version are passed over, of whichever type", () => {
   ]);
 });
 
-test("a reply that says nothing is handed on as such", () => {
+test("an empty reply is reported as empty", () => {
   const bytes = toBinary(SessionResponseSchema, create(SessionResponseSchema, { replies: [{ number: 5 }] }));
   expect(read(bytes)).toEqual([{ kind: "empty", number: 5 }]);
 });
 
-test("bytes of any kind are read, or refused with an error that says so", () => {
+test("arbitrary bytes are either decoded or rejected as malformed", () => {
   const property = fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
     for (const decode of [readRequest, read]) {
       try {

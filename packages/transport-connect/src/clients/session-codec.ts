@@ -9,18 +9,18 @@ import { type Failure, FailureSchema } from "../gen/khonsu/client/v1/failure_pb.
 import { malformed, readerOf } from "../wire/malformed.ts";
 import type { ClientRequest } from "./client-link.ts";
 
-/** A question that a node has received. */
+/** A request that a node has received. */
 export interface ReceivedRequest {
   readonly number: number;
-  /** Undefined if the coordinator answers it. */
+  /** Undefined if the coordinator handles it. */
   readonly shard: number | undefined;
-  /** The request, as a view of the message; undefined if the question is empty. */
+  /** The request body, as a view of the message; undefined if the request is empty. */
   readonly body: Uint8Array | undefined;
-  /** 0: the node decides. */
+  /** 0 lets the node decide. */
   readonly patienceMs: number;
 }
 
-/** A reply of a node. */
+/** A reply from a node. */
 export type ReplyItem =
   | { readonly kind: "answer" | "part"; readonly number: number; readonly body: Uint8Array }
   | { readonly kind: "failure"; readonly number: number; readonly failure: Failure }
@@ -45,7 +45,7 @@ export interface ResponseHandlers {
 
 const UINT32_MAX = 0xffff_ffff;
 const BEYOND = "an integer has more than 32 bits";
-/** The most bytes around the body of a question or reply. */
+/** The maximum overhead around the body of a request or reply, in bytes. */
 const OVERHEAD = 32;
 
 export function writeRequest(
@@ -68,7 +68,7 @@ export function writeRequest(
 }
 
 /**
- * The questions of a `SessionRequest`.
+ * The requests in a `SessionRequest`.
  *
  * @throws TransportError `KHONSU_FRAME_MALFORMED`
  */
@@ -211,7 +211,7 @@ function readMember(reader: WireReader): { node: number; address: string } {
   return { node, address };
 }
 
-/** Writes a field even if it is empty, because its presence tells the kind. */
+/** Writes a field even if it is empty, because its presence indicates the kind. */
 function writePresent(writer: WireWriter, field: number, body: Uint8Array): void {
   if (body.length > 0) writer.bytes(field, body);
   else writer.end(writer.begin(field));

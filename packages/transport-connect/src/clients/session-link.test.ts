@@ -1,4 +1,4 @@
-/** Tests when a client gives up a node that does not answer. */
+/** Tests when a client abandons a node that does not respond. */
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
@@ -8,7 +8,7 @@ import { SessionLink } from "./session-link.ts";
 
 const MIB = 2 ** 20;
 
-/** A link to a node that never says anything, and a clock that passes by hand. */
+/** A link to a node that never sends anything, with a manually advanced clock. */
 function silentLink() {
   const clock = new ManualClock();
   const stream: PeerStream = { handlers: NOBODY, write: () => true, end: () => {} };
@@ -41,7 +41,7 @@ const callingWith = (bytes: number) => ({
   isSent: false,
 });
 
-test("a node that is silent while an answer is awaited is given up on; what is large may take its time to get there", async () => {
+test("a node that stays silent during a request is abandoned, with extra time for large requests", async () => {
   for (const [bytes, timeoutMs] of [
     [100, 1000],
     [5 * MIB, 6000],
@@ -62,7 +62,7 @@ test("a node that is silent while an answer is awaited is given up on; what is l
   }
 });
 
-test("a client that was busy does not take the node for silent", async () => {
+test("a client that was busy does not mistake the node for silent", async () => {
   const { link, clock } = silentLink();
   let error: unknown;
   link.ask(callingWith(100), 1e6).catch((reason: unknown) => {

@@ -1,7 +1,7 @@
 /**
- * A link over one bidirectional stream. The questions of one moment leave in one frame. While the client
- * waits for an answer, the node must send signs of life, so that the client soon notices a stopped node or a
- * dead network.
+ * A link over one bidirectional stream. Requests made together are sent in one frame. While the client waits
+ * for a response, the node must send heartbeats, so that the client quickly detects a stopped node or a dead
+ * network.
  */
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
@@ -22,22 +22,22 @@ export interface SessionLinkOptions {
   readonly stream: PeerStream;
   readonly description: DescribeResponse;
   readonly runtime: Pick<Runtime, "now" | "schedule">;
-  /** The time between two signs of life on an idle stream, in milliseconds. */
+  /** The heartbeat interval on an idle stream, in milliseconds. */
   readonly idleMs: number;
-  /** The same while the client waits for an answer. */
+  /** The same while the client waits for a response. */
   readonly askMs: number;
   /**
-   * How long the node may be silent while the client waits for an answer, in milliseconds. Sending large
-   * questions extends it.
+   * How long the node may be silent while the client waits for a response, in milliseconds. Sending large
+   * requests extends it.
    */
   readonly silenceMs: number;
-  /** Called when the node was silent for longer, before the link ends. */
+  /** Called when the node exceeds that time, before the link is closed. */
   readonly onSilent: () => void;
   /** Receives the node's clock, in milliseconds since 1970. */
   readonly onClock: (milliseconds: number) => void;
-  /** Receives the leaders that the node knows, at first and after each change. */
+  /** Receives the leaders that the node knows, initially and after each change. */
   readonly onLeaders: (leaders: LeaderHints) => void;
-  /** Decides when a message leaves. */
+  /** Decides when a message is sent. */
   readonly departure: FlushScheduler;
   /** Called when the stream has ended. */
   readonly onEnd: () => void;
@@ -45,12 +45,12 @@ export interface SessionLinkOptions {
 
 /** The lowest assumed speed of a network, in bytes per millisecond. This is about 8 Mbit/s. */
 const SLOW_BYTES_PER_MS = 1000;
-/** The most bytes around the body of a question. */
+/** The maximum overhead around the body of a request, in bytes. */
 const OVERHEAD_BYTES = 32;
-/** The buffer for questions is used again, unless it has grown larger than this. */
+/** The request buffer is reused, unless it has grown larger than this. */
 const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
-/** A frame without questions asks for a sign of life. The answer to a question is one by itself. */
+/** A frame without requests asks for a heartbeat. The response to a request also counts as one. */
 const SIGN_OF_LIFE = prefixed(new Uint8Array());
 
 interface Numbered {
@@ -101,7 +101,7 @@ export class SessionLink implements ClientLink {
   }
 
   ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
-    // An idle client does not expect signs of life, so the time of silence starts now.
+    // An idle client does not expect heartbeats, so the silence timeout starts now.
     if (this.#requests.underWay === 0) this.#heardAt = this.#options.runtime.now();
     return this.#requests.ask(asked, limitMs);
   }
@@ -131,7 +131,7 @@ export class SessionLink implements ClientLink {
       onDrain: () => this.#queue.resume(),
       onEnd: (error) => this.close(linkLost(address, error ?? "the node ended it")),
     };
-    // Opens the session. The node answers with the leaders of shards.
+    // Opens the session. The node responds with the leaders of shards.
     stream.write(SIGN_OF_LIFE);
   }
 
@@ -148,10 +148,10 @@ export class SessionLink implements ClientLink {
     const dueAt = runtime.now() + askMs;
     this.#cancel = runtime.schedule(askMs, () => {
       const now = runtime.now();
-      // A process that was busy has not read yet what the node sent meanwhile.
+      // A process that was busy has not yet read what the node sent meanwhile.
       this.#heardAt = Math.min(now, this.#heardAt + Math.max(0, now - dueAt));
       const isAwaited = this.#requests.underWay > 0;
-      // The sign of life comes after the answers to everything that was sent before it.
+      // The heartbeat arrives after the responses to everything that was sent before it.
       const timeoutMs = silenceMs + this.#requests.bytes / SLOW_BYTES_PER_MS;
       if (isAwaited && now - this.#heardAt > timeoutMs) {
         this.#options.onSilent();

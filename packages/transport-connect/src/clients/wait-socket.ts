@@ -1,7 +1,7 @@
 /**
- * Carries the questions of a page that wait for a change (CL-13). Without TLS a browser speaks HTTP/1.1, and
- * all its tabs share six connections to a node. If each tab held one with a waiting request, none would be
- * left for reads and commits. WebSockets do not count towards that limit.
+ * Carries a page's long polls (CL-13). Without TLS a browser speaks HTTP/1.1, and all its tabs share six
+ * connections to a node. If each tab held one with a long poll, none would be left for reads and commits.
+ * WebSockets do not count towards that limit.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { Runtime } from "@khonsu/core";
@@ -20,9 +20,9 @@ export interface SocketOptions {
 
 export interface SocketEvents {
   onReply(reply: Reply): void;
-  /** The socket could not be opened. Its questions were not sent. */
+  /** The socket could not be opened. Its requests were not sent. */
   onRefused(): void;
-  /** The socket has closed, as a node does with an idle one. The next question opens another. */
+  /** The socket has closed, which a node does when it is idle. The next request opens another. */
   onClosed(cause: unknown): void;
 }
 
@@ -34,7 +34,7 @@ export class WaitSocket {
   readonly #runtime: Runtime;
   readonly #events: SocketEvents;
   #socket: WebSocket | undefined = undefined;
-  /** The questions that wait for the handshake. Undefined once the socket is open. */
+  /** The requests that wait for the handshake. Undefined once the socket is open. */
   #unsent: Question[] | undefined = undefined;
   #cancelTimer: () => void = () => {};
 

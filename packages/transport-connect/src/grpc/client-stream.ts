@@ -1,5 +1,5 @@
 /**
- * One stream of a link between nodes, on the side that dialled. As in gRPC, the trailers tell why the other
+ * One stream of a link between nodes, on the side that dialled. As in gRPC, the trailers say why the other
  * side has ended it.
  */
 import type { ClientHttp2Stream, IncomingHttpHeaders, IncomingHttpStatusHeader } from "node:http2";
@@ -19,7 +19,7 @@ export class ClientStream implements PeerStream {
 
   /**
    * @param bytesMax the largest message to receive
-   * @param toError makes the error of a broken stream
+   * @param toError creates the error for a broken stream
    */
   constructor(stream: ClientHttp2Stream, bytesMax: number, toError: (reason: unknown) => TransportError) {
     this.#stream = stream;

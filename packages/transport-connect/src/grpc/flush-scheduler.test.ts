@@ -1,10 +1,10 @@
-/** Tests at which moment of the event loop the waiting items of a stream leave. */
+/** Tests when in the event loop the queued items of a stream are sent. */
 import { expect, test } from "vitest";
 import { NodeDeparture } from "./flush-scheduler.ts";
 
 const endOfTurn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** What happened, in order, until the turn was over in which `begin` ran. */
+/** The events, in order, up to the end of the turn in which `begin` ran. */
 async function turn(begin: (log: (what: string) => void) => void): Promise<string[]> {
   const happened: string[] = [];
   await endOfTurn();
@@ -14,7 +14,7 @@ async function turn(begin: (log: (what: string) => void) => void): Promise<strin
   return happened;
 }
 
-test("a message leaves once all that follows is done, before what waits for the end of the turn", async () => {
+test("a message is sent after the current event's microtasks, before end-of-turn work", async () => {
   const departure = new NodeDeparture();
   const happened = await turn((log) => {
     setImmediate(() => log("disk"));
@@ -27,7 +27,7 @@ test("a message leaves once all that follows is done, before what waits for the 
   expect(happened).toEqual(["one", "two", "three", "left", "disk"]);
 });
 
-test("what else comes in a turn leaves together, at its end", async () => {
+test("further items in the same turn are sent together at its end", async () => {
   const departure = new NodeDeparture();
   const twoTimers = (log: (what: string) => void) => {
     departure.schedule(() => log("first"));
@@ -38,7 +38,7 @@ test("what else comes in a turn leaves together, at its end", async () => {
   expect(await turn(twoTimers)).toEqual(["more", "first", "second"]);
 });
 
-test("while messages are filled, the next one leaves at the end of the turn", async () => {
+test("while messages are full, the next one is sent at the end of the turn", async () => {
   const departure = new NodeDeparture();
   const order = (log: (what: string) => void) => {
     setImmediate(() => log("disk"));

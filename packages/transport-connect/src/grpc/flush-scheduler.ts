@@ -1,8 +1,8 @@
 /**
- * Decides when the waiting items of a stream leave. While messages hold few items, they leave once the
- * current event is handled, before the event loop comes to later work such as the next write to the disk.
- * While messages are full, they leave at the end of the turn, so that what other streams bring in the same
- * turn is included.
+ * Decides when the queued items of a stream are sent. While messages hold few items, they are sent as soon as
+ * the current event is handled, before the event loop reaches later work such as the next disk write. While
+ * messages are full, they are sent at the end of the turn, so that they include the items produced by other
+ * streams in the same turn.
  */
 export interface FlushScheduler {
   /** Calls `leave` at the right time. */
@@ -16,7 +16,7 @@ const FEW_ITEMS = 2;
 
 export class NodeDeparture implements FlushScheduler {
   #isFilled = false;
-  /** Whether a message has left in this turn. */
+  /** Whether a message has been sent in this turn. */
   #hasLeft = false;
 
   schedule(leave: () => void): void {
@@ -28,7 +28,7 @@ export class NodeDeparture implements FlushScheduler {
     setImmediate(() => {
       this.#hasLeft = false;
     });
-    // A tick that is requested in a microtask comes once the queue of microtasks is empty.
+    // A tick that is requested in a microtask runs once the microtask queue is empty.
     queueMicrotask(() => process.nextTick(leave));
   }
 

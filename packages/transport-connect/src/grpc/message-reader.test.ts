@@ -1,6 +1,6 @@
 /**
- * Tests that messages are read correctly from bytes that arrive in pieces of any size, and that too large
- * ones are refused.
+ * Tests that messages are read correctly from bytes that arrive in chunks of any size, and that oversized
+ * ones are rejected.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { MessageReader, prefixed } from "./message-reader.ts";
 
 const MAX = 300;
 
-/** What comes out when `bytes` come in pieces that end at `cuts`. */
+/** The messages read when `bytes` arrive in chunks that end at `cuts`. */
 function read(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
   const messages: Uint8Array[] = [];
   const reader = new MessageReader(MAX, (message) => messages.push(Uint8Array.from(message)));
@@ -21,7 +21,7 @@ function read(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
   return messages;
 }
 
-test("however the bytes are cut, the same messages come out", () => {
+test("the same messages are read however the bytes are split", () => {
   const messages = fc.array(fc.uint8Array({ maxLength: MAX }), { maxLength: 8 });
   fc.assert(
     fc.property(messages, fc.array(fc.nat()), (sent, cuts) => {
@@ -30,7 +30,7 @@ test("however the bytes are cut, the same messages come out", () => {
   );
 });
 
-test("a message above the limit is refused with its prefix, after those before it", () => {
+test("an oversized message is rejected at its prefix, after the earlier messages are delivered", () => {
   const messages: number[] = [];
   const reader = new MessageReader(MAX, (message) => messages.push(message.length));
   const prefix = prefixed(new Uint8Array(MAX + 1)).subarray(0, 5);
@@ -39,13 +39,13 @@ test("a message above the limit is refused with its prefix, after those before i
   expect(messages).toEqual([MAX]);
 });
 
-test("a compressed message is refused: nobody offered to read one", () => {
+test("a compressed message is rejected, since compression was not offered", () => {
   const reader = new MessageReader(MAX, () => {});
   const compressed = Uint8Array.of(1, 0, 0, 0, 0);
   expect(() => reader.push(compressed)).toThrow(expect.objectContaining({ code: "KHONSU_FRAME_MALFORMED" }));
 });
 
-test("one that is stopped hands on nothing more, of the same piece neither", () => {
+test("a stopped reader delivers nothing more, even from the same chunk", () => {
   let count = 0;
   const reader = new MessageReader(MAX, () => {
     count++;

@@ -1,7 +1,7 @@
 /**
- * Reads the messages of a gRPC stream as they arrive. Each has a byte that tells whether it is compressed,
- * its length in four bytes, and its content. Nodes never compress. A message that arrives in one piece is
- * handled as a view of it. One above the limit is refused before it has arrived (WIRE-5).
+ * Reads the messages of a gRPC stream as they arrive. Each has a byte that indicates whether it is
+ * compressed, its length in four bytes, and its content. Nodes never compress. A message that arrives in one
+ * chunk is handled as a view of it. One above the limit is rejected before its body arrives (WIRE-5).
  */
 import { TransportError } from "../errors.ts";
 import { malformed } from "../wire/malformed.ts";
@@ -28,18 +28,18 @@ export class MessageReader {
   /** The start of a message that has not arrived completely. */
   #parts: Uint8Array[] = [];
   #held = 0;
-  /** The least size of the next message, including its prefix. */
+  /** The minimum size of the next message, including its prefix. */
   #needed = PREFIX_BYTES;
   #isStopped = false;
 
-  /** @param bytesMax the largest message */
+  /** @param bytesMax the maximum message size */
   constructor(bytesMax: number, onMessage: (message: Uint8Array) => void) {
     this.#bytesMax = bytesMax;
     this.#onMessage = onMessage;
   }
 
   /**
-   * Takes a chunk of the stream, and handles the messages that are complete with it.
+   * Takes a chunk of the stream, and handles the messages that it completes.
    *
    * @throws TransportError `KHONSU_FRAME_MALFORMED`, `KHONSU_FRAME_TOO_LARGE`
    */
@@ -56,7 +56,7 @@ export class MessageReader {
     this.#held = rest.length;
   }
 
-  /** Handles no further message, not even of the present chunk. */
+  /** Handles no further message, not even from the current chunk. */
   stop(): void {
     this.#isStopped = true;
   }

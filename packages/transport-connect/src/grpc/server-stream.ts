@@ -1,6 +1,6 @@
 /**
- * One stream of a link between nodes, on the side that was dialled. As in gRPC, the trailers carry the end
- * and its reason.
+ * One stream of a link between nodes, on the accepting side. As in gRPC, the trailers carry the end and its
+ * reason.
  */
 
 import type { Http2ServerResponse, ServerHttp2Stream } from "node:http2";

@@ -1,8 +1,8 @@
 /**
  * Encodes and decodes entries of the log. This codec is written by hand, because replication sends entries
- * all the time. An entry keeps its checksum on the way, so that the receiver also detects damage in transit.
- * Commands are copied out of the received bytes. A view would keep the whole batch in memory, with hundreds
- * of messages of other groups.
+ * all the time. An entry keeps its checksum in transit, so that the receiver also detects corruption on the
+ * network. Commands are copied out of the received bytes. A view would keep the whole batch in memory, with
+ * hundreds of messages of other groups.
  */
 
 import type { WireReader, WireWriter } from "@khonsu/cluster/wire";
@@ -25,7 +25,7 @@ import { ballot } from "./ballot-codec.ts";
 const COMMAND = 1;
 const NO_OP = 2;
 const MEMBERSHIP = 3;
-/** The most bytes of an entry beside its command. */
+/** The maximum size of an entry excluding its command. */
 const ENTRY_OVERHEAD = 48;
 
 const learner = record<Learner>("a learner", { replica: fixed64(1), promote: bool(2) });
@@ -97,8 +97,8 @@ function readEntry(reader: WireReader): Entry {
 export const entry: Codec<Entry> = { write: writeEntry, read: readEntry };
 
 /**
- * A list of entries or proposals. They are most of a message, so each gets the right room for its length at
- * once.
+ * A list of entries or proposals. They make up most of a message, so the right amount of space for each
+ * length prefix is reserved up front.
  */
 function bulky<T extends { readonly command: Uint8Array } | Entry>(
   number: number,

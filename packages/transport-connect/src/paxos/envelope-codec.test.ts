@@ -1,7 +1,6 @@
 /**
- * Tests the encoding of messages between replicas (WIRE-11). Each kind is decoded as it was encoded, and the
- * generated code gives the same bytes. Damaged or random bytes are refused with the right code, or give a
- * valid message.
+ * Tests the encoding of messages between replicas (WIRE-11). Each kind round-trips, and the generated code
+ * gives the same bytes. Damaged or random bytes are rejected with the right code, or give a valid message.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { type Entry, isIntact, type ReplicaId, type Slot } from "@khonsu/paxos";
@@ -14,7 +13,7 @@ import { TransportError } from "../errors.ts";
 import { decodeEnvelope, encodeEnvelope } from "./envelope-codec.ts";
 import { EnvelopeEncoder } from "./envelope-encoder.ts";
 
-test.each(KINDS)("%s: what is encoded is decoded", (kind) => {
+test.each(KINDS)("%s round-trips", (kind) => {
   fc.assert(
     fc.property(envelopeOf(kind), (sent) => {
       expect(decodeEnvelope(encodeEnvelope(sent))).toEqual(sent);
@@ -22,7 +21,7 @@ test.each(KINDS)("%s: what is encoded is decoded", (kind) => {
   );
 });
 
-test("one buffer for all of them: the bytes are the same, also of a message that goes to several replicas", () => {
+test("the shared buffer yields the same bytes, also for a message to several replicas", () => {
   const encoder = new EnvelopeEncoder();
   const receivers = fc.array(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { maxLength: 3 });
   fc.assert(
@@ -37,12 +36,12 @@ test("one buffer for all of them: the bytes are the same, also of a message that
   );
 });
 
-/** What the generated code has for a field under our name. */
+/** The generated code's value for a field, looked up by our name. */
 function generated(message: Record<string, unknown>, key: string): unknown {
   return message[key === "configuration" && "membership" in message ? "membership" : key];
 }
 
-/** That the generated code's message says what ours says. */
+/** Asserts that the generated code's message equals ours. */
 function expectSame(theirs: unknown, ours: unknown): void {
   if (ours === "majority") expect(theirs).toBeUndefined();
   else if (typeof ours === "number") expect(theirs).toBe(typeof theirs === "bigint" ? BigInt(ours) : ours);
@@ -74,7 +73,7 @@ test.each(KINDS)("%s: the generated code reads the same, and writes the same byt
   );
 });
 
-test("the checksums of entries travel along, so that damage to a command on the way is seen", () => {
+test("entry checksums are transmitted, so a command corrupted in transit is detected", () => {
   fc.assert(
     fc.property(envelopeOf("accept"), (sent) => {
       const { message } = decodeEnvelope(encodeEnvelope(sent));
@@ -91,7 +90,7 @@ test("the checksums of entries travel along, so that damage to a command on the 
   );
 });
 
-test("a command keeps no more than itself in memory", () => {
+test("a decoded command retains only its own bytes", () => {
   fc.assert(
     fc.property(envelopeOf("accept"), (sent) => {
       const batch = Buffer.concat([Buffer.alloc(1000), encodeEnvelope(sent)]);
@@ -104,7 +103,7 @@ test("a command keeps no more than itself in memory", () => {
   );
 });
 
-/** Decodes, or fails with the one error that there is. */
+/** Decodes, or fails with the only permitted error. */
 function tryDecode(bytes: Uint8Array): void {
   try {
     decodeEnvelope(bytes);
@@ -114,11 +113,11 @@ function tryDecode(bytes: Uint8Array): void {
   }
 }
 
-test("any bytes are an envelope or malformed", () => {
+test("arbitrary bytes decode to an envelope or are rejected as malformed", () => {
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: howMany(200, 2000) });
 });
 
-test("changed, cut and lengthened bytes are an envelope or malformed", () => {
+test("mutated, truncated and extended bytes decode to an envelope or are rejected as malformed", () => {
   const change = fc.record({
     at: fc.nat(),
     to: fc.nat(255),
@@ -138,7 +137,7 @@ test("changed, cut and lengthened bytes are an envelope or malformed", () => {
   );
 });
 
-test("what this version does not know is refused, and what is missing", () => {
+test("unknown and missing fields are rejected", () => {
   const retired = create(EnvelopeSchema, { message: { case: "retired", value: create(RetiredSchema) } });
   const bytes = toBinary(EnvelopeSchema, retired);
   expect(decodeEnvelope(bytes).message).toEqual({ kind: "retired" });

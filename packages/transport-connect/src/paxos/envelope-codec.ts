@@ -57,7 +57,7 @@ const checkpoint: Codec<Checkpoint> = record("a checkpoint", {
 
 const proposalId: Codec<ProposalId> = record("a proposal id", { client: fixed64(1), sequence: uint(2) });
 
-/** By the number of the enumeration's value. */
+/** Indexed by enum value. */
 const REFUSAL_CODES: readonly [undefined, ...RefusalCode[]] = [
   undefined,
   "KHONSU_NOT_LEADER",
@@ -84,7 +84,7 @@ function message<K extends MessageKind>(
   number: number,
   fields: Omit<Fields<MessageOf<K>>, "kind">,
 ): MessageField<K> {
-  // The number of the envelope's field tells the kind.
+  // The number of the envelope's field indicates the kind.
   const all = { kind: constant(kind), ...fields } as unknown as Fields<MessageOf<K>>;
   return { number, codec: record(kind, all) };
 }

@@ -1,7 +1,7 @@
 /**
- * Encodes envelopes one after another into the same buffer, from which they are copied into a batch at once.
- * A message to several replicas, such as an accept, is encoded once. For the other receivers only their id
- * changes.
+ * Encodes envelopes one after another into the same buffer, from which they are copied into a batch
+ * immediately. A message to several replicas, such as an accept, is encoded once. For the other receivers
+ * only their id changes.
  */
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Envelope, Message } from "@khonsu/paxos";

@@ -28,7 +28,7 @@ test("a batch is the message that the generated code reads and writes", () => {
   );
 });
 
-test("anything else in its place is refused", () => {
+test("any other message is rejected", () => {
   const hello = toBinary(LinkRequestSchema, create(LinkRequestSchema, { hello: { node: 1 } }));
   expect(() => unsealed(hello)).toThrow(expect.objectContaining({ code: "KHONSU_FRAME_MALFORMED" }));
 });

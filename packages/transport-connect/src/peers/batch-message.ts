@@ -12,7 +12,7 @@ const FRAMES = 2;
 const CHECKSUM = 3;
 const EMPTY: Uint8Array = new Uint8Array();
 
-/** The message of a batch, including the prefix of gRPC. It holds a copy of the frames. */
+/** The message of a batch, including the gRPC prefix. It holds a copy of the frames. */
 export function sealed(frames: Uint8Array): Buffer {
   const { length } = frames;
   const checksumAt = PREFIX_BYTES + 1 + varintSize(length) + length;
@@ -37,7 +37,7 @@ export function unsealed(message: Uint8Array): Batch {
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === FRAMES) frames = reader.bytes();
     else if (field === CHECKSUM) checksum = reader.fixed32();
-    else throw malformed(`a message of a link has field ${field} where a batch is due`);
+    else throw malformed(`a link message has field ${field} where a batch is expected`);
   }
   return { frames, checksum };
 }

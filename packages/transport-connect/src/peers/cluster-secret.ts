@@ -1,8 +1,8 @@
 /**
- * Proves to another node that this one knows the secret of the cluster, without sending it (WIRE-12). Both
- * nodes draw random bytes for each link. A proof is an HMAC, with the secret as the key, of all that both
- * have said so far, so it holds for this link alone. What follows on the link is neither encrypted nor
- * signed. That takes TLS.
+ * Proves to another node that this one knows the cluster secret, without sending it (WIRE-12). Both nodes
+ * generate a nonce for each link. A proof is an HMAC of the handshake transcript so far, keyed with the
+ * secret, so it is valid for this link only. Later traffic on the link is neither encrypted nor signed; that
+ * requires TLS.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { TransportError } from "../errors.ts";
@@ -11,21 +11,21 @@ import type { Hello } from "../gen/khonsu/peer/v1/peer_pb.ts";
 /** The secret that all nodes of a cluster share. */
 export interface ClusterSecret {
   /**
-   * The texts that count as the secret, at least one. The node proves the first one to nodes that it dials,
-   * and accepts all of them from others. There are several while the secret is being replaced.
+   * The accepted values of the secret, at least one. The node proves the first one to nodes that it dials,
+   * and accepts all of them from others. There are several while the secret is being rotated.
    */
   readonly texts: readonly string[];
-  /** Whether nodes without any secret are linked with, while a cluster changes over. Default: false. */
+  /** Whether nodes without a secret may connect, while a cluster is introducing one. Default: false. */
   readonly isOptional?: boolean | undefined;
 }
 
-/** @throws TransportError `KHONSU_INVALID_OPTION` if there is no text */
+/** @throws TransportError `KHONSU_INVALID_OPTION` if `texts` is empty */
 export function checkSecret(secret: ClusterSecret | undefined): void {
   if (secret?.texts.length === 0)
     throw new TransportError("KHONSU_INVALID_OPTION", "The secret of the cluster has no text");
 }
 
-/** @param proved the text that another node has proved; undefined if it has proved none */
+/** @param proved the secret that another node has proved; undefined if it has proved none */
 export function isAccepted(proved: string | undefined, secret: ClusterSecret | undefined): boolean {
   if (secret === undefined) return true;
   return proved === undefined ? secret.isOptional === true : secret.texts.includes(proved);
@@ -43,7 +43,7 @@ export function drawNonce(): Uint8Array {
 export class Transcript {
   readonly #hash = createHash("sha256");
 
-  /** @param messages the first ones, serialized */
+  /** @param messages the initial messages, serialized */
   constructor(...messages: readonly Uint8Array[]) {
     for (const message of messages) this.add(message);
   }
@@ -54,7 +54,7 @@ export class Transcript {
     this.#hash.update(length).update(message);
   }
 
-  /** Proves that `side` knows `secret`. A side cannot answer with the proof of the other. */
+  /** Proves that `side` knows `secret`. One side cannot replay the other's proof. */
   prove(side: Side, secret: string): Uint8Array {
     return createHmac("sha256", secret).update(`khonsu ${side}`).update(this.#hash.copy().digest()).digest();
   }
@@ -66,10 +66,11 @@ export class Transcript {
 }
 
 /**
- * Decides what the called node does with a caller: the secret that the two prove to each other, or undefined
- * if they link without one.
+ * Decides how the accepting node treats a caller. Returns the secret that the two prove to each other, or
+ * undefined if they connect without one.
  *
- * @throws TransportError `KHONSU_PEER_UNAUTHENTICATED` if one of them has no secret and the other insists
+ * @throws TransportError `KHONSU_PEER_UNAUTHENTICATED` if one of them has no secret and the other requires
+ * one
  */
 export function secretBetween(
   { needsProof, node, nonce }: Hello,
@@ -84,18 +85,18 @@ export function secretBetween(
   return hasSecret ? secret : undefined;
 }
 
-/** The error for a node that has no secret, where the other insists on one. Both nodes log it. */
+/** The error for a node that has no secret, when the other requires one. Both nodes log it. */
 export function hasNone(without: number, other: number): TransportError {
   const why = `${named(other)} links only with nodes that have it`;
   return unauthenticated(`${named(without)} has no secret of the cluster, and ${why}`);
 }
 
-/** The error for a node whose proof does not hold. Both nodes log it. */
+/** The error for a node whose proof is invalid. Both nodes log it. */
 export function hasAnother(wrong: number, other: number): TransportError {
   return unauthenticated(`${named(wrong)} has another secret of the cluster than ${named(other)}`);
 }
 
-/** @param node 0 for a node that is to join and has no number yet */
+/** @param node 0 for a node that is joining and has no number yet */
 function named(node: number): string {
   return node === 0 ? "the new node" : `node ${node}`;
 }

@@ -1,7 +1,7 @@
 /**
  * An HTTP/2 connection to a node, without Connect, because its messages are small and frequent. After a
- * break, the link starts again with a new connection. The node must have a certificate of the peers'
- * authority (WIRE-1).
+ * break, the link starts again with a new connection. The node must have a certificate signed by the peer CA
+ * (WIRE-1).
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
 import type { TlsIdentity } from "../server/tls.ts";

@@ -1,5 +1,5 @@
 /**
- * The side of a link that dials. It connects, introduces itself, checks the other node, and opens the second
+ * The dialling side of a link. It connects, introduces itself, checks the other node, and opens the second
  * stream.
  */
 import { randomBytes } from "node:crypto";
@@ -24,7 +24,7 @@ export interface DialOptions {
   readonly limits: PeerLimits;
   readonly tls: TlsIdentity | undefined;
   readonly secret: ClusterSecret | undefined;
-  /** Ends the attempt with its reason. */
+  /** Aborts the attempt with its reason. */
   readonly signal: AbortSignal;
   /** Called after the handshake. */
   readonly establish: (remote: Agreed, id: string) => Link;
@@ -66,8 +66,8 @@ export async function dial(options: DialOptions): Promise<void> {
 }
 
 /**
- * Introduces this node. Resolves with the link once the other node has accepted it. The link carries frames
- * already.
+ * Introduces this node. Resolves with the link once the other node has accepted it. The link is then already
+ * carrying frames.
  */
 function welcomed(stream: PeerStream, id: Uint8Array, options: DialOptions): Promise<Link> {
   const { establish, node, secret, self } = options;

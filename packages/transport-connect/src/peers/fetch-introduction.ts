@@ -1,6 +1,6 @@
 /**
- * Asks a node what a new one has to know to join its cluster. The caller has no number yet, and knows of the
- * cluster nothing but an address, and the secret if there is one.
+ * Fetches from a member the information that a new node needs to join its cluster. The caller has no node
+ * number yet, and knows only an address and the cluster secret, if there is one.
  */
 import { randomBytes } from "node:crypto";
 import { TransportError } from "../errors.ts";
@@ -20,24 +20,24 @@ export interface IntroductionOptions {
   readonly address: string;
   /** The certificate of the new node. Default: no TLS. */
   readonly tls?: TlsIdentity | undefined;
-  /** The secret of the cluster. Default: none. */
+  /** The cluster secret. Default: none. */
   readonly secret?: ClusterSecret | undefined;
-  /** How long the answer may take, in milliseconds. Default: 2,000. */
+  /** The response timeout, in milliseconds. Default: 2,000. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** The cluster of the node that has answered. */
+/** The cluster of the node that responded. */
 export interface IntroducedCluster extends ClusterIntroduction {
-  /** The random id that the cluster got when it was founded. */
+  /** The random id that the cluster was assigned at bootstrap. */
   readonly clusterId: string;
-  /** The number of the node that has answered. */
+  /** The number of the node that responded. */
   readonly node: number;
 }
 
 /**
- * @throws TransportError `KHONSU_PEER_UNAUTHENTICATED` if the secret or the certificate is missing or another
- *   one; `KHONSU_PEER_FAILED` if the node does not know its cluster yet; `KHONSU_PEER_MISMATCH` if it is of
- *   an older release, which gives no introductions; `KHONSU_PEER_UNREACHABLE`, `KHONSU_TLS_INVALID`
+ * @throws TransportError `KHONSU_PEER_UNAUTHENTICATED` if the secret or the certificate is missing or wrong;
+ * `KHONSU_PEER_FAILED` if the node does not know its cluster yet; `KHONSU_PEER_MISMATCH` if it runs an older
+ * release, which does not support this request; `KHONSU_PEER_UNREACHABLE`, `KHONSU_TLS_INVALID`
  */
 export async function fetchIntroduction(options: IntroductionOptions): Promise<IntroducedCluster> {
   const { address, secret, timeoutMs = DEFAULT_PEER_LIMITS.dialTimeoutMs, tls } = options;

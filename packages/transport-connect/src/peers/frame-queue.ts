@@ -1,7 +1,7 @@
 /**
- * The frames that wait for one stream. Each frame is written directly into the next batch, so that a batch
- * needs one buffer. A batch leaves once the stream has room and `flush-scheduler.ts` allows it. The size is
- * limited, and frames beyond it are refused (WIRE-7). Frames stay in order (WIRE-10).
+ * The frames queued for one stream. Each frame is written directly into the next batch, so that a batch needs
+ * one buffer. A batch is sent once the stream has room and `flush-scheduler.ts` allows it. The size is
+ * limited, and frames beyond it are rejected (WIRE-7). Frames stay in order (WIRE-10).
  */
 
 import { WireWriter } from "@khonsu/cluster/wire";
@@ -46,7 +46,7 @@ export class FrameQueue {
     this.#sent = sent;
   }
 
-  /** The size of the waiting frames. */
+  /** The size of the queued frames. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -55,7 +55,7 @@ export class FrameQueue {
   push(kind: FrameKind, number: number, name: string, body: Uint8Array): boolean {
     const size = body.length + FRAME_OVERHEAD;
     if (this.#isEnded) return false;
-    // An empty queue takes a frame of any size, because the size of frames is limited elsewhere.
+    // An empty queue accepts a frame of any size, because the size of frames is limited elsewhere.
     if (this.#bytes > 0 && this.#bytes + size > this.#limits.queueBytesMax) return false;
     this.#open ??= { writer: this.#writer(), frames: 0 };
     const { writer } = this.#open;
@@ -71,20 +71,20 @@ export class FrameQueue {
     return true;
   }
 
-  /** Sends all waiting and later frames on `stream`. */
+  /** Sends all queued and later frames on `stream`. */
   sendBy(stream: Pick<PeerStream, "write" | "end">): void {
     this.#stream = stream;
     if (this.#isEnded) stream.end(this.#error);
     else if (this.#bytes > 0) this.#flushLater();
   }
 
-  /** The stream has room again. */
+  /** Called when the stream has drained. */
   resume(): void {
     this.#isPaused = false;
     if (this.#bytes > 0) this.#flushLater();
   }
 
-  /** Ends the stream, normally or with an error for the other side. Waiting frames are dropped. */
+  /** Ends the stream, normally or with an error for the other side. Queued frames are dropped. */
   end(error?: TransportError): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -108,7 +108,7 @@ export class FrameQueue {
       if (batch === undefined) return;
       this.#departure.hasLeft(batch.frames);
       const message = sealed(batch.writer.finish());
-      // The message is a copy, so the buffer can be used again.
+      // The message is a copy, so the buffer can be reused.
       this.#spare = batch.writer;
       this.#isPaused = !this.#stream!.write(message);
     }

@@ -13,7 +13,7 @@ export interface Batch {
   readonly checksum: number;
 }
 
-/** The most bytes of a frame beside its name and its body. */
+/** The maximum size of a frame excluding its name and body. */
 export const FRAME_OVERHEAD = 40;
 const EMPTY: Uint8Array = new Uint8Array();
 

@@ -1,6 +1,6 @@
 /**
- * The side of a handshake that dials. It introduces itself and waits to be welcomed. If both nodes have a
- * secret of the cluster, each proves that it knows it before anything else is said (WIRE-12).
+ * The dialling side of a handshake. It introduces itself and waits for a welcome. If both nodes have a
+ * cluster secret, each proves that it knows it before anything else is exchanged (WIRE-12).
  */
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import type { TransportError } from "../errors.ts";
@@ -48,7 +48,7 @@ export function greet(stream: PeerStream, options: GreetOptions): void {
   });
   const called = to === 0 ? "the server" : `node ${to}`;
   const unwelcome = malformed(`${called} did not welcome`);
-  /** Exists once the other node has asked for a proof. */
+  /** Set once the other node has asked for a proof. */
   let transcript: Transcript | undefined;
   /** Waits for the proof of the other node. */
   let unproven: Welcome | undefined;

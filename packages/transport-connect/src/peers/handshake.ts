@@ -1,6 +1,6 @@
 /**
- * Decides which nodes may link (WIRE-2). Both sides check the other. The called node refuses with a reason.
- * The caller refuses if another node answers than the one it called.
+ * Decides which nodes may link (WIRE-2). Both sides check the other. The accepting node rejects with a
+ * reason. The dialling node rejects the link if a different node responds than the one it dialled.
  */
 
 import type { Starts } from "@khonsu/cluster";
@@ -13,17 +13,17 @@ export const PEER_PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 1 });
 
 const NODE_MAX = 2 ** 21 - 1;
 export const LINK_ID_BYTES = 16;
-/** The most marks of starts that are read. Later versions may send more than this one. */
+/** The maximum number of start marks that are read. Later versions may send more than this one. */
 const MARKS_MAX = 1024;
 
-/** What a node says of itself, and the version that both use. */
+/** A node's description of itself, and the version that both nodes use. */
 export interface Introduced extends Omit<PeerIdentity, "speaks"> {
   readonly protocol: number;
 }
 
 /** The other node of a link. */
 export interface Agreed extends Introduced {
-  /** The secret of the cluster that both nodes have proved; undefined if they link without one. */
+  /** The cluster secret that both nodes have proved; undefined if they link without one. */
   readonly secret: string | undefined;
 }
 
@@ -90,7 +90,7 @@ function toStarts({ count, marks }: NonNullable<Hello["starts"]>): Starts {
   return { count: Number(count), marks };
 }
 
-/** What a node says of its starts. */
+/** A node's report of its starts. */
 export function fromStarts(starts: Starts | undefined) {
   return starts === undefined ? {} : { starts: { count: BigInt(starts.count), marks: [...starts.marks] } };
 }
@@ -100,7 +100,7 @@ function mismatch(message: string): TransportError {
 }
 
 function malformedHello(): TransportError {
-  return new TransportError("KHONSU_FRAME_MALFORMED", "The link does not begin as the protocol says");
+  return new TransportError("KHONSU_FRAME_MALFORMED", "The link does not begin with a valid handshake");
 }
 
 /** Text from another node, shortened and quoted for a log. */

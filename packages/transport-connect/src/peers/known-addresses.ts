@@ -1,6 +1,6 @@
 /**
- * The addresses at which a node may be, the most likely one first. Each failed attempt leads to the next
- * address, and after a link broke, the first attempt is made where the last one succeeded.
+ * The candidate addresses of a node, the most likely one first. Each failed attempt moves on to the next
+ * address. After a link breaks, the address that last succeeded is tried first.
  */
 export class KnownAddresses {
   readonly #all: readonly string[];
@@ -22,7 +22,7 @@ export class KnownAddresses {
     return other.#all.length === this.#all.length && other.#all.every((each, i) => each === this.#all[i]);
   }
 
-  /** Continues to the next address. @returns false if each address has failed in this round */
+  /** Advances to the next address. @returns false if every address has failed in this round */
   fail(): boolean {
     this.#failed++;
     this.#index = (this.#index + 1) % Math.max(1, this.#all.length);
@@ -31,7 +31,7 @@ export class KnownAddresses {
     return false;
   }
 
-  /** Lets each address be tried again, from the current one on. */
+  /** Allows every address to be tried again, starting with the current one. */
   startRound(): void {
     this.#failed = 0;
   }

@@ -1,6 +1,6 @@
 /**
- * A link that is up. It has two streams that carry frames both ways, and signs of life. The link ends if a
- * frame cannot be read (WIRE-4), and if the other side is silent (WIRE-8).
+ * An established link. It has two streams that carry frames in both directions, and heartbeats. The link ends
+ * if a frame cannot be read (WIRE-4) or if the other side is silent (WIRE-8).
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -51,7 +51,9 @@ export class Link {
   #pingedAt: number | undefined;
   #pings = 0;
   #roundTripMs: number | undefined;
-  /** The ping whose pong proves that the other node still runs; undefined if nobody doubts it. */
+  /**
+   * The ping whose pong proves that the other node is still running; undefined if that is not in question.
+   */
   #challenge: number | undefined;
   #hasProved = false;
 
@@ -75,7 +77,7 @@ export class Link {
     return this.ended.signal.aborted;
   }
 
-  /** Whether this node has no open question on the link. */
+  /** Whether this node has no pending request on the link. */
   get isIdle(): boolean {
     return this.#serving === 0 && this.outbox.asks.size === 0 && this.outbox.queuedBytes === 0;
   }
@@ -92,14 +94,14 @@ export class Link {
   }
 
   /**
-   * Called at each heartbeat. Ends the link if the other side was silent for too long, and sends a sign of
-   * life.
+   * Called at each heartbeat. Ends the link if the other side was silent for too long, and otherwise sends a
+   * ping.
    */
   beat(): void {
     const { limits, runtime } = this.#options;
     this.#silentHeartbeats++;
     if (this.#silentHeartbeats > limits.silentHeartbeatsMax) {
-      const silence = `Node ${this.remote.node} gave no sign of life for ${this.#silentHeartbeats} heartbeats`;
+      const silence = `Node ${this.remote.node} was silent for ${this.#silentHeartbeats} heartbeats`;
       this.end(new TransportError("KHONSU_PEER_UNREACHABLE", silence));
       return;
     }
@@ -108,8 +110,8 @@ export class Link {
   }
 
   /**
-   * Whether the other node has answered on this link after the first call, so that it runs beside another
-   * process of the same number.
+   * Whether the other node has responded on this link since the first call, which shows that it is running
+   * alongside another process with the same number.
    */
   isProvedAlive(): boolean {
     if (this.#challenge === undefined) {
@@ -195,10 +197,10 @@ export class Link {
   }
 }
 
-/** The error for questions on a link that has ended. */
+/** The error for requests on a link that has ended. */
 function unreachable(node: number, cause: TransportError): TransportError {
   if (cause.code === "KHONSU_TRANSPORT_CLOSED") return cause;
-  const message = `The link to node ${node} ended before the answer came: ${cause.message}`;
+  const message = `The link to node ${node} ended before the response arrived: ${cause.message}`;
   return new TransportError("KHONSU_PEER_UNREACHABLE", message, { cause });
 }
 

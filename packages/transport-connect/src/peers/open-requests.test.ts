@@ -1,10 +1,10 @@
-/** Tests that each question on a link ends exactly once (WIRE-9). */
+/** Tests that each request on a link completes exactly once (WIRE-9). */
 import type { Runtime } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { TransportError } from "../errors.ts";
 import { OpenRequests } from "./open-requests.ts";
 
-/** A clock that is moved by hand. */
+/** A manually advanced clock. */
 class ManualClock implements Pick<Runtime, "now" | "schedule"> {
   at = 0;
   readonly timers = new Set<{ readonly at: number; readonly callback: () => void }>();
@@ -46,7 +46,7 @@ function asking() {
   return { clock, asks, ask, told, turn: () => new Promise((resolve) => setImmediate(resolve)) };
 }
 
-test("WIRE-9: each question has its own time, in whatever order they were asked, by one timer", async () => {
+test("WIRE-9: each request has its own timeout, in any order, using one timer", async () => {
   const { ask, clock, told, turn } = asking();
   ask("slow", 100);
   ask("quick", 10);
@@ -63,7 +63,7 @@ test("WIRE-9: each question has its own time, in whatever order they were asked,
   expect(clock.timers.size).toBe(0);
 });
 
-test("WIRE-9: what is answered ends once, and a late or second answer is no error", async () => {
+test("WIRE-9: a request completes once, and a late or duplicate response is ignored", async () => {
   const { ask, asks, clock, told, turn } = asking();
   const number = ask("one", 10);
   asks.answer(number, new Uint8Array(3));
@@ -75,7 +75,7 @@ test("WIRE-9: what is answered ends once, and a late or second answer is no erro
   expect(asks.size).toBe(0);
 });
 
-test("WIRE-9: with the link all of them end, and no timer is left; later ones have their time again", async () => {
+test("WIRE-9: all requests fail when the link ends, no timer remains, and later requests get their own timeouts", async () => {
   const { ask, asks, clock, told, turn } = asking();
   ask("a", 10);
   ask("b", 20);

@@ -1,6 +1,6 @@
 /**
- * The open questions on a link, by number. Each ends once: with an answer, an error, a timeout, or the end of
- * the link (WIRE-9).
+ * The pending requests on a link, by number. Each completes once: with a response, an error, a timeout, or
+ * the end of the link (WIRE-9).
  */
 import { EarliestTimer } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
@@ -29,7 +29,7 @@ export class OpenRequests {
     return this.#pending.size;
   }
 
-  /** Begins a question. @param what its subject, for the error of a timeout */
+  /** Registers a request. @param what its subject, for the timeout error */
   open(what: string, timeoutMs: number): { readonly number: number; readonly answer: Promise<Uint8Array> } {
     const number = ++this.#last;
     const lateAt = this.#runtime.now() + timeoutMs;
@@ -40,7 +40,7 @@ export class OpenRequests {
     return { number, answer };
   }
 
-  /** Ends a question. A late answer is ignored. */
+  /** Completes a request. A late response is ignored. */
   answer(number: number, body: Uint8Array): void {
     this.#end(number)?.resolve(body);
   }
@@ -60,7 +60,7 @@ export class OpenRequests {
     return pending;
   }
 
-  /** Rejects late questions. @returns when the next one is late */
+  /** Rejects requests that have timed out. @returns the next deadline */
   #failLate(now: number): number {
     let next = Number.POSITIVE_INFINITY;
     for (const [number, { lateAt, timeoutMs, what }] of this.#pending) {

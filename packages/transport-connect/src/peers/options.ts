@@ -1,4 +1,4 @@
-/** The identity of a node towards its peers, and the limits of its links, with units and defaults. */
+/** The identity of a node as presented to its peers, and the limits of its links, with units and defaults. */
 import type { SeenStart, Starts } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import type { TlsIdentity } from "../server/tls.ts";
@@ -13,13 +13,13 @@ export interface PeerIdentity {
   /** Counts the lost disks of the node. 0 while the node does not know it, as on an empty disk. */
   readonly incarnation: number;
   /**
-   * The starts of the node on its disk. Others recognize old copies of the disk by them. Default: they do
-   * not.
+   * The node's starts on its disk. Other nodes use them to recognize old copies of the disk. Default: copies
+   * are not detected.
    */
   readonly starts?: Starts | undefined;
   /**
-   * The protocol versions that the node supports. Default: all versions of this code. Tests of upgrades set
-   * others.
+   * The protocol versions that the node supports. Default: all versions of this code. Upgrade tests override
+   * it.
    */
   readonly speaks?: ProtocolRange | undefined;
 }
@@ -31,9 +31,9 @@ export interface ProtocolRange {
 }
 
 export interface PeerLimits {
-  /** The largest message, question or answer, in bytes. Default 16 MiB. */
+  /** The maximum size of a message, request or response, in bytes. Default 16 MiB. */
   readonly messageBytesMax: number;
-  /** The size after which a batch takes no further message, in bytes. Default 240 KiB. */
+  /** The size after which a batch accepts no further message, in bytes. Default 240 KiB. */
   readonly batchBytesMax: number;
   /**
    * The size of the queue for each of a node's two streams, in bytes. Further messages are dropped. Default
@@ -41,18 +41,19 @@ export interface PeerLimits {
    */
   readonly queueBytesMax: number;
   /**
-   * The most questions of one node that this node works on at a time. Further ones are refused. Default 4096.
+   * The maximum number of concurrent requests that this node serves for one peer. Further ones are rejected.
+   * Default 4096.
    */
   readonly servedMax: number;
-  /** The most open questions to one node. Further ones are refused. Default 16,384. */
+  /** The maximum number of pending requests to one node. Further ones are rejected. Default 16,384. */
   readonly asksMax: number;
-  /** How long an answer may take if `ask` does not say, in milliseconds. Default 10,000. */
+  /** The response timeout if `ask` specifies none, in milliseconds. Default 10,000. */
   readonly askTimeoutMs: number;
   /** The time from dialling to the end of the handshake, in milliseconds. Default 2,000. */
   readonly dialTimeoutMs: number;
   /**
-   * The longest pause before a node is dialled again: after the first failure, and at all, in milliseconds.
-   * Defaults 50 and 2,000.
+   * The maximum delay before redialling a node after the first failure, and the overall maximum, in
+   * milliseconds. Defaults 50 and 2,000.
    */
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
@@ -61,14 +62,11 @@ export interface PeerLimits {
    * Default 300.
    */
   readonly courtesyMs: number;
-  /** The time between two signs of life on a link, in milliseconds. Default 1,000. */
+  /** The heartbeat interval of a link, in milliseconds. Default 1,000. */
   readonly heartbeatMs: number;
   /** The link ends after this many heartbeats without a message from the other side. Default 4. */
   readonly silentHeartbeatsMax: number;
-  /**
-   * How many bytes may be sent before they are read, on one stream and on the connection. Defaults 1 MiB and
-   * 8 MiB.
-   */
+  /** The flow control windows of one stream and of the connection. Defaults 1 MiB and 8 MiB. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
 }
@@ -94,19 +92,22 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = Object.freeze({
   connectionWindowBytes: 8 * MIB,
 });
 
-/** What a new node has to know of a cluster to join it. */
+/** The information that a new node needs to join a cluster. */
 export interface ClusterIntroduction {
-  /** The name of the cluster, for people. */
+  /** The human-readable name of the cluster. */
   readonly cluster: string;
   /** The active members, each with its address as `host:port`. */
   readonly members: readonly { readonly node: number; readonly address: string }[];
-  /** A number that no node of the cluster has had. */
+  /** A number that no node of the cluster has ever used. */
   readonly freeNumber: number;
-  /** Whether the node lets clients in only with a token or a certificate. The new one should as well. */
+  /**
+   * Whether the node requires clients to authenticate with a token or a certificate. The new node should do
+   * the same.
+   */
   readonly asksClients: boolean;
 }
 
-/** What a node remembers of the starts of others. */
+/** A node's persistent record of other nodes' starts. */
 export interface StartMemory {
   get(node: number): SeenStart | undefined;
   set(node: number, start: SeenStart): void;
@@ -120,35 +121,35 @@ export interface PeerNetworkOptions {
    * not change them.
    */
   readonly onMessage: (from: number, group: number, message: Uint8Array) => void;
-  /** Answers a question. If it rejects, the other node gets the `code` of the error. */
+  /** Handles a request. If it rejects, the other node gets the `code` of the error. */
   readonly onAsk: (from: number, channel: string, body: Uint8Array) => Promise<Uint8Array>;
   /**
    * The certificate of this node when it dials. With `peerAuthority`, nodes that dial this one need a
-   * certificate of that authority, and the server must have the same. Default: no TLS.
+   * certificate signed by that CA, and the server must be configured with the same CA. Default: no TLS.
    */
   readonly tls?: TlsIdentity | undefined;
   /**
-   * The secret of the cluster. Both nodes of a link prove that they know it. Default: none, so that every
-   * program that reaches the port is believed to be a node, unless `tls` has an authority of the peers.
+   * The cluster secret. Both nodes of a link prove that they know it. Default: none, so every program that
+   * reaches the port is trusted as a node, unless `tls` has a peer CA.
    */
   readonly secret?: ClusterSecret | undefined;
   /**
-   * What this node tells one that is to join and has no number yet. Default: nothing, so that such callers
-   * are refused.
+   * The introduction that this node gives to a joining node that has no number yet. Default: none, so such
+   * callers are rejected.
    *
    * @throws any error, whose message the caller gets
    */
   readonly introduce?: (() => ClusterIntroduction) | undefined;
   readonly limits?: Partial<PeerLimits>;
-  /** Clock, timers and randomness. Default: those of the machine. */
+  /** Clock, timers and randomness. Default: those of the system. */
   readonly runtime?: Runtime;
-  /** Keeps the starts of other nodes over restarts of this one. Default: they are forgotten. */
+  /** Persists the starts of other nodes across restarts of this one. Default: they are forgotten. */
   readonly memory?: StartMemory | undefined;
-  /** Receives events for a log. Must not throw. */
+  /** Receives events for logging. Must not throw. */
   readonly onEvent?: (event: PeerEvent) => void;
 }
 
-/** The largest gRPC message between nodes: a batch that ends with a message of the largest size. */
+/** The largest gRPC message between nodes: a batch that ends with a message of the maximum size. */
 export function frameBytesMax({ batchBytesMax, messageBytesMax }: PeerLimits): number {
   return messageBytesMax + batchBytesMax + 1024;
 }

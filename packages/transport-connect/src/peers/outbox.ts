@@ -1,7 +1,7 @@
 /**
- * What a node sends over one link: the frames that wait on both streams, and the open questions. It exists
- * before the link is up, so that messages are kept during the first dialling. It ends with the link, so that
- * a question is never answered by a later life of the node (WIRE-9).
+ * The outgoing state of one link: the frames queued on both streams, and the pending requests. It exists
+ * before the link is up, so that messages are buffered during the first dial. It ends with the link, so that
+ * a request is never answered by a later run of the node (WIRE-9).
  */
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
@@ -55,7 +55,7 @@ export class PeerOutbox {
     }
     if (this.asks.size >= limits.asksMax) {
       dropped.full++;
-      return Promise.reject(overloaded(`${this.asks.size} questions to node ${node} wait for an answer`));
+      return Promise.reject(overloaded(`${this.asks.size} requests to node ${node} are waiting for a response`));
     }
     const { answer, number } = this.asks.open(`Node ${node}`, timeoutMs);
     if (!this.main.push(FrameKind.QUESTION, number, channel, body)) {
@@ -65,7 +65,7 @@ export class PeerOutbox {
     return answer;
   }
 
-  /** Sends an answer. If there is no room, it is lost, and the question times out. */
+  /** Sends a response. If there is no room, it is lost, and the request times out. */
   answer(number: number, body: Uint8Array): void {
     const { dropped, limits } = this.#options;
     if (body.length > limits.messageBytesMax) {
@@ -88,9 +88,9 @@ export class PeerOutbox {
   }
 
   /**
-   * Drops waiting frames and rejects open questions.
+   * Drops queued frames and rejects pending requests.
    *
-   * @param error for the open questions
+   * @param error for the pending requests
    * @param tell the reason for the other side; undefined to end the stream without one
    */
   end(error: TransportError, tell?: TransportError): void {

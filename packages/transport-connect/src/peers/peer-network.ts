@@ -1,6 +1,6 @@
 /**
- * The links of a node to all others. They carry messages for groups, which may be lost, and questions with
- * answers. The network does not read their content. `docs/internals/spec/wire.md` numbers the rules.
+ * The links of a node to all others. They carry messages for groups, which may be lost, and requests with
+ * responses. The network does not read their content. `docs/internals/spec/wire.md` numbers the invariants.
  */
 
 import { untilBeat } from "@khonsu/cluster";
@@ -68,7 +68,7 @@ export class PeerNetwork {
 
   /**
    * Sets the other nodes and their addresses, as `host:port`. A node with several addresses is dialled at
-   * each of them in turn. This node is skipped. Links to removed nodes stay until they end.
+   * each of them in turn. This node is skipped. Links to removed nodes stay open until they end.
    */
   setPeers(addresses: ReadonlyMap<number, string | readonly string[]>): void {
     if (this.#isClosed) return;
@@ -79,9 +79,9 @@ export class PeerNetwork {
   }
 
   /**
-   * Uses renewed certificates for links that are dialled from now on. Links that are up stay.
+   * Uses renewed certificates for links that are dialled from now on. Established links stay up.
    *
-   * @throws TransportError `KHONSU_TLS_INVALID`, and the former certificates stay in use
+   * @throws TransportError `KHONSU_TLS_INVALID`, in which case the previous certificates stay in use
    */
   renewTls(identity: TlsIdentity): void {
     assertUsable(identity);
@@ -89,10 +89,10 @@ export class PeerNetwork {
   }
 
   /**
-   * Uses another secret of the cluster from now on. Links to nodes that have proved none of its texts end,
-   * and are made again at once with nodes that know it.
+   * Switches to a different cluster secret. Links to nodes that have proved none of its values are closed,
+   * and are re-established immediately with nodes that know it.
    *
-   * @throws TransportError `KHONSU_INVALID_OPTION`, and the former secret stays in use
+   * @throws TransportError `KHONSU_INVALID_OPTION`, in which case the previous secret stays in use
    */
   renewSecret(secret: ClusterSecret | undefined): void {
     checkSecret(secret);
@@ -101,8 +101,8 @@ export class PeerNetwork {
   }
 
   /**
-   * Sends a message. It is dropped if there is no link or its queue is full. A message to this node itself
-   * also arrives later. The bytes are copied before the call returns.
+   * Sends a message. It is dropped if there is no link or its queue is full. A message to this node itself is
+   * also delivered asynchronously. The bytes are copied before the call returns.
    *
    * @param group a safe integer of 0 or more
    * @param isBulk whether the message is large and may arrive after later ones. Default: false
@@ -118,11 +118,11 @@ export class PeerNetwork {
   }
 
   /**
-   * Asks a node. This node itself is asked without a network.
+   * Sends a request to a node. A request to this node itself bypasses the network.
    *
    * @param timeoutMs Default: `askTimeoutMs` of the limits
-   * @throws TransportError `KHONSU_PEER_UNREACHABLE`, `KHONSU_PEER_TIMEOUT`: the node may have carried out
-   *   the request
+   * @throws TransportError `KHONSU_PEER_UNREACHABLE`, `KHONSU_PEER_TIMEOUT`: the node may have executed the
+   * request
    * @throws TransportError `KHONSU_PEER_FAILED`, `KHONSU_OVERLOADED`, `KHONSU_FRAME_TOO_LARGE`,
    *   `KHONSU_TRANSPORT_CLOSED`
    */
@@ -136,7 +136,7 @@ export class PeerNetwork {
     if (node === this.#options.identity().node) return this.#context.onAsk(node, channel, body).catch(failed);
     const peer = this.#peers.get(node);
     if (peer !== undefined) return peer.ask(channel, body, timeoutMs);
-    const message = `There is no link to node ${node}: nothing is known of it`;
+    const message = `There is no link to node ${node}: the node is unknown`;
     return Promise.reject(new TransportError("KHONSU_PEER_UNREACHABLE", message));
   }
 
@@ -145,7 +145,7 @@ export class PeerNetwork {
     return [...this.#peers.values()].sort((a, b) => a.node - b.node).map((peer) => peer.status());
   }
 
-  /** Ends all links and rejects open questions. The caller stops the server afterwards. */
+  /** Ends all links and rejects pending requests. The caller stops the server afterwards. */
   close(): void {
     this.#isClosed = true;
     this.#cancelBeat();
@@ -201,7 +201,7 @@ function closed(): TransportError {
   return new TransportError("KHONSU_TRANSPORT_CLOSED", "The network between the nodes is closed");
 }
 
-/** Rejects a question to this node itself like one to another node. */
+/** Rejects a request to this node itself in the same way as one to another node. */
 function failed(cause: unknown): never {
   throw new TransportError("KHONSU_PEER_FAILED", `This node failed: ${messageOf(cause)}`, { cause });
 }

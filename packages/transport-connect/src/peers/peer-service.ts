@@ -1,7 +1,7 @@
 /**
- * The called side of a link: `PeerService` of `proto/khonsu/peer/v1`, as gRPC without Connect. If
- * certificates are required, a caller without one is refused before its first message (WIRE-1). A message
- * larger than the limit is never read whole (WIRE-5).
+ * The accepting side of a link: `PeerService` of `proto/khonsu/peer/v1`, as gRPC without Connect. If
+ * certificates are required, a caller without one is rejected before its first message (WIRE-1). A message
+ * larger than the limit is never read in full (WIRE-5).
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -19,14 +19,14 @@ import { decoded, Reception, type ReceptionOptions, type Step, silent } from "./
 export interface PeerServiceOptions extends ReceptionOptions {
   readonly limits: PeerLimits;
   readonly runtime: Runtime;
-  /** Whether callers need a certificate of the peers' authority. */
+  /** Whether callers need a certificate signed by the peer CA. */
   readonly needsCertificate: boolean;
   linkOf(id: string): Link | undefined;
   onRefused(remote: string, error: TransportError): void;
 }
 
 export function servePeers(streams: StreamRoutes, options: PeerServiceOptions): void {
-  /** The connection over which each link came. */
+  /** The connection over which each link arrived. */
   const connections = new WeakMap<Link, unknown>();
   streams.handle(LINK_PATH, (call) => {
     const onLink = (link: Link) => connections.set(link, connectionOf(call));
@@ -39,7 +39,8 @@ export function servePeers(streams: StreamRoutes, options: PeerServiceOptions): 
     begin(call, options, (stream) => (message) => {
       const id = Buffer.from(decoded(BulkRequestSchema, message).link).toString("hex");
       const link = options.linkOf(id);
-      // Without TLS others can read the id. So it is no proof, and the connection has to be that of the link.
+      // Without TLS others can read the id, so it proves nothing, and the stream must arrive on the link's
+      // own connection.
       const isStranger = link?.remote.secret !== undefined && connections.get(link) !== connectionOf(call);
       if (link === undefined || isStranger)
         throw new TransportError("KHONSU_PEER_MISMATCH", "There is no such link");
@@ -54,7 +55,7 @@ function connectionOf({ response }: StreamCall): unknown {
   return response.stream.session;
 }
 
-/** Serves a stream until its handshake is complete, which has to happen in time. */
+/** Serves a stream until its handshake is complete, which must happen within a timeout. */
 function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream: PeerStream) => Step): void {
   const { limits, needsCertificate, runtime } = options;
   const { isPeer, remote } = call.connection;
@@ -67,11 +68,11 @@ function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream
     stream.end(error);
   };
   if (needsCertificate && !isPeer) {
-    const message = "Peers must show a certificate of the peers' authority";
+    const message = "Peers must present a certificate signed by the peer CA";
     refuse(new TransportError("KHONSU_PEER_UNAUTHENTICATED", message));
     return;
   }
-  const late = `The handshake was not over within ${limits.dialTimeoutMs} ms`;
+  const late = `The handshake did not complete within ${limits.dialTimeoutMs} ms`;
   cancel = runtime.schedule(limits.dialTimeoutMs, () =>
     refuse(new TransportError("KHONSU_PEER_TIMEOUT", late)),
   );

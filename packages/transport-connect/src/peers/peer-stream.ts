@@ -1,13 +1,13 @@
 /**
  * One of the two streams of a link, on either side: a gRPC call without Connect. Messages pass as bytes,
- * without waiting for a turn of the event loop. The end is reported once.
+ * without waiting for an event loop turn. The end is reported once.
  */
 import type { TransportError } from "../errors.ts";
 
 export interface StreamHandlers {
   /** Receives a whole message. An error that it throws ends the stream. */
   onMessage(message: Uint8Array): void;
-  /** The stream has room again. */
+  /** Called when the stream has drained. */
   onDrain(): void;
   /**
    * The stream has ended: normally if `error` is undefined, otherwise by the other side or a broken
@@ -17,7 +17,7 @@ export interface StreamHandlers {
 }
 
 export interface PeerStream {
-  /** The present receiver of events. */
+  /** The current receiver of events. */
   handlers: StreamHandlers;
   /**
    * @param message with its prefix; it must not change afterwards
@@ -25,7 +25,7 @@ export interface PeerStream {
    */
   write(message: Uint8Array): boolean;
   /**
-   * Ends this side of the stream. The called side can tell the other the reason. No message is received
+   * Ends this side of the stream. The accepting side can tell the other the reason. No message is received
    * afterwards.
    */
   end(error?: TransportError): void;

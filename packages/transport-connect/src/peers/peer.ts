@@ -1,7 +1,8 @@
 /**
  * Another node and the link to it. At most one link is in use, and either node may dial it. The node with the
- * lower number dials at once. The other one waits for a moment and then dials too, because it may be the only
- * one that knows an address. If both have dialled, the link of the lower number stays (WIRE-6).
+ * lower number dials immediately. The other one waits for a moment and then dials too, because it may be the
+ * only one that knows an address. If both have dialled, the link dialled by the lower-numbered node is kept
+ * (WIRE-6).
  */
 import { backoff, relationOf, type SeenStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
@@ -16,7 +17,7 @@ import type { PeerIdentity, PeerLimits, StartMemory } from "./options.ts";
 import { PeerOutbox } from "./outbox.ts";
 import { type Dropped, type LinkState, type PeerEvent, type PeerStatus, TrafficCounter } from "./status.ts";
 
-/** What a peer needs of its network. */
+/** The services that a peer needs from its network. */
 export interface PeerContext {
   readonly limits: PeerLimits;
   readonly runtime: Runtime;
@@ -29,7 +30,7 @@ export interface PeerContext {
   onEvent(event: PeerEvent): void;
 }
 
-/** After a link that lasted less than this, in milliseconds, the pauses between attempts continue to grow. */
+/** After a link that lasted less than this, in milliseconds, the delays between attempts continue to grow. */
 const SHORT_LIVED_MS = 1000;
 
 export class Peer {
@@ -38,9 +39,9 @@ export class Peer {
   #addresses = new KnownAddresses([]);
   #state: LinkState = "unknown";
   #link: Link | undefined;
-  /** Replaced links, which stay until their open questions are answered. */
+  /** Replaced links, which stay open until their pending requests complete. */
   readonly #yielding = new Set<Link>();
-  /** Collects messages for the next link, while it is likely to come soon. */
+  /** Buffers messages for the next link while it is likely to come up soon. */
   #outbox: PeerOutbox | undefined;
   #attempt: AbortController | undefined;
   #cancelTimer: () => void = () => {};
@@ -67,8 +68,8 @@ export class Peer {
   }
 
   /**
-   * Sets the addresses at which the node may be, as `host:port`, the most likely one first. Without any, the
-   * node is not dialled. A link that is up stays.
+   * Sets the node's candidate addresses, as `host:port`, the most likely one first. Without any, the node is
+   * not dialled. An established link stays up.
    */
   setAddresses(addresses: readonly string[]): void {
     const known = new KnownAddresses(addresses);
@@ -93,7 +94,7 @@ export class Peer {
   }
 
   /**
-   * Takes a link that the other node has dialled. Either this link or the present one is replaced.
+   * Accepts a link that the other node has dialled. Either this link or the current one is replaced.
    *
    * @throws TransportError `KHONSU_PEER_STALE`, `KHONSU_TRANSPORT_CLOSED`
    */
@@ -114,7 +115,7 @@ export class Peer {
     }
   }
 
-  /** Ends the links whose handshake would fail with the present secret of the cluster. */
+  /** Ends the links whose handshake would fail with the current cluster secret. */
   endUnproven(): void {
     for (const link of [this.#link, ...this.#yielding]) {
       if (link !== undefined && !isAccepted(link.remote.secret, this.#context.secret))
@@ -123,7 +124,7 @@ export class Peer {
   }
 
   #unproven(): TransportError {
-    const message = `The secret of the cluster that node ${this.node} has proved is no longer accepted`;
+    const message = `The cluster secret that node ${this.node} has proved is no longer accepted`;
     return new TransportError("KHONSU_PEER_UNAUTHENTICATED", message);
   }
 
@@ -178,7 +179,7 @@ export class Peer {
   }
 
   /**
-   * Dials again after a link broke, whichever number is lower, so that a lost node is noticed at once. Does
+   * Redials after a link broke, whichever number is lower, so that a lost node is noticed immediately. Does
    * nothing if that has just been done.
    */
   #redial(): void {
@@ -220,13 +221,15 @@ export class Peer {
       .finally(cancelTimeout);
   }
 
-  /** Ends the attempt that is in progress. */
+  /** Aborts the attempt that is in progress. */
   #giveUp(): void {
     this.#attempt?.abort(closed());
     this.#attempt = undefined;
   }
 
-  /** Handles a failed attempt. Attempts that were ended for another link or address do not count. */
+  /**
+   * Handles a failed attempt. Attempts that were aborted in favour of another link or address do not count.
+   */
   #onFailure(attempt: AbortController, error: TransportError): void {
     if (this.#attempt !== attempt) return;
     this.#attempt = undefined;
@@ -251,7 +254,7 @@ export class Peer {
     if (this.#isClosed) throw closed();
     // The secret may have been replaced since the handshake began.
     if (!isAccepted(remote.secret, this.#context.secret)) throw this.#unproven();
-    // WIRE-3. A node without an incarnation may have an emptied disk. It must be able to ask for a new one.
+    // WIRE-3. A node without an incarnation may have a wiped disk. It must be able to request a new one.
     if (remote.incarnation > 0 && remote.incarnation < this.#incarnation) {
       const message = `Node ${this.node} was here as incarnation ${this.#incarnation}, and now is ${remote.incarnation}`;
       throw new TransportError("KHONSU_PEER_STALE", message);
@@ -264,7 +267,7 @@ export class Peer {
       remote,
       dialledBy,
       id,
-      // Waiting messages go over the first link that is up, whichever node has dialled it.
+      // Buffered messages are sent over the first link that is up, whichever node has dialled it.
       outbox: this.#takeOutbox() ?? this.#newOutbox(),
       limits,
       runtime,
@@ -280,9 +283,9 @@ export class Peer {
   }
 
   /**
-   * WIRE-13. Refuses a node on a copy of its disk.
+   * WIRE-13. Rejects a node that runs on a copy of its disk.
    *
-   * @throws TransportError `KHONSU_PEER_STALE`; `KHONSU_PEER_MISMATCH` while it is not clear
+   * @throws TransportError `KHONSU_PEER_STALE`; `KHONSU_PEER_MISMATCH` while that is undetermined
    */
   #checkStart({ incarnation, starts }: Agreed): void {
     // A node without an incarnation has no replicas yet.
@@ -293,9 +296,9 @@ export class Peer {
     if (relation === "same") return;
     if (relation === "stale") throw stale(this.node, "is older than what other nodes have heard from it");
     if (this.#link?.remote.starts !== undefined) {
-      // After a restart, the link to the former process may seem to be up for a while.
+      // After a restart, the link to the former process may appear to be up for a while.
       if (this.#link.isProvedAlive()) throw stale(this.node, "is a copy, and the node itself runs");
-      const message = `Node ${this.node} is linked already: it is asked whether it still runs`;
+      const message = `Node ${this.node} is already linked: checking whether it is still running`;
       throw new TransportError("KHONSU_PEER_MISMATCH", message);
     }
     this.#start = { incarnation, count: starts.count, mark: starts.marks[0]! };
@@ -370,7 +373,7 @@ export class Peer {
   }
 
   #yielded(): TransportError {
-    return new TransportError("KHONSU_PEER_UNREACHABLE", `The link to node ${this.node} gave way to another`);
+    return new TransportError("KHONSU_PEER_UNREACHABLE", `The link to node ${this.node} was replaced by another`);
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * The side of a handshake that is called. If both nodes have a secret of the cluster, the caller proves that
- * it knows it before it is linked with or told anything (WIRE-12). A caller that is to join, and has no
- * number yet, gets an introduction to the cluster instead of a link.
+ * The accepting side of a handshake. If both nodes have a cluster secret, the caller must prove that it knows
+ * it before it gets a link or any information (WIRE-12). A joining caller that has no number yet gets an
+ * introduction to the cluster instead of a link.
  */
 
 import {
@@ -37,7 +37,7 @@ export interface ReceptionOptions {
   identity(): PeerIdentity;
   /**
    * @param proved the secret that the caller has proved; undefined if there is none
-   * @throws TransportError if this node refuses the caller
+   * @throws TransportError if this node rejects the caller
    */
   accept(hello: Hello, proved: string | undefined): Link;
 }
@@ -56,7 +56,7 @@ export class Reception {
 
   /**
    * Handles the first message.
-   * @throws TransportError if the caller is refused; so do the steps that follow
+   * @throws TransportError if the caller is rejected; so do the steps that follow
    */
   begin(first: Uint8Array): Step | undefined {
     const { hello } = decoded(LinkRequestSchema, first);
@@ -136,7 +136,7 @@ export function decoded<D extends DescMessage>(schema: D, message: Uint8Array): 
   }
 }
 
-/** The error for a stream that ends, or says something else, before it has introduced the caller. */
+/** The error for a stream that ends, or sends something else, before it has introduced the caller. */
 export function silent(): TransportError {
   return new TransportError("KHONSU_FRAME_MALFORMED", "A link begins with hello");
 }

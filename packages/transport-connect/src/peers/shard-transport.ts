@@ -1,6 +1,6 @@
 /**
- * The cluster's `Transport` over the links between nodes. Questions use the channel "shard", and this file
- * also answers them.
+ * The cluster's `Transport` over the links between nodes. Requests use the channel "shard", and this file
+ * also serves them.
  */
 import {
   decodeShardRequest,
@@ -20,14 +20,13 @@ export const SHARD_CHANNEL = "shard";
 const SHARD_MAX = 2 ** 31;
 
 export interface ShardTransportOptions {
-  /**
-   * How long an answer may take, in milliseconds, except for questions that wait for a change. Default
-   * 10,000.
-   */
+  /** The response timeout in milliseconds, except for long polls. Default 10,000. */
   readonly askTimeoutMs?: number;
 }
 
-/** @returns the transport, which asks this node itself without a network and rejects with `TransportError` */
+/**
+ * @returns the transport, which bypasses the network for this node itself and rejects with `TransportError`
+ */
 export function shardTransport(
   network: Pick<PeerNetwork, "ask">,
   { askTimeoutMs = 10_000 }: ShardTransportOptions = {},
@@ -35,7 +34,7 @@ export function shardTransport(
   return {
     async ask(node, shard, request, onProgress = () => {}) {
       const isWatch = request.kind === "changes" || request.kind === "awaitChange";
-      // A little longer than the shard waits, so that its own answer comes first.
+      // A little longer than the shard waits, so that its own response arrives first.
       const timeoutMs = isWatch ? WATCH_TIMEOUT_MS + 1000 : askTimeoutMs;
       const question = encodeRequest(shard, encodeShardRequest(request));
       const response = await network.ask(node, SHARD_CHANNEL, question, timeoutMs);
@@ -48,7 +47,7 @@ export function shardTransport(
   };
 }
 
-/** Holds the answers of this node that are too large for a message between nodes. */
+/** Holds this node's responses that are too large for a message between nodes. */
 export interface LargeResponses {
   readonly held: HeldResponses;
   /** `messageBytesMax` of the network. */
@@ -56,10 +55,11 @@ export interface LargeResponses {
 }
 
 /**
- * Answers a question on the channel "shard", for `onAsk` of the network.
+ * Serves a request on the channel "shard", for `onAsk` of the network.
  *
- * @param large Default: a node that asks for something too large is refused
- * @throws TransportError `KHONSU_FRAME_MALFORMED`, ClusterError `KHONSU_REQUEST_MALFORMED`: nothing was done
+ * @param large Default: a request whose response is too large is rejected
+ * @throws TransportError `KHONSU_FRAME_MALFORMED`, ClusterError `KHONSU_REQUEST_MALFORMED`: the request had
+ * no effect
  */
 export async function serveShardRequest(
   serve: Serve,
@@ -90,8 +90,8 @@ function decodeRequest(body: Uint8Array): { shard: number; request: Uint8Array }
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) shard = reader.uint();
     else if (field === 2) bytes = reader.bytes();
-    else throw malformed(`a question has field ${field}, which this version does not know`);
+    else throw malformed(`a request has field ${field}, which this version does not know`);
   }
-  if (bytes === undefined || shard >= SHARD_MAX) throw malformed("a question is for no shard");
+  if (bytes === undefined || shard >= SHARD_MAX) throw malformed("a request names no shard");
   return { shard, request: bytes };
 }

@@ -7,7 +7,7 @@ import type { TransportError, TransportErrorCode } from "../errors.ts";
  * - `up`: the link can be used.
  * - `connecting`: the first attempt, or the first after a link broke, is in progress.
  * - `waiting`: the other node is expected to dial.
- * - `down`: the last attempt failed, and the next one follows after a pause.
+ * - `down`: the last attempt failed, and the next one follows after a delay.
  * - `unknown`: this node has no address, so only the other node can dial.
  */
 export type LinkState = "up" | "connecting" | "waiting" | "down" | "unknown";
@@ -18,7 +18,7 @@ export interface Traffic {
   readonly bytes: number;
 }
 
-/** Messages and questions that were not sent, by reason. */
+/** Messages and requests that were not sent, by reason. */
 export interface Dropped {
   /** There was no link. */
   unreachable: number;
@@ -33,22 +33,22 @@ export interface PeerStatus {
   /** `host:port`, if known. */
   readonly address: string | undefined;
   readonly state: LinkState;
-  /** The link that is up. */
+  /** The established link. */
   readonly link:
     | {
         readonly incarnation: number;
         readonly protocol: number;
         /** Which of the two nodes dialled. */
         readonly dialledBy: number;
-        /** The last time from a ping to its pong, in milliseconds; undefined before the first. */
+        /** The latest round-trip time, in milliseconds; undefined before the first pong. */
         readonly roundTripMs: number | undefined;
         readonly asked: number;
         readonly serving: number;
-        /** Whether the other node has proved that it knows the secret of the cluster. */
+        /** Whether the other node has proved that it knows the cluster secret. */
         readonly knowsSecret: boolean;
       }
     | undefined;
-  /** The size of the waiting frames. */
+  /** The size of the queued frames. */
   readonly queuedBytes: number;
   readonly sent: Traffic;
   readonly received: Traffic;
@@ -74,7 +74,7 @@ export type PeerEvent =
       readonly code: TransportErrorCode;
       readonly message: string;
     }
-  /** This node has refused another one. */
+  /** This node has rejected another one. */
   | {
       readonly kind: "refused";
       readonly remote: string;
@@ -82,14 +82,15 @@ export type PeerEvent =
       readonly message: string;
     }
   /**
-   * Another node has seen a later start of this one, or is linked with another process of its number. This
-   * node's disk is a copy. The node must stop, so that it does not vote with what the copy lacks.
+   * Another node has seen a later start of this one, or is linked with another process that has its number.
+   * This node's disk is a copy. The node must stop, so that it does not vote while missing the state that the
+   * copy lacks.
    */
   | { readonly kind: "disowned"; readonly node: number; readonly error: TransportError }
-  /** `onMessage` threw an error. This is a fault in the node, and the link continues. */
+  /** `onMessage` threw an error. This is a bug in the node, and the link continues. */
   | { readonly kind: "handler-failed"; readonly node: number; readonly error: unknown };
 
-/** Counts what passes. */
+/** Counts the traffic. */
 export class TrafficCounter implements Traffic {
   frames = 0;
   batches = 0;

@@ -1,13 +1,13 @@
 /**
- * Corrects the authority of a request. Node's HTTP/2 client leaves out the brackets of an IPv6 address, and
- * Connect cannot make a URL of `::1:50052`.
+ * Corrects the authority of a request. Node's HTTP/2 client omits the brackets of an IPv6 address, and
+ * Connect cannot build a URL from `::1:50052`.
  */
 import { isIPv6 } from "node:net";
 import type { NodeRequest } from "./connection-info.ts";
 
 const TEST_CA = ":authority";
 
-/** Puts an IPv6 address in the authority into brackets. All other authorities stay as they are. */
+/** Puts an IPv6 address in the authority into brackets. All other authorities are unchanged. */
 export function correctAuthority({ headers }: NodeRequest): void {
   const authority = headers[TEST_CA];
   if (typeof authority === "string") headers[TEST_CA] = bracketed(authority);
@@ -16,7 +16,7 @@ export function correctAuthority({ headers }: NodeRequest): void {
 function bracketed(authority: string): string {
   const colon = authority.lastIndexOf(":");
   const host = authority.slice(0, colon);
-  // `::1:5005` is an IPv6 address too, but the client that leaves out the brackets always adds the port.
+  // `::1:5005` is an IPv6 address too, but the client that omits the brackets always adds the port.
   if (isIPv6(host)) return `[${host}]${authority.slice(colon)}`;
   return isIPv6(authority) ? `[${authority}]` : authority;
 }

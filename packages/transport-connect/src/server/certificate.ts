@@ -1,16 +1,16 @@
 /**
- * Finds out which authority has signed the certificate of a connection, if peers and clients have different
- * ones. TLS has validated the certificate already. This file follows its chain by signatures and not by
- * names, because two authorities may have the same name. If in doubt, the certificate belongs to neither.
+ * Determines which CA signed the certificate of a connection when peers and clients have different CAs. TLS
+ * has already validated the certificate. This file follows its chain by signature rather than by name,
+ * because two CAs may have the same name. In case of doubt, the certificate belongs to neither.
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket, Server as TlsServer } from "node:tls";
 import type { TlsIdentity } from "./tls.ts";
 
 export interface CertifiedAs {
-  /** Whether the authority of the peers has signed the certificate. */
+  /** Whether the peer CA signed the certificate. */
   readonly isPeer: boolean;
-  /** Whether the authority of the clients has signed the certificate. */
+  /** Whether the client CA signed the certificate. */
   readonly isClient: boolean;
 }
 
@@ -18,16 +18,16 @@ const NEITHER: CertifiedAs = { isPeer: false, isClient: false };
 /** The longest chain that is followed. */
 const CHAIN_MAX = 8;
 /**
- * The result is kept on the connection. Requests of HTTP/2 see the connection through a proxy that passes
- * properties on.
+ * The result is cached on the connection. HTTP/2 requests see the connection through a proxy that forwards
+ * properties.
  */
 const CERTIFIED = Symbol("certified as");
 
 const chains = new WeakMap<TLSSocket, readonly X509Certificate[]>();
 
 /**
- * Has the server keep the chain of each connection. Node 24.21 drops the intermediate certificates in its own
- * listener of `secure`, before it reports the connection. `keylog` gives access to the socket earlier.
+ * Makes the server keep the chain of each connection. Node 24.21 drops the intermediate certificates in its
+ * own `secure` listener, before it reports the connection. `keylog` gives access to the socket earlier.
  */
 export function keepChains(server: TlsServer): void {
   server.on("keylog", (_line, socket) => {
@@ -37,7 +37,7 @@ export function keepChains(server: TlsServer): void {
   });
 }
 
-/** Records the authority of each new connection. One function serves a whole listener. */
+/** Records the CA of each new connection. One function serves a whole listener. */
 export function certifier({ clientAuthority, peerAuthority }: TlsIdentity): (socket: TLSSocket) => void {
   const peers = certificatesIn(peerAuthority);
   const clients = certificatesIn(clientAuthority);

@@ -1,4 +1,4 @@
-/** Tests that a client that goes away during an answer is not reported as a failure of the server. */
+/** Tests that a client that disconnects during a response is not reported as a failure of the server. */
 import { setImmediate } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
 import { compressionGzip, createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
@@ -7,7 +7,7 @@ import { Health, HealthCheckResponse_ServingStatus } from "../gen/grpc/health/v1
 import { KhonsuService } from "../gen/khonsu/client/v1/khonsu_pb.ts";
 import { startServer } from "./start-server.ts";
 
-test("a client that goes away in the middle of an answer is no failure of the server", async () => {
+test("a client disconnect in the middle of a response is not a server failure", async () => {
   const failures: string[] = [];
   const gone = Promise.withResolvers<void>();
   const ended = Promise.withResolvers<void>();
@@ -59,7 +59,7 @@ test.each(["1.1", "2"] as const)("a client reaches an IPv6 address with HTTP/%s"
   }
 });
 
-test("a large answer is not compressed, also for clients that accept it; their requests may be", async () => {
+test("a large response is not compressed even for clients that accept it, but their requests may be", async () => {
   const server = await startServer({
     routes: (router) => {
       router.service(KhonsuService, { get: ({ key }) => ({ rows: new Uint8Array(key.length) }) });

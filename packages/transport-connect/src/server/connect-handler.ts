@@ -33,24 +33,24 @@ export type NodeHandler = (request: NodeRequest, response: NodeResponse) => void
 
 export interface ConnectHandlerOptions {
   readonly routes: (router: ConnectRouter, streams: StreamRoutes) => void;
-  /** Serves requests that are no calls. Returns whether it has taken the request. */
+  /** Serves requests that are not RPCs. Returns whether it has handled the request. */
   readonly http: (request: NodeRequest, response: NodeResponse) => boolean;
   /** Returns an error for a request that no route may see. */
   readonly screen: (request: NodeRequest) => TransportError | undefined;
   readonly messageBytesMax: number;
   /** Aborted when the server stops, together with the signals of all handlers. */
   readonly shutdownSignal: AbortSignal;
-  /** Receives requests whose answer could not be written. */
+  /** Receives requests whose response could not be written. */
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
 /**
- * No answer is large enough to be compressed. For clients that accept gzip, which are most, it took a large
- * read five times as long.
+ * No response is large enough to be compressed. Most clients accept gzip, and it made a large read take five
+ * times as long.
  */
 const NEVER = 0xffff_ffff;
 
-/** How long a client may continue to send a request that is already answered, in milliseconds. */
+/** How long a client may continue to send a request whose response has already been sent, in milliseconds. */
 const LINGER_MS = 2000;
 
 type Handle = ConnectRouter["handlers"][number];
@@ -67,7 +67,7 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
   const router = createConnectRouter({
     acceptCompression: [compressionGzip, compressionBrotli],
     compressMinBytes: NEVER,
-    // A misspelt field would be left out in silence, and a condition with it.
+    // A misspelt field would be ignored silently, and any condition in it too.
     jsonOptions: { ignoreUnknownFields: false },
     readMaxBytes: messageBytesMax,
     // There is no `writeMaxBytes`: Connect checks it after the handler, which may have committed by then.
@@ -96,7 +96,7 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
   return { handle, upgrades, paths: [...new Set([...handlers.keys(), ...streams.paths])] };
 }
 
-/** Answers in the protocol of the request, without reading its body. */
+/** Responds in the protocol of the request, without reading its body. */
 function refuse(request: NodeRequest, response: NodeResponse, error: TransportError): void {
   const status = toConnectError(error, () => {});
   request.resume();
@@ -163,20 +163,23 @@ function abandon(request: NodeRequest): void {
 }
 
 /**
- * Sends an error that comes before the first message. gRPC wants it as one block of headers that also ends
- * the stream. Clients find no status where an empty body follows.
+ * Sends an error that occurs before the first message. gRPC requires it as one block of headers that also
+ * ends the stream. Clients find no status if an empty body follows.
  */
 function sendTrailersOnly(response: Http2ServerResponse, { status, header }: UniversalServerResponse): void {
   response.stream.respond({ ":status": status, ...Object.fromEntries(header ?? []) }, { endStream: true });
 }
 
-/** Whether the answer could not be written because the client is gone: every client that closes ends so. */
+/**
+ * Whether the response could not be written because the client disconnected, which is how every closing
+ * client ends.
+ */
 function isClientGone(response: NodeResponse, error: unknown): boolean {
   const isEnded = "stream" in response ? response.stream.destroyed : response.destroyed;
   return isEnded && error instanceof ConnectError && [Code.Aborted, Code.Canceled].includes(error.code);
 }
 
-/** A plain answer for clients that do not use Connect. */
+/** A plain response for clients that do not use Connect. */
 export function answer(response: NodeResponse, status: number, text: string): void {
   if (response.headersSent) {
     response.destroy();

@@ -1,4 +1,7 @@
-/** What a node knows of a connection before it reads a request. Handlers authenticate with it. */
+/**
+ * The properties of a connection that are known before a request is read. Handlers use them for
+ * authentication.
+ */
 import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import type { TLSSocket } from "node:tls";
@@ -11,9 +14,9 @@ export interface ConnectionInfo {
   /** `address:port` of the other side. */
   readonly remote: string;
   readonly isEncrypted: boolean;
-  /** Whether the other side has a certificate of the peers' authority. */
+  /** Whether the other side has a certificate signed by the peer CA. */
   readonly isPeer: boolean;
-  /** Whether the other side has a certificate of the clients' authority. */
+  /** Whether the other side has a certificate signed by the client CA. */
   readonly isClient: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Which connections are closed while they are idle, and that none stays in memory after its end. */
+/** Tests which idle connections are closed, and that none stays in memory after it ends. */
 import { once } from "node:events";
 import { connect, createServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
@@ -42,7 +42,7 @@ test("a session that has ended is not kept in memory", async () => {
   expect(seen).toHaveLength(20);
 });
 
-test("an idle connection is closed, unless its client has something in use", async () => {
+test("an idle connection is closed unless its client holds a resource", async () => {
   const sessions = new Http2Sessions({ ...DEFAULT_SERVER_LIMITS, idleTimeoutMs: 5 });
   const server = createServer();
   const accepted: ServerHttp2Session[] = [];

@@ -1,7 +1,8 @@
 /**
  * The HTTP/2 connections of a listener. Each is checked regularly: a connection without streams is closed,
  * and one with streams must answer a ping, because a client whose machine has failed never closes it. One
- * timer serves all connections. A timeout of a session itself would keep the session in memory after its end.
+ * timer serves all connections. A timeout on the session itself would keep the session in memory after it
+ * ends.
  */
 import { constants, type Http2Session, type ServerHttp2Session } from "node:http2";
 import type { ServerLimits } from "./limits.ts";

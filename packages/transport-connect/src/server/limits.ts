@@ -4,17 +4,18 @@ import { TransportError } from "../errors.ts";
 
 export interface ServerLimits {
   /**
-   * The largest message of a request after decompression, in bytes. It also limits the values that one
+   * The maximum size of a request message after decompression, in bytes. It also limits the values that one
    * `Transact` returns. Default 8 MiB.
    */
   readonly messageBytesMax: number;
-  /** The most connections at a time. Further ones are refused with a reason. Default 1024. */
+  /** The maximum number of concurrent connections. Further ones are rejected with a reason. Default 1024. */
   readonly connectionsMax: number;
   /**
-   * The most streams at a time on one HTTP/2 connection. The client waits before it opens more. Default 128.
+   * The maximum number of concurrent streams on one HTTP/2 connection. The client waits before it opens more.
+   * Default 128.
    */
   readonly streamsPerConnectionMax: number;
-  /** The largest headers of a request, in bytes. Default 16 KiB. */
+  /** The maximum size of a request's headers, in bytes. Default 16 KiB. */
   readonly headerBytesMax: number;
   /**
    * How long a client may take to send its headers, and for the TLS handshake, in milliseconds. Default
@@ -23,10 +24,11 @@ export interface ServerLimits {
   readonly headerTimeoutMs: number;
   /**
    * The time between two checks of HTTP/2 connections, in milliseconds. A connection without streams at two
-   * checks in a row is closed. One with streams must answer a ping within `headerTimeoutMs`. Default 60,000.
+   * consecutive checks is closed. One with streams must answer a ping within `headerTimeoutMs`. Default
+   * 60,000.
    */
   readonly idleTimeoutMs: number;
-  /** How many bytes a client may send on one stream before they are read. Default 1 MiB. */
+  /** The flow control window of one stream, in bytes. Default 1 MiB. */
   readonly streamWindowBytes: number;
   /**
    * The same for all streams of a connection. It is above `streamWindowBytes`, so that one slow stream does
@@ -34,7 +36,7 @@ export interface ServerLimits {
    */
   readonly connectionWindowBytes: number;
   /**
-   * The most memory of one HTTP/2 connection, including waiting replies, in bytes. Above it the client gets
+   * The maximum memory of one HTTP/2 connection, including queued replies, in bytes. Above it the client gets
    * no further streams. Default 64 MiB.
    */
   readonly connectionMemoryBytes: number;
@@ -60,7 +62,7 @@ export const messageBytesKey: ContextKey<number> = createContextKey(DEFAULT_SERV
   description: "the largest message",
 });
 
-/** A window of HTTP/2 has 31 bits. */
+/** An HTTP/2 window has 31 bits. */
 const LIMIT_MAX = 2 ** 31 - 1;
 
 /** @throws TransportError `KHONSU_INVALID_OPTION` that names the limit, its value and its range */

@@ -1,6 +1,6 @@
 /**
- * One port for all protocols. Without TLS, the first bytes of a connection tell HTTP/2 from HTTP/1.1, because
- * HTTP/2 begins with a fixed preface. With TLS, the handshake decides (ALPN).
+ * One port for all protocols. Without TLS, the first bytes of a connection distinguish HTTP/2 from HTTP/1.1,
+ * because HTTP/2 begins with a fixed preface. With TLS, the handshake decides (ALPN).
  */
 import { createServer as createHttp1Server, type Server as Http1Server } from "node:http";
 import { createServer as createHttp2Server, type Http2Server } from "node:http2";
@@ -27,7 +27,7 @@ export class Listener {
   #tls: TlsServer | undefined;
   #certify: (socket: TLSSocket) => void = () => {};
   readonly #sockets = new Set<Socket>();
-  /** Connections beyond the limit. They are refused in their own protocol. */
+  /** Connections beyond the limit. They are rejected in their own protocol. */
   readonly #excess = new Set<string>();
 
   constructor(handler: NodeHandler, upgrades: Upgrades, limits: ServerLimits, tls: TlsIdentity | undefined) {
@@ -37,7 +37,7 @@ export class Listener {
     this.#http2 = this.#makeHttp2(handler);
     this.server = tls === undefined ? this.#makeCleartext() : this.#makeTls(tls);
     this.server.on("connection", (socket: Socket) => this.#track(socket));
-    // Connections that are being refused need room as well.
+    // Connections that are being rejected need room as well.
     this.server.maxConnections = 2 * limits.connectionsMax;
   }
 
@@ -47,7 +47,7 @@ export class Listener {
     return open;
   }
 
-  /** Uses other certificates for connections that are made from now on. Without TLS, it does nothing. */
+  /** Uses new certificates for future connections. Without TLS, it does nothing. */
   renew(identity: TlsIdentity): void {
     if (this.#tls === undefined) return;
     this.#tls.setSecureContext(secureContextOf(identity));
@@ -129,7 +129,7 @@ export class Listener {
       noDelay: true,
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_MS,
-      // A certificate is optional here. Each route checks whether there is one, and of which authority.
+      // A certificate is optional here. Each route checks whether there is one, and which CA signed it.
       ...(caCertificatesOf(identity).length > 0 && { requestCert: true, rejectUnauthorized: false }),
     });
     this.#tls = server;
@@ -154,7 +154,7 @@ export class Listener {
     socket.on("error", () => socket.destroy());
   }
 
-  /** Reads the first bytes to find out the protocol, and passes them on. */
+  /** Reads the first bytes to detect the protocol, and passes them on. */
   #sniff(socket: Socket): void {
     const timer = setTimeout(() => socket.destroy(), this.#limits.headerTimeoutMs);
     socket.once("close", () => clearTimeout(timer));

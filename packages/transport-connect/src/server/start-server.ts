@@ -28,8 +28,8 @@ export interface ServerOptions {
    */
   readonly routes: (router: ConnectRouter, streams: StreamRoutes) => void;
   /**
-   * Serves requests that are no calls, such as pages. Returns whether it has taken the request. Default: "not
-   * found" for all.
+   * Serves requests that are not RPCs, such as pages. Returns whether it has handled the request. Default:
+   * "not found" for all.
    */
   readonly http?: (request: NodeRequest, response: NodeResponse) => boolean;
   /**
@@ -38,7 +38,7 @@ export interface ServerOptions {
    */
   readonly screen?: (request: NodeRequest) => TransportError | undefined;
   readonly limits?: Partial<ServerLimits>;
-  /** Receives requests that could not be answered, for a log. Default: no call. */
+  /** Receives requests that could not be answered, for logging. Default: none. */
   readonly onFailure?: (what: string, error: unknown) => void;
 }
 
@@ -50,10 +50,10 @@ export interface RunningServer {
   /** The number of open connections. */
   readonly connections: number;
   /**
-   * Uses renewed certificates for connections that are made from now on. Open ones stay. A server without TLS
-   * ignores them.
+   * Uses renewed certificates for future connections. Open ones are unaffected. A server without TLS ignores
+   * them.
    *
-   * @throws TransportError `KHONSU_TLS_INVALID`, and the former certificates stay in use
+   * @throws TransportError `KHONSU_TLS_INVALID`, in which case the previous certificates stay in use
    */
   renewTls(identity: TlsIdentity): void;
   /**

@@ -20,7 +20,7 @@ export interface StreamCall {
 
 export type StreamHandler = (call: StreamCall) => void;
 
-/** The server's side of a stream of messages, over gRPC or a WebSocket. */
+/** The server side of a stream of messages, over gRPC or a WebSocket. */
 export interface MessageStream extends PeerStream {
   pause(): void;
   resume(): void;
@@ -29,7 +29,7 @@ export interface MessageStream extends PeerStream {
 /**
  * Checks the request for a WebSocket, and returns the function that serves it.
  *
- * @throws TransportError to refuse the request
+ * @throws TransportError to reject the request
  * @internal
  */
 export type SocketHandler = (request: IncomingMessage) => (stream: MessageStream) => void;

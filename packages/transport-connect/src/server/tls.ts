@@ -1,6 +1,6 @@
 /**
- * Certificates and keys of a listener and of those who dial it. They are PEM texts, read from files once.
- * Errors name the file.
+ * Certificates and keys of a listener and of its callers. They are PEM strings, read from files once. Errors
+ * name the file.
  */
 
 import { constants } from "node:crypto";
@@ -9,21 +9,20 @@ import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
 
-/** Certificates and keys as PEM texts. */
+/** PEM-encoded certificates and keys. */
 export interface TlsIdentity {
-  /** The certificate, followed by those up to its authority. */
+  /** The certificate, followed by its intermediate certificates. */
   readonly certificate: string;
   readonly key: string;
   /**
-   * The authority of the peers. The listener then asks for certificates, and only connections with one of
-   * this authority may act as peers. A node that dials accepts only servers with a certificate of this
-   * authority.
+   * The peer CA. The listener then requests certificates, and only connections with a certificate signed by
+   * this CA may act as peers. A dialling node accepts only servers with such a certificate.
    */
   readonly peerAuthority?: string | undefined;
   /**
-   * The authority of the clients. The listener then asks for certificates, and client routes may require one
-   * of this authority (`needsCertificate` of `clientRoutes`). It must not be `peerAuthority`, whose
-   * certificates identify nodes.
+   * The client CA. The listener then requests certificates, and client routes may require one signed by this
+   * CA (`needsCertificate` of `clientRoutes`). It must differ from `peerAuthority`, whose certificates
+   * identify nodes.
    */
   readonly clientAuthority?: string | undefined;
 }
@@ -36,7 +35,10 @@ export interface TlsFiles {
   readonly clientAuthorityFile?: string | undefined;
 }
 
-/** @throws TransportError `KHONSU_TLS_INVALID`, which names the file, or the fault of certificate and key */
+/**
+ * @throws TransportError `KHONSU_TLS_INVALID`, which names the file, or the problem with the certificate and
+ * key
+ */
 export async function readTlsFiles(files: TlsFiles): Promise<TlsIdentity> {
   const { certificateFile, clientAuthorityFile, keyFile, peerAuthorityFile } = files;
   const identity: TlsIdentity = {
@@ -68,12 +70,12 @@ export function secureContextOf(identity: TlsIdentity): SecureContextOptions {
     cert: certificate,
     key,
     minVersion: "TLSv1.2",
-    // A resumed session has no chain of certificates, and would outlive a CA that was withdrawn.
+    // A resumed session has no certificate chain, and would outlive a CA that was removed.
     ...(caCertificates.length > 0 && { ca: caCertificates, secureOptions: constants.SSL_OP_NO_TICKET }),
   };
 }
 
-/** The authorities whose certificates a listener accepts. */
+/** The CAs whose certificates a listener accepts. */
 export function caCertificatesOf({ clientAuthority, peerAuthority }: TlsIdentity): string[] {
   return [peerAuthority, clientAuthority].filter((authority) => authority !== undefined);
 }

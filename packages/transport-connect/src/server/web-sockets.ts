@@ -22,7 +22,7 @@ export interface UpgradeOptions {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-/** `write` reports a full stream from this many unsent bytes on. */
+/** `write` reports a full stream once this many bytes are unsent. */
 const BUFFERED_BYTES_MAX = 256 * 1024;
 const STATUS: Readonly<Record<string, string>> = {
   KHONSU_UNAUTHENTICATED: "401 Unauthorized",
@@ -123,7 +123,7 @@ class SocketStream implements MessageStream {
     this.#socket.resume();
   }
 
-  /** The client learns no reason here. It connects again, and that request reports a lasting one. */
+  /** The client gets no reason here. It reconnects, and that request reports any persistent cause. */
   end(): void {
     this.#socket.terminate();
   }

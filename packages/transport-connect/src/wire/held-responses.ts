@@ -1,11 +1,11 @@
 /**
- * Answers of shards that are too large for one message, such as the value of a key that has grown by appends.
- * The node holds the encoded answer, and says so in its place. The asking side then fetches it in pieces from
- * the same node (`HeldAnswer` of proto/khonsu/shard/v1/request.proto). Pieces are ordinary answers, so they
- * need no further rules for queues, and other messages pass between them.
+ * Shard responses that are too large for one message, such as the value of a key that has grown through
+ * appends. The node holds the encoded response and sends a placeholder instead. The requester then fetches it
+ * in pieces from the same node (`HeldAnswer` of proto/khonsu/shard/v1/request.proto). Pieces are ordinary
+ * responses, so they need no extra queueing rules, and other messages can pass between them.
  *
- * A version that does not know held answers takes one for a malformed answer. It could not have received the
- * whole answer either.
+ * A version without held responses treats the placeholder as malformed. It could not have received the full
+ * response either.
  */
 import { EarliestTimer } from "@khonsu/cluster";
 import { type WireReader, WireWriter } from "@khonsu/cluster/wire";
@@ -15,18 +15,21 @@ import { malformed, readerOf } from "./malformed.ts";
 
 export interface HeldResponsesOptions {
   readonly runtime: Pick<Runtime, "now" | "random" | "schedule">;
-  /** The most bytes of all held answers. One that is alone may have more. Default 256 MiB. */
+  /**
+   * The maximum total size of held responses. A single response may exceed it when no other is held. Default
+   * 256 MiB.
+   */
   readonly bytesMax?: number;
   /**
    * The size of a piece. A link between nodes sends nothing else meanwhile, and a message must have room for
    * it. Default 1 MiB.
    */
   readonly pieceBytes?: number;
-  /** How long an answer is held after the last request for a piece, in milliseconds. Default 30,000. */
+  /** How long a response is held after the last request for a piece, in milliseconds. Default 30,000. */
   readonly keepMs?: number;
 }
 
-/** Numbers of fields in `ShardRequest` and `ShardAnswer`. */
+/** Field numbers in `ShardRequest` and `ShardAnswer`. */
 const PIECE_REQUEST = 9;
 const HELD_RESPONSE = 11;
 const PIECE = 12;
@@ -58,21 +61,22 @@ export class HeldResponses {
     this.#timer = new EarliestTimer(runtime, (now) => this.#expire(now));
   }
 
-  /** The size of all held answers. */
+  /** The size of all held responses. */
   get bytes(): number {
     return this.#bytes;
   }
 
   /**
-   * Holds an answer, and returns what is sent in its place.
+   * Holds a response and returns the placeholder to send instead.
    *
-   * @param owner the client that the answer is for. The answers of one client take at most half of the place.
+   * @param owner the client that the response is for. One client's responses may use at most half of the
+   * space.
    * @throws TransportError `KHONSU_OVERLOADED` if too much is held already
    */
   hold(bytes: Uint8Array, owner?: object): Uint8Array {
     this.#requireRoom(this.#bytes, bytes.length, this.#bytesMax);
     if (owner !== undefined) this.#requireRoom(this.#bytesOf(owner), bytes.length, this.#bytesMax / 2);
-    // At random, so that a request for an answer of an earlier run of the node finds none.
+    // Random, so that a request for a response from an earlier run of the node finds none.
     const number = 1 + Math.floor(this.#runtime.random() * (Number.MAX_SAFE_INTEGER - 1));
     this.#drop(number);
     const until = this.#runtime.now() + this.#keepMs;
@@ -83,10 +87,11 @@ export class HeldResponses {
   }
 
   /**
-   * The answer to a request for a piece; undefined if `request` is another one.
+   * The response to a request for a piece; undefined if `request` is of another kind.
    *
-   * @param room the most bytes that can be sent now. A piece has at most half of them, and at least one byte.
-   * @throws TransportError `KHONSU_OVERLOADED` if the answer is no longer held: the question is asked again
+   * @param room the maximum bytes that can be sent now. A piece has at most half of them, and at least one
+   * byte.
+   * @throws TransportError `KHONSU_OVERLOADED` if the response is no longer held; the request is then retried
    */
   pieceFor(request: Uint8Array, room = Number.POSITIVE_INFINITY): Uint8Array | undefined {
     const asked = readPair(request, PIECE_REQUEST);
@@ -94,7 +99,7 @@ export class HeldResponses {
     const [number, from] = asked;
     const held = this.#held.get(number);
     if (held === undefined || from >= held.bytes.length) {
-      throw new TransportError("KHONSU_OVERLOADED", "Cannot answer: the large answer is no longer held");
+      throw new TransportError("KHONSU_OVERLOADED", "Cannot respond: the large response is no longer held");
     }
     held.until = this.#runtime.now() + this.#keepMs;
     const length = Math.max(1, Math.min(this.#pieceBytes, Math.floor(room / 2)));
@@ -105,12 +110,12 @@ export class HeldResponses {
     return writer.finish();
   }
 
-  /** Forgets the answers for a client that has gone. */
+  /** Discards the responses for a client that has disconnected. */
   forget(owner: object): void {
     for (const [number, held] of this.#held) if (held.owner === owner) this.#drop(number);
   }
 
-  /** Forgets all answers. */
+  /** Discards all responses. */
   close(): void {
     this.#timer.clear();
     this.#held.clear();
@@ -125,7 +130,7 @@ export class HeldResponses {
 
   #requireRoom(held: number, bytes: number, bytesMax: number): void {
     if (held === 0 || held + bytes <= bytesMax) return;
-    const message = `Cannot answer: large answers of ${held} bytes wait to be fetched`;
+    const message = `Cannot respond: large responses of ${held} bytes are waiting to be fetched`;
     throw new TransportError("KHONSU_OVERLOADED", message);
   }
 
@@ -145,10 +150,10 @@ export class HeldResponses {
 }
 
 /**
- * The bytes of a shard's answer. If the node holds the answer, its pieces are fetched first.
+ * The bytes of a shard's response. If the node holds the response, its pieces are fetched first.
  *
  * @param ask sends a request to the node that gave `answer`
- * @throws TransportError `KHONSU_FRAME_MALFORMED`; what `ask` throws
+ * @throws TransportError `KHONSU_FRAME_MALFORMED`; the error of `ask`
  */
 export async function wholeResponse(
   response: Uint8Array,
@@ -160,7 +165,7 @@ export async function wholeResponse(
   const whole = new Uint8Array(length);
   for (let from = 0; from < length; ) {
     const piece = readPiece(await ask(message(PIECE_REQUEST, number, from)));
-    if (from + piece.length > length) throw malformed("the pieces of an answer are longer than the answer");
+    if (from + piece.length > length) throw malformed("the pieces of a response are longer than the response");
     whole.set(piece, from);
     from += piece.length;
   }
@@ -179,7 +184,7 @@ function message(field: number, first: number, second: number): Uint8Array {
 
 /** The two numbers in `field`; undefined if the message begins with another field. */
 function readPair(bytes: Uint8Array, field: number): readonly [number, number] | undefined {
-  // The tag of a field with a length. Nearly all messages are others, and are not looked at further.
+  // The tag of a length-delimited field. Nearly all messages start differently and are not inspected further.
   if (bytes[0] !== field * 8 + 2) return undefined;
   const reader = readerOf(bytes);
   reader.field();
@@ -193,12 +198,12 @@ function readPair(bytes: Uint8Array, field: number): readonly [number, number] |
 function place(reader: WireReader, field: number): 0 | 1 {
   if (field === 1) return 0;
   if (field === 2) return 1;
-  throw reader.unsupported(`a held answer has field ${field}`);
+  throw reader.unsupported(`a held response has field ${field}`);
 }
 
 function readPiece(bytes: Uint8Array): Uint8Array {
   const reader = readerOf(bytes);
   const piece = reader.field() === PIECE ? reader.bytes() : undefined;
-  if (piece === undefined || piece.length === 0) throw malformed("an answer is no piece of another one");
+  if (piece === undefined || piece.length === 0) throw malformed("a response is not a piece of a held response");
   return piece;
 }

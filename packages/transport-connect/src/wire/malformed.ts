@@ -1,5 +1,6 @@
 /**
- * Makes a protobuf reader for bytes from other nodes. If the bytes are invalid, it throws a `TransportError`.
+ * Creates a protobuf reader for bytes from other nodes. If the bytes are invalid, it throws a
+ * `TransportError`.
  */
 import { WireReader } from "@khonsu/cluster/wire";
 import { TransportError } from "../errors.ts";

@@ -1,4 +1,4 @@
-/** Makes small batches for tests, and reads the values in them. */
+/** Creates small batches for tests, and reads the values in them. */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 
 /** One row. */

@@ -1,6 +1,6 @@
 /**
- * Makes certificates for tests: a certificate authority, and certificates that it has signed. They are new in
- * each run.
+ * Creates certificates for tests: a certificate authority, and certificates that it has signed. They are new
+ * in each run.
  */
 import { generate } from "selfsigned";
 import type { TlsIdentity } from "../../src/index.ts";
@@ -23,10 +23,7 @@ export async function makeCa(name: string): Promise<TestCa> {
   return { certificate: pems.cert, key: pems.private };
 }
 
-/**
- * A certificate for 127.0.0.1 that holds for both ends of a connection, and the authority of the peers beside
- * it.
- */
+/** A certificate for 127.0.0.1 that is valid for both ends of a connection, together with the peer CA. */
 export async function signedBy(authority: TestCa, name = "node"): Promise<TlsIdentity> {
   const pems = await generate([{ name: "commonName", value: name }], {
     ...BASE,

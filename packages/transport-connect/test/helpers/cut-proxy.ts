@@ -40,7 +40,7 @@ export class CutProxy {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** Cuts all connections; new ones are taken. */
+  /** Cuts all connections; new ones are accepted. */
   sever(): void {
     for (const [socket, upstream] of this.#pairs) {
       socket.destroy();
@@ -49,8 +49,8 @@ export class CutProxy {
   }
 
   /**
-   * Cuts all connections as a process does that is killed in the middle of something: nothing more is read,
-   * and the other side is told so.
+   * Resets all connections, like a process that is killed mid-operation: nothing more is read, and the other
+   * side gets a reset.
    */
   reset(): void {
     for (const [socket, upstream] of this.#pairs) {
@@ -59,12 +59,12 @@ export class CutProxy {
     }
   }
 
-  /** Passes nothing on any more, and closes nothing. */
+  /** Stops forwarding data without closing any connection. */
   silence(): void {
     this.#isSilent = true;
   }
 
-  /** Cuts all connections and takes no more, or takes them again. */
+  /** Cuts all connections and refuses new ones, or accepts them again. */
   refuse(isRefusing: boolean): void {
     this.#isRefusing = isRefusing;
     if (isRefusing) this.sever();

@@ -96,7 +96,7 @@ type Without<T> = Omit<T, "kind">;
 const heartbeat = { round: integer, standing };
 const confirmation = { ballot, sequence: integer };
 
-/** One for each kind: a kind that is missing does not compile. */
+/** One per kind; a missing kind is a compile error. */
 const MESSAGES: { readonly [K in MessageKind]: fc.Arbitrary<Without<MessageOf<K>>> } = {
   ping: fc.record(heartbeat),
   pong: fc.record(heartbeat),

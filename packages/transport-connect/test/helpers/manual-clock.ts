@@ -11,7 +11,7 @@ export class ManualClock implements Pick<Runtime, "now" | "schedule"> {
   #now = 0;
   #scheduled = 0;
 
-  /** Timers that were set until now. */
+  /** The number of timers set so far. */
   get scheduled(): number {
     return this.#scheduled;
   }
@@ -27,7 +27,7 @@ export class ManualClock implements Pick<Runtime, "now" | "schedule"> {
     return () => this.#timers.delete(timer);
   }
 
-  /** Lets time pass, and with it runs what is due, in order. */
+  /** Advances time and runs the timers that become due, in order. */
   pass(milliseconds: number): void {
     const until = this.#now + milliseconds;
     for (let next = this.#first(); next !== undefined && next.at <= until; next = this.#first()) {
@@ -38,7 +38,7 @@ export class ManualClock implements Pick<Runtime, "now" | "schedule"> {
     this.#now = until;
   }
 
-  /** Lets time pass in which the process does nothing. What became due meanwhile runs once, afterwards. */
+  /** Advances time as if the process were paused. Timers that became due meanwhile run once, afterwards. */
   stall(milliseconds: number): void {
     this.#now += milliseconds;
     const due = [...this.#timers].filter(({ at }) => at <= this.#now).sort((a, b) => a.at - b.at);

@@ -29,14 +29,14 @@ export interface MemoryClusterOptions {
   readonly delimiter?: string;
   readonly clusterId?: string;
   /**
-   * The node that leads a shard, as clients are told. Default: they are told nothing, and the first leads
-   * all.
+   * The node that leads a shard, as reported to clients. Default: nothing is reported, and the first node
+   * leads all shards.
    */
   readonly leaderOf?: (shard: number) => number | undefined;
   readonly tls?: TlsIdentity;
   readonly server?: Parameters<typeof startServer>[0]["limits"];
   readonly routes?: Partial<ClientRoutesOptions>;
-  /** Between the routes and the node: to hold back or lose what passes. */
+  /** Interposed between the routes and the node, to delay or drop requests. */
   readonly around?: (
     node: ClusterNode,
     id: number,
@@ -126,7 +126,7 @@ export class MemoryCluster {
     return this.members.map(({ server }) => `127.0.0.1:${server.port}`);
   }
 
-  /** Where the first node listens, as a base of URLs. */
+  /** The base URL of the first node. */
   get url(): string {
     return `http://${this.addresses[0]}`;
   }
@@ -139,7 +139,7 @@ export class MemoryCluster {
     return connectCluster({ addresses: this.addresses, ...options });
   }
 
-  /** Ends a node's listener, and cuts off who is connected to it. */
+  /** Stops a node's listener and disconnects its clients. */
   async cutOff(node: number): Promise<void> {
     await this.members[node - 1]!.server.stop(1);
   }

@@ -16,7 +16,7 @@ export interface TestNode {
   readonly server: RunningServer;
   readonly address: string;
   readonly events: PeerEvent[];
-  /** What came in, as `from/group/text`. */
+  /** The received messages, as `from/group/text`. */
   readonly messages: string[];
   stop(): Promise<void>;
 }
@@ -79,7 +79,7 @@ export function text(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
-/** Resolves once the condition holds; whoever waits in vain is ended by the limit of the test. */
+/** Resolves once the condition holds. If it never does, the test's timeout ends the wait. */
 export async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }

@@ -1,5 +1,5 @@
 /**
- * A peer that is written without the product's network code, so that a test can send messages that a real
+ * A peer that is written without the production network code, so that a test can send messages that a real
  * node never sends.
  */
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
@@ -33,7 +33,7 @@ export function hello(fields: MessageInitShape<typeof HelloSchema> = {}): Reques
 export interface RawLink {
   readonly client: Client<typeof PeerService>;
   say(request: Request): void;
-  /** The next response; rejects with what ended the stream. */
+  /** The next response; rejects with the error that ended the stream. */
   hear(): Promise<LinkResponse | undefined>;
   hangUp(): void;
 }
@@ -82,7 +82,7 @@ export function codeOf(error: unknown): string | undefined {
   return ConnectError.from(error).findDetails(RefusalSchema)[0]?.code;
 }
 
-/** The code that the next response is refused with. */
+/** The code that the next response is rejected with. */
 export async function refusalOf(link: RawLink): Promise<string | undefined> {
   for (;;) {
     try {

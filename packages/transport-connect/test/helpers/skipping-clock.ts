@@ -1,5 +1,6 @@
 /**
- * The system clock, which a test can put forward. So a timeout can pass at once, however busy the machine is.
+ * The system clock, which a test can advance, so that a timeout can expire immediately, however busy the
+ * machine is.
  */
 import { type Runtime, systemRuntime } from "@khonsu/core";
 
@@ -35,7 +36,7 @@ export class SkippingClock implements Runtime {
     return cancel;
   }
 
-  /** Puts the clock forward, and runs what is due by then, in order. */
+  /** Advances the clock and runs the timers that are due by then, in order. */
   skip(milliseconds: number): void {
     this.#skipped += milliseconds;
     const due = [...this.#timers].filter(({ at }) => at <= this.now());

@@ -1,9 +1,9 @@
-/** Tests which errors count as failures of the node. A client that goes away is none. */
+/** Tests which errors count as failures of the node. A client disconnect does not. */
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { toConnectError } from "./client-error.ts";
 
-test("a client that has gone away is no failure of the node, and what nobody expected is", () => {
+test("toConnectError reports unexpected errors but not client disconnects", () => {
   const told: unknown[] = [];
   const gone = toConnectError(new DOMException("gone", "AbortError"), (error) => told.push(error));
   expect(gone.code).toBe(Code.Canceled);

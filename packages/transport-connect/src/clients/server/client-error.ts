@@ -1,6 +1,6 @@
 /**
  * Converts errors to those of Connect and gRPC. Each gets a status, and a `Failure` message with the details.
- * A request that is refused before its body is read gets a whole HTTP response from here.
+ * A request that is rejected before its body is read gets a complete HTTP response from here.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { encodeEnvelope, type UniversalServerResponse } from "@connectrpc/connect/protocol";
@@ -51,11 +51,11 @@ const STATUS: Readonly<Record<string, Code>> = {
 /** The status of an error. Codes that are not listed concern the caller's arguments. */
 export function toConnectError(error: unknown, onInternal: (error: unknown) => void): ConnectError {
   if (error instanceof ConnectError) return error;
-  // The cause says why a stream ended: from a node that stops, the client continues to another one. It must
-  // not hide that a commit may have taken effect (CL-10).
+  // The cause says why a stream ended, so that the client can fail over from a stopping node. It must not
+  // hide that a commit may have taken effect (CL-10).
   const isInDoubt = codeOf(error) === "KHONSU_IN_DOUBT";
   if (!isInDoubt && error instanceof Error && error.cause instanceof ConnectError) return error.cause;
-  // The client has gone, for example by leaving the page. This is no fault.
+  // The client has disconnected, for example by leaving the page. This is not a fault.
   if (error instanceof Error && error.name === "AbortError")
     return new ConnectError("The call was aborted", Code.Canceled);
   const failure = toFailure(error, onInternal);
@@ -63,7 +63,7 @@ export function toConnectError(error: unknown, onInternal: (error: unknown) => v
   return new ConnectError(failure.message, status, undefined, [{ desc: FailureSchema, value: failure }]);
 }
 
-/** The answer to a request that is refused before its body is read, in the protocol of the request. */
+/** The response to a request that is rejected before its body is read, in the protocol of the request. */
 export function refusal(error: ConnectError, contentType: string | null): UniversalServerResponse {
   const type = contentType ?? "application/json";
   if (type.startsWith("application/grpc")) {

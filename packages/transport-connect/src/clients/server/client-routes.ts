@@ -1,6 +1,6 @@
 /**
- * Puts together everything that a node offers to clients, as routes for its listener. Start here to read the
- * server's side of the client protocol.
+ * Assembles everything that a node offers to clients, as routes for its listener. Start here to read the
+ * server side of the client protocol.
  */
 import type { ConnectRouter } from "@connectrpc/connect";
 import type { CommitCoordinator, HybridClock, ShardAccess } from "@khonsu/cluster";
@@ -29,21 +29,24 @@ import { DEFAULT_REQUEST_LIMITS, type RequestLimits, RequestValidator } from "./
 import { serveSessions } from "./session-service.ts";
 
 export interface ClientLimits extends RequestLimits, DeskLimits, StreamLimits {
-  /** The most operations of one Transact. Default 10,000. */
+  /** The maximum number of operations in one Transact. Default 10,000. */
   readonly operationsMax: number;
   /**
-   * The most open scans and watches of `KhonsuService`, and the most watches of the health service. Default
-   * 1,024 each.
+   * The maximum number of open scans and watches of `KhonsuService`, and of watches of the health service.
+   * Default 1,024 each.
    */
   readonly openStreamsMax: number;
-  /** The most requests of all clients at a time, including sessions and streams. Default 4,096. */
+  /**
+   * The maximum number of concurrent requests from all clients, including sessions and streams. Default
+   * 4,096.
+   */
   readonly requestsMax: number;
   /**
-   * The most bytes of all requests and responses in memory at a time, outside sessions. A call that is alone
-   * may have more. Default 256 MiB.
+   * The maximum bytes of all requests and responses in memory at a time, excluding sessions. A single call
+   * may exceed it when no other is running. Default 256 MiB.
    */
   readonly requestBytesTotalMax?: number;
-  /** The most bytes of large responses that wait to be fetched in pieces. Default 256 MiB. */
+  /** The maximum bytes of large responses that wait to be fetched in pieces. Default 256 MiB. */
   readonly heldBytesMax?: number;
 }
 
@@ -59,29 +62,30 @@ export const DEFAULT_CLIENT_LIMITS: Required<ClientLimits> = Object.freeze({
 });
 
 export interface ClientRoutesOptions {
-  /** Asks shards: the router of the node. */
+  /** Sends requests to shards: the node's router. */
   readonly shards: ShardAccess;
-  /** Coordinates commits: the coordinator of the node. */
+  /** Coordinates commits: the node's coordinator. */
   readonly coordinator: CommitCoordinator;
   readonly clock: HybridClock;
-  /** Default: that of the machine. */
+  /** Default: the system runtime. */
   readonly runtime?: Runtime;
-  /** Describes the cluster to clients. Called for each of them. */
+  /** Describes the cluster to clients. Called once per client. */
   readonly describe: () => Description;
   /**
-   * The node that leads a shard, as far as this node knows. Clients ask it directly. Default: never known.
+   * The node that leads a shard, as far as this node knows. Clients contact it directly. Default: never
+   * known.
    */
   readonly leaderOf?: (shard: number) => number | undefined;
   /** Decides which clients may connect. Default: all. */
   readonly authenticate?: Authenticator | undefined;
-  /** Whether clients also need a certificate of the server's `clientAuthority`. Default: no. */
+  /** Whether clients also need a certificate signed by the server's `clientAuthority`. Default: no. */
   readonly needsCertificate?: boolean;
   /** Origins of web pages that may call, or "*". Default: none. */
   readonly origins?: readonly string[];
   readonly limits?: Partial<ClientLimits>;
-  /** Whether the node serves, for its health service. Default: always. */
+  /** Whether the node is serving, for its health service. Default: always. */
   readonly isServing?: () => boolean;
-  /** Receives errors without a code, for a log. Default: no call. */
+  /** Receives errors without a code, for logging. Default: none. */
   readonly onFailure?: (what: string, error: unknown) => void;
 }
 

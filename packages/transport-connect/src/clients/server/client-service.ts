@@ -1,6 +1,6 @@
 /**
- * The part of the client protocol that goes through Connect: the description of the cluster, and questions of
- * clients that cannot open a bidirectional stream. `session-service.ts` serves the streams.
+ * The part of the client protocol that goes through Connect: the description of the cluster, and requests
+ * from clients that cannot open a bidirectional stream. `session-service.ts` serves the streams.
  */
 import { create } from "@bufbuild/protobuf";
 import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
@@ -33,7 +33,7 @@ import { PullQueue } from "./pull-queue.ts";
 import type { OnReply, RequestDispatcher } from "./request-dispatcher.ts";
 import { type CallMemory, memoryKey } from "./request-memory.ts";
 
-/** What a node tells clients about the cluster. */
+/** The cluster description that a node sends to clients. */
 export interface Description {
   readonly clusterId: string;
   readonly node: number;
@@ -45,15 +45,17 @@ export interface Description {
 
 export interface StreamLimits {
   /**
-   * If this many bytes of replies wait for a slow client, the node reads no more of its questions. Default 4
-   * MiB.
+   * Backpressure: if this many bytes of replies are queued for a slow client, the node stops reading its
+   * requests. Default 4 MiB.
    */
   readonly replyBytesSoft: number;
-  /** If this many bytes of replies wait for a slow client, the node ends its session. Default 64 MiB. */
+  /**
+   * If this many bytes of replies are queued for a slow client, the node closes its session. Default 64 MiB.
+   */
   readonly replyBytesMax: number;
   /** A session ends if the client sends nothing for this long, in milliseconds. Default 60,000. */
   readonly silenceMs: number;
-  /** The largest question, in bytes. The listener must accept larger messages than this. Default 7 MiB. */
+  /** The maximum request size in bytes. The listener must accept larger messages than this. Default 7 MiB. */
   readonly questionBytesMax: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * CL-6: checks every request of a client. A client without a valid token is refused before the body of its
+ * CL-6: checks every request of a client. A client without a valid token is rejected before the body of its
  * request is read. Web pages may call only from allowed origins (CORS).
  */
 import type { IncomingHttpHeaders } from "node:http";
@@ -25,15 +25,15 @@ import { memoryKey } from "./request-memory.ts";
 
 export interface GuardOptions {
   readonly authenticator: Authenticator;
-  /** Whether clients also need a certificate of the clients' authority. */
+  /** Whether clients also need a certificate signed by the client CA. */
   readonly needsCertificate: boolean;
   /** Origins of web pages that may call, such as "https://app.example", or "*" for all. Default: none. */
   readonly origins: readonly string[];
-  /** Counts the requests of clients with a token. */
+  /** Counts the requests of authenticated clients. */
   readonly requests: RequestCount;
 }
 
-/** How long a browser may keep the answer of a CORS preflight, in seconds. */
+/** How long a browser may cache the response to a CORS preflight, in seconds. */
 const PREFLIGHT_SECONDS = 7200;
 
 /**
@@ -54,9 +54,9 @@ export function guarded(
 }
 
 /**
- * The identity of the client if it is admitted.
+ * The identity of the client if it is authenticated.
  *
- * @param isClient whether the connection has a certificate of the clients' authority
+ * @param isClient whether the connection has a certificate signed by the client CA
  * @throws TransportError `KHONSU_UNAUTHENTICATED`
  */
 export function admit(
@@ -104,7 +104,7 @@ function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean
   });
 }
 
-/** Counts the bytes of a request as they arrive, and checks its token again with each piece. */
+/** Counts the bytes of a request as they arrive, and rechecks its token with each chunk. */
 async function* checkedBody(
   { body, contextValues }: UniversalServerRequest,
   authenticator: Authenticator,
@@ -124,7 +124,7 @@ async function* checkedBody(
 }
 
 /**
- * CORS does not apply to WebSockets, so the node itself refuses pages of other origins.
+ * CORS does not apply to WebSockets, so the node itself rejects pages from other origins.
  *
  * @throws TransportError `KHONSU_PERMISSION_DENIED`
  */

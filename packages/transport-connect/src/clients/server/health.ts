@@ -14,14 +14,14 @@ export interface HealthOptions {
   readonly services: readonly string[];
   readonly isServing: () => boolean;
   readonly runtime: Runtime;
-  /** The most Watch streams at a time. */
+  /** The maximum number of concurrent Watch streams. */
   readonly streamsMax: number;
 }
 
 /** How soon a Watch stream reports a change, in milliseconds. */
 const LOOK_MS = 500;
 
-/** A request holds only the name of a service, and anybody may send one. */
+/** A request holds only the name of a service, and any client may send one. */
 const REQUEST_BYTES_MAX = 16 * 1024;
 
 export function registerHealth(router: ConnectRouter, options: HealthOptions): void {
@@ -33,7 +33,7 @@ export function registerHealth(router: ConnectRouter, options: HealthOptions): v
     return isServing() ? Status.SERVING : Status.NOT_SERVING;
   };
   async function* watch(service: string, signal: AbortSignal): AsyncGenerator<HealthCheckResponse> {
-    if (streams >= streamsMax) throw new ConnectError("too many watch the health", Code.ResourceExhausted);
+    if (streams >= streamsMax) throw new ConnectError("too many health watches are open", Code.ResourceExhausted);
     streams++;
     try {
       for (let last: Status | undefined; !signal.aborted; await pause(runtime, LOOK_MS, signal)) {

@@ -1,11 +1,11 @@
-/** Tells when a client has been silent for too long while the node waits for it. */
+/** Detects when a client has been silent for too long while the node waits for it. */
 import { EarliestTimer } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 
 export class IdleTimer {
   readonly #runtime: Runtime;
   readonly #timer: EarliestTimer;
-  /** Since when the node waits for the client; undefined while it does not. */
+  /** When the node started waiting for the client; undefined while it is not waiting. */
   #since: number | undefined;
 
   constructor(runtime: Runtime, milliseconds: number, onSilent: () => void) {
@@ -24,7 +24,7 @@ export class IdleTimer {
     this.#since = this.#runtime.now();
   }
 
-  /** The node waits for nothing from the client. */
+  /** The node is not waiting for the client. */
   pause(): void {
     this.#since = undefined;
   }

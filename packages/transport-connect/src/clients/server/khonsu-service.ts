@@ -1,5 +1,5 @@
 /**
- * `KhonsuService`, for programs in any language. Each call runs as a transaction of its own in a session on
+ * `KhonsuService`, for programs in any language. Each call runs as a separate transaction in a session on
  * this node. Rows are Arrow IPC in both directions. Received rows are checked before they are stored, because
  * other software may have written them.
  */
@@ -50,9 +50,9 @@ export interface KhonsuServiceOptions {
   readonly runtime: Runtime;
   readonly authenticator: Authenticator;
   readonly onFailure: (what: string, error: unknown) => void;
-  /** The most operations of a transaction. */
+  /** The maximum number of operations in a transaction. */
   readonly operationsMax: number;
-  /** The most Scan and Watch streams of all clients at a time. */
+  /** The maximum number of concurrent Scan and Watch streams across all clients. */
   readonly streamsMax: number;
 }
 
@@ -94,7 +94,7 @@ class Calls {
   }
 
   get({ available, key }: pb.GetRequest, context: HandlerContext): Promise<pb.GetResponse> {
-    // The signal ends a call at its deadline, and once its client has gone.
+    // The signal ends a call at its deadline, and when its client disconnects.
     const { signal } = context;
     return this.#session().transact(
       async (tx) => {
@@ -160,7 +160,7 @@ class Calls {
     return response;
   }
 
-  /** A scan reads a snapshot, which never has to run again: rows that were sent cannot be taken back. */
+  /** A scan reads a snapshot, so it never has to be retried: rows that were sent cannot be taken back. */
   async *scan(request: pb.ScanRequest, context: HandlerContext): AsyncGenerator<pb.ScanResponse> {
     const { available, limit, reverse } = request;
     const selection = selectionOf(request.selection);
@@ -179,7 +179,7 @@ class Calls {
     }
   }
 
-  /** The first message tells the position of the watch, and the following ones the commits. */
+  /** The first message reports the position of the watch, and the following ones the commits. */
   async *watch(request: pb.WatchRequest, context: HandlerContext): AsyncGenerator<pb.WatchResponse> {
     const { fromTimestamp, resume } = request;
     const watch = this.#session().watch({
@@ -205,7 +205,7 @@ class Calls {
     }
   }
 
-  /** @throws TransportError `KHONSU_UNAUTHENTICATED` if the token was withdrawn during the call */
+  /** @throws TransportError `KHONSU_UNAUTHENTICATED` if the token was revoked during the call */
   #principal({ values }: HandlerContext): Principal {
     return assertStillAdmitted(this.#options.authenticator, values.get(admissionKey));
   }

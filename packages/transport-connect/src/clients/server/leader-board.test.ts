@@ -1,4 +1,4 @@
-/** Tests when clients are told which nodes lead the shards. */
+/** Tests when clients are notified of the shard leaders. */
 import { expect, test } from "vitest";
 import { ManualClock } from "../../../test/helpers/manual-clock.ts";
 import type { LeaderHints } from "../session-codec.ts";
@@ -27,7 +27,7 @@ function open() {
   return { clock, world, join };
 }
 
-test("who comes is told at once, and then of changes alone", () => {
+test("a new listener is notified immediately, and afterwards only of changes", () => {
   const { clock, world, join } = open();
   const first = join();
   expect(first.heard).toEqual([{ nodes: [1, 0], members: [{ node: 1, address: "a:1" }] }]);
@@ -43,7 +43,7 @@ test("who comes is told at once, and then of changes alone", () => {
   expect([first.heard.length, second.heard.length]).toEqual([3, 2]);
 });
 
-test("nobody looks while nobody listens, and who comes then is told what is so now", () => {
+test("nothing is polled without listeners, and the next listener gets the current state", () => {
   const { clock, world, join } = open();
   const { heard, leave } = join();
   leave();
@@ -55,7 +55,7 @@ test("nobody looks while nobody listens, and who comes then is told what is so n
   expect(join().heard).toMatchObject([{ nodes: [2, 2] }]);
 });
 
-test("a node that does not know its cluster yet tells nothing, and then all", () => {
+test("a node reports nothing until it knows its cluster, and then reports all leaders", () => {
   const { clock, world, join } = open();
   world.shardCount = 0;
   const { heard } = join();

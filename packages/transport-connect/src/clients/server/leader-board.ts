@@ -1,7 +1,7 @@
 /**
- * Tells clients which node leads each shard, as far as this node knows, so that they can ask the leader
- * directly. One check of all shards serves all sessions. A session gets the leaders when it opens and after
- * each change. They are hints, and a wrong one does no harm.
+ * Reports to clients which node leads each shard, as far as this node knows, so that they can contact the
+ * leader directly. One check of all shards serves all sessions. A session gets the leaders when it opens and
+ * after each change. They are hints, and a wrong one does no harm.
  */
 import { type KeyPlacement, untilBeat } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
@@ -33,7 +33,7 @@ export class LeaderBoard {
     this.#options = options;
   }
 
-  /** Calls `listener` at once and after each change. @returns a function that ends this */
+  /** Calls `listener` immediately and after each change. @returns a function that unsubscribes */
   join(listener: Listener): () => void {
     if (this.#listeners.size === 0) {
       this.#hints = this.#read();

@@ -1,4 +1,4 @@
-/** CL-5: limits the open streams of `KhonsuService` of all clients. */
+/** CL-5: limits the open streams of `KhonsuService` across all clients. */
 import { TransportError } from "../../errors.ts";
 
 export class OpenStreams {

@@ -25,7 +25,7 @@ export const ON_CONFLICT = {
   [pb.OnConflict.APPEND]: "append",
 } as const;
 
-/** Resolves with what was read, if the operation reads. */
+/** Resolves with the result, if the operation reads. */
 export type Step = (tx: ClusterTransaction, size: ResponseSize) => Promise<pb.GetResponse | undefined>;
 
 /** The call for an operation. Rows are decoded here, before the transaction begins. */
@@ -79,13 +79,13 @@ export async function readKey(
   return response;
 }
 
-/** The options of a transaction that needs no majority. */
+/** The options for a stale read, which needs no quorum. */
 export function nearby({ maxAgeMs }: pb.Available) {
   const maxAge = maxAgeMs === undefined ? undefined : Number(maxAgeMs);
   return { consistency: "available", maxAge } as const;
 }
 
-/** The field that tells the age of what such a transaction has read. */
+/** The field that reports the age of the data that such a transaction has read. */
 export function ageOf({ age }: ClusterTransaction): { ageMs?: bigint } {
   return age === undefined ? {} : { ageMs: BigInt(age) };
 }

@@ -12,15 +12,14 @@ export interface Principal {
 
 export interface Authenticator {
   /**
-   * The owner of the token at this moment; undefined if it is not valid. Called repeatedly while a stream is
-   * open.
+   * The current owner of the token; undefined if it is not valid. Called repeatedly while a stream is open.
    *
-   * @param token of the header `authorization: Bearer …`; undefined if there is none
+   * @param token from the header `authorization: Bearer …`; undefined if there is none
    */
   authenticate(token: string | undefined): Principal | undefined;
 }
 
-/** An admitted client and its token, which is checked again while its stream is open. */
+/** An authenticated client and its token, which is rechecked while its stream is open. */
 export interface Admission {
   readonly principal: Principal;
   readonly token: string | undefined;
@@ -36,8 +35,8 @@ export const admissionKey: ContextKey<Admission> = createContextKey(ANYBODY, {
 export const allowAnybody: Authenticator = { authenticate: () => ANYBODY.principal };
 
 /**
- * @returns the owner of the token at this moment
- * @throws TransportError `KHONSU_UNAUTHENTICATED` if the token is not valid any more
+ * @returns the current owner of the token
+ * @throws TransportError `KHONSU_UNAUTHENTICATED` if the token is no longer valid
  */
 export function assertStillAdmitted(authenticator: Authenticator, { token }: Admission): Principal {
   const principal = authenticator.authenticate(token);
@@ -53,7 +52,7 @@ export function assertMayWrite({ isReadOnly, name }: Principal): void {
 }
 
 export function uncertified(): TransportError {
-  const message = "Cannot let the client in: it has shown no certificate of the clients' authority";
+  const message = "Cannot authenticate the client: it presented no certificate signed by the client CA";
   return new TransportError("KHONSU_UNAUTHENTICATED", message);
 }
 

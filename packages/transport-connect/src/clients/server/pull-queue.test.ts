@@ -10,19 +10,19 @@ async function framesOf(queue: PullQueue<number>): Promise<(readonly number[])[]
   return frames;
 }
 
-test("what comes together leaves together, up to the size of a frame", async () => {
+test("items added together are sent together, up to the frame size", async () => {
   const queue = open();
   const frames = framesOf(queue);
   for (const item of [1, 2, 3, 4]) queue.put(item, 4);
   queue.put(5, 100);
   queue.put(6, 1);
   queue.end();
-  // What is too large for any frame has one of its own, so that no frame exceeds what the other side takes.
+  // An item that is too large for any frame gets its own, so that no frame exceeds the receiver's limit.
   expect(await frames).toEqual([[1, 2], [3, 4], [5], [6]]);
   expect(queue.bytes).toBe(0);
 });
 
-test("an error ends it at once, and what waited is forgotten", async () => {
+test("an error ends the queue immediately and discards queued items", async () => {
   const queue = open();
   queue.put(1, 4);
   queue.end(new Error("over"));
@@ -31,7 +31,7 @@ test("an error ends it at once, and what waited is forgotten", async () => {
   await expect(framesOf(queue)).rejects.toThrow("over");
 });
 
-test("who stops reading ends it: nothing waits any more, and nothing more is taken", async () => {
+test("the queue ends when its reader stops: it discards queued items and accepts no more", async () => {
   const queue = open();
   for (const item of [1, 2, 3]) queue.put(item, 8);
   const reader = queue.frames();

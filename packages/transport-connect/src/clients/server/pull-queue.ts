@@ -1,14 +1,14 @@
 /**
- * A queue of items for a stream whose reader asks for each frame. The items of one turn of the event loop are
- * one frame of limited size. If the reader is slow, the queue grows, so the caller checks `bytes` before it
- * adds more.
+ * A queue of items for a stream whose reader pulls each frame. The items of one event loop turn form one
+ * frame of limited size. If the reader is slow, the queue grows, so the caller checks `bytes` before it adds
+ * more.
  */
 import { FrameCutter } from "../frame-cutter.ts";
 
 export interface PullQueueOptions {
-  /** The largest size of a frame with more than one item. */
+  /** The maximum size of a frame with more than one item. */
   readonly frameBytes: number;
-  /** Resolves at the end of the turn, when all items of the turn are here. */
+  /** Resolves at the end of the turn, when all items of the turn have been added. */
   readonly endOfTurn: () => Promise<void>;
 }
 
@@ -24,7 +24,7 @@ export class PullQueue<T> {
     this.#waiting = new FrameCutter(options.frameBytes);
   }
 
-  /** The size of the waiting items. */
+  /** The size of the queued items. */
   get bytes(): number {
     return this.#waiting.bytes;
   }
@@ -36,7 +36,7 @@ export class PullQueue<T> {
     this.#wake();
   }
 
-  /** Ends the stream after the waiting items, or at once if there is an error. */
+  /** Ends the stream after the queued items, or immediately if there is an error. */
   end(error?: unknown): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

@@ -16,7 +16,7 @@ import * as v1alpha from "../../gen/grpc/reflection/v1alpha/reflection_pb.ts";
 
 interface Known {
   readonly registry: Registry;
-  /** By the name that imports use. */
+  /** Keyed by import name. */
   readonly files: ReadonlyMap<string, DescFile>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * CL-5: counts the open requests of clients, including streams. A request counts before its body is read,
- * until its answer is sent or the client has gone.
+ * CL-5: counts the open requests of clients, including streams. A request counts from before its body is
+ * read, until its response is sent or the client disconnects.
  */
 import type { UniversalServerRequest, UniversalServerResponse } from "@connectrpc/connect/protocol";
 import { TransportError } from "../../errors.ts";
@@ -11,7 +11,7 @@ export class RequestCount {
   readonly #memory: RequestMemory;
   #count = 0;
 
-  /** @param bytesMax the most bytes of the requests that `run` serves, and of their responses */
+  /** @param bytesMax the maximum bytes of the requests that `run` serves, and of their responses */
   constructor(most: number, bytesMax: number) {
     this.#most = most;
     this.#memory = new RequestMemory(bytesMax);
@@ -24,19 +24,19 @@ export class RequestCount {
   /**
    * Counts a request that is served without Connect.
    *
-   * @returns a function to call at its end, once or several times
+   * @returns a function to call when the request ends; it is idempotent
    * @throws TransportError `KHONSU_OVERLOADED` if there is no room
    */
   enter(): () => void {
     if (this.#count >= this.#most) {
-      const message = `Cannot serve the request: ${this.#most} of clients are in progress`;
+      const message = `Cannot serve the request: ${this.#most} client requests are in progress`;
       throw new TransportError("KHONSU_OVERLOADED", message);
     }
     this.#count++;
     return once(() => this.#count--);
   }
 
-  /** @throws TransportError `KHONSU_OVERLOADED` if there is no room; what `handle` throws */
+  /** @throws TransportError `KHONSU_OVERLOADED` if there is no room; the error of `handle` */
   async run(
     request: UniversalServerRequest,
     handle: () => Promise<UniversalServerResponse>,
@@ -49,7 +49,7 @@ export class RequestCount {
       request.signal.removeEventListener("abort", leave);
       end();
     };
-    // If the client has gone, the body of the answer may never be read.
+    // If the client has disconnected, the response body may never be read.
     request.signal.addEventListener("abort", leave);
     try {
       const response = await handle();

@@ -1,4 +1,4 @@
-/** Tests the limit for the questions of all clients together (CL-5). */
+/** Tests the limit on the requests of all clients together (CL-5). */
 import { type CommitResult, encodeCoordinatorRequest, KeyMap, type ShardTransaction } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -26,7 +26,7 @@ const commit = (random: number) =>
     requests: new Map([[0, nothing]]),
   });
 
-/** A desk whose coordinator answers once it is told to. */
+/** A dispatcher whose coordinator responds when the test tells it to. */
 function deskWith(limits: Partial<DeskLimits>) {
   const placement = new KeyMap({ shardCount: 1 });
   const waiting: ((result: CommitResult) => void)[] = [];
@@ -52,14 +52,14 @@ function deskWith(limits: Partial<DeskLimits>) {
   };
 }
 
-test("CL-5: questions of all clients together have a bound in bytes; one alone is let in", async () => {
+test("CL-5: the total bytes of all clients' requests are bounded, but a single request is always admitted", async () => {
   const bytes = commit(1).length;
   const { desk, waiting } = deskWith({ questionBytesTotalMax: bytes * 2 - 1 });
   const replies: ReplyItem[] = [];
   const ask = (number: number) =>
     new Promise<void>((resolve) => {
       const request = { number, shard: undefined, body: commit(number), patienceMs: 0 };
-      // Each client sits by itself.
+      // Each client has its own account.
       desk
         .seat(() => Number.POSITIVE_INFINITY)
         .answer(request, (reply, _, isLast) => {

@@ -1,6 +1,6 @@
 /**
- * CL-5: answers the questions of clients, with limits for one client and for all together. Questions that
- * wait for a change have limits of their own, because they take long and cost little.
+ * CL-5: serves client requests, with per-client and total limits. Long polls (requests that wait for a
+ * change) have separate limits, because they take long and cost little.
  */
 import {
   ClusterError,
@@ -22,17 +22,21 @@ import { assertMayWrite, type Principal } from "./principal.ts";
 import type { RequestValidator } from "./request-validator.ts";
 
 export interface DeskLimits {
-  /** The most questions of one client at a time. Further ones get `KHONSU_OVERLOADED`. Default 1,024. */
+  /**
+   * The maximum number of concurrent requests per client. Further ones get `KHONSU_OVERLOADED`. Default
+   * 1,024.
+   */
   readonly questionsMax: number;
-  /** The most questions of one client that wait for a change. Default 4,096. */
+  /** The maximum number of long polls per client. Default 4,096. */
   readonly waitsMax: number;
   /**
-   * The most questions of all clients at a time, including those of clients that have gone. Default 16,384.
+   * The maximum number of concurrent requests across all clients, including disconnected ones. Default
+   * 16,384.
    */
   readonly questionsTotalMax: number;
-  /** The same for questions that wait for a change. Default 65,536. */
+  /** The same for long polls. Default 65,536. */
   readonly waitsTotalMax: number;
-  /** The total size of the questions of all clients at a time, in bytes. Default 256 MiB. */
+  /** The maximum total size of concurrent requests across all clients, in bytes. Default 256 MiB. */
   readonly questionBytesTotalMax: number;
 }
 
@@ -49,15 +53,15 @@ export interface DeskOptions {
   readonly coordinator: CommitCoordinator;
   readonly gate: RequestValidator;
   readonly limits: DeskLimits;
-  /** Holds large answers for which a client has no room. */
+  /** Holds large responses for which a client has no room. */
   readonly held: HeldResponses;
-  /** Answers up to this size are sent even without room, which ends the client's stream. */
+  /** Responses up to this size are sent even without room, which ends the client's stream. */
   readonly smallBytes: number;
   /** Receives errors without a code. */
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-/** The longest time that a question may give a replica, in milliseconds. */
+/** The maximum replica timeout that a request may specify, in milliseconds. */
 const TIMEOUT_MAX_MS = 15_000;
 /** The assumed size of a failure, in bytes. */
 const FAILURE_BYTES = 256;
@@ -65,7 +69,7 @@ const FAILURE_BYTES = 256;
 type Count = { questions: number; waits: number };
 type Account = Count & { readonly room: () => number; readonly principal: (() => Principal) | undefined };
 
-/** Receives a reply, or one part of an answer. `isLast` is true once for each question. */
+/** Receives a reply, or one part of a response. `isLast` is true once for each request. */
 export type OnReply = (reply: ReplyItem, bytes: number, isLast: boolean) => void;
 
 export class RequestDispatcher {
@@ -79,7 +83,7 @@ export class RequestDispatcher {
     this.limits = options.limits;
   }
 
-  /** The open questions of all clients. */
+  /** The pending requests of all clients. */
   get underWay(): Readonly<Count> {
     return this.#total;
   }
@@ -87,8 +91,8 @@ export class RequestDispatcher {
   /**
    * Opens the account of one client.
    *
-   * @param room the size of the answers that can wait for the client, at the moment
-   * @param principal the owner of the client's token, at the moment. Default: the client may write
+   * @param room the bytes of responses that can currently be queued for the client
+   * @param principal the current owner of the client's token. Default: the client may write
    */
   seat(room: () => number, principal?: () => Principal): Seat {
     return new Seat(this, { questions: 0, waits: 0, room, principal });
@@ -141,7 +145,7 @@ export class RequestDispatcher {
     this.#follow(ask, encodeShardResponse, kind, request, mine, onReply);
   }
 
-  /** Carries out a question, replies with the result, and frees its place. */
+  /** Executes a request, replies with the result, and releases its slot. */
   #follow<T>(
     ask: () => Promise<T>,
     encode: (result: T) => Uint8Array,
@@ -173,13 +177,13 @@ export class RequestDispatcher {
     }
   }
 
-  /** @internal Frees what is held for a client. */
+  /** @internal Releases the resources held for a client. */
   leave(mine: Account): void {
     this.#options.held.forget(mine);
   }
 
   #refuse({ number }: ReceivedRequest, error: unknown, onReply: OnReply): void {
-    const failure = toFailure(error, (what) => this.#options.onFailure("a question of a client", what));
+    const failure = toFailure(error, (what) => this.#options.onFailure("a client request", what));
     onReply({ kind: "failure", number, failure }, FAILURE_BYTES, true);
   }
 
@@ -189,9 +193,9 @@ export class RequestDispatcher {
     const own = kind === "questions" ? limits.questionsMax : limits.waitsMax;
     if (mine[kind] >= own) throw overloaded(`${own} ${kind} of this client are in progress`);
     if (this.#total[kind] >= total) throw overloaded(`${total} ${kind} of clients are in progress`);
-    // A question that is alone is accepted at any size below the limit for a single one.
+    // A single request is accepted at any size below the per-request limit when no other is in progress.
     if (this.#bytes > 0 && this.#bytes + bytes > limits.questionBytesTotalMax) {
-      throw overloaded(`questions of clients with ${this.#bytes} bytes are in progress`);
+      throw overloaded(`client requests with ${this.#bytes} bytes are in progress`);
     }
     mine[kind]++;
     this.#total[kind]++;
@@ -205,7 +209,7 @@ export class RequestDispatcher {
   }
 }
 
-/** The open questions of one client. */
+/** The pending requests of one client. */
 export class Seat {
   readonly #desk: RequestDispatcher;
   readonly #mine: Account;
@@ -219,13 +223,13 @@ export class Seat {
     this.#desk.answer(request, this.#mine, onReply);
   }
 
-  /** The client has gone. */
+  /** The client has disconnected. */
   leave(): void {
     this.#desk.leave(this.#mine);
   }
 }
 
-/** Sends an answer, in parts if it is too large for one frame. */
+/** Sends a response, in parts if it is too large for one frame. */
 function reply(number: number, bytes: Uint8Array, onReply: OnReply): void {
   let at = 0;
   for (; bytes.length - at > PART_BYTES; at += PART_BYTES) {

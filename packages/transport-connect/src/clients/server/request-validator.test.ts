@@ -1,4 +1,4 @@
-/** Tests which questions of clients a node refuses before it does anything. */
+/** Tests which client requests a node rejects before executing anything. */
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type CoordinatorRequest,
@@ -20,7 +20,7 @@ const gate = new RequestValidator(placement, {
 });
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-/** A key of each shard. */
+/** One key for each shard. */
 const keyOf = [0, 1, 2, 3].map((shard) => {
   for (let i = 0; ; i++) if (placement.shardOf(`k${i}`) === shard) return `k${i}`;
 });
@@ -69,7 +69,7 @@ const turn = (written: readonly string[], read: readonly string[]) => ({
 
 const malformed = expect.objectContaining({ code: "KHONSU_REQUEST_MALFORMED" });
 
-describe("a question to a shard", () => {
+describe("a request to a shard", () => {
   const validation = {
     snapshot: at(1),
     reads: [{ key: keyOf[1]!, version: at(0) }],
@@ -82,15 +82,15 @@ describe("a question to a shard", () => {
     ["to validate", { kind: "validate", validation }],
     ["for a change", { kind: "awaitChange", validation }],
     ["for changes", { kind: "changes", after: undefined, range: range(keyOf[1]!) }],
-    ["for a turn at keys of any shard", { kind: "turn", request: turn([keyOf[1]!], [keyOf[2]!]) }],
-    ["how far it can be read", { kind: "reach", since: at(1), cut: Array(4).fill(at(1)) }],
-    ["for what became of a transaction", { kind: "commit", request: { kind: "inquire", id } }],
+    ["for an advisory lock on keys of any shard", { kind: "turn", request: turn([keyOf[1]!], [keyOf[2]!]) }],
+    ["for its safe timestamp", { kind: "reach", since: at(1), cut: Array(4).fill(at(1)) }],
+    ["for the outcome of a transaction", { kind: "commit", request: { kind: "inquire", id } }],
   ])("%s comes through", (_, asked) => {
     expect(() => gate.checkShardRequest(1, asked)).not.toThrow();
   });
 
   test.each<readonly [string, number, ShardRequest]>([
-    ["of a shard that does not exist", 4, read([])],
+    ["to a shard that does not exist", 4, read([])],
     ["about a key of another shard", 1, read([keyOf[2]!])],
     ["about a range of another shard", 1, read([], [range(keyOf[2]!)])],
     ["for too many keys", 1, read([keyOf[1]!, keyOf[1]!, keyOf[1]!])],
@@ -98,21 +98,21 @@ describe("a question to a shard", () => {
     ["for a page of too many keys", 1, read([], [range(keyOf[1]!)], 11)],
     ["for a page of too many bytes", 1, read([], [range(keyOf[1]!)], 1, 2 ** 40)],
     [
-      "for a turn at too many keys",
+      "for an advisory lock on too many keys",
       1,
       { kind: "turn", request: turn(Array(ADVISORY_LOCK_KEYS_MAX).fill("a"), ["b"]) },
     ],
     [
-      "how far it can be read, given more shards than there can be",
+      "for its safe timestamp, with more shards than can exist",
       1,
       { kind: "reach", since: at(1), cut: Array(16_385).fill(at(1)) },
     ],
     ["for identities of another shard", 1, { kind: "identities", keys: [keyOf[3]!] }],
-    ["to validate what is elsewhere", 2, { kind: "validate", validation }],
+    ["to validate keys of another shard", 2, { kind: "validate", validation }],
     ["for a change elsewhere", 2, { kind: "awaitChange", validation }],
     ["for changes elsewhere", 2, { kind: "changes", after: at(1), range: range(keyOf[1]!) }],
     [
-      "for what became of one of no shard",
+      "for the outcome of a transaction whose home does not exist",
       1,
       { kind: "commit", request: { kind: "inquire", id: { ...id, home: 9 } } },
     ],
@@ -122,7 +122,7 @@ describe("a question to a shard", () => {
       { kind: "commit", request: { kind: "prepare", id, participants: [1, 2], request: part(1) } },
     ],
     [
-      "to commit past the coordinator",
+      "to commit bypassing the coordinator",
       1,
       {
         kind: "commit",
@@ -136,7 +136,7 @@ describe("a question to a shard", () => {
   });
 });
 
-describe("a question to a coordinator", () => {
+describe("a request to a coordinator", () => {
   const commit = (...parts: [number, ShardTransaction][]): CoordinatorRequest => ({
     kind: "commit",
     id,
@@ -153,7 +153,7 @@ describe("a question to a coordinator", () => {
   test.each<readonly [string, CoordinatorRequest]>([
     ["with a home that does not exist", { kind: "recover", id: { ...id, home: 7 }, participants: [7] }],
     ["with a participant that does not exist", { kind: "recover", id, participants: [1, 4] }],
-    ["with a part for no shard", commit([1, part(1)], [5, part(1)])],
+    ["with a part for a shard that does not exist", commit([1, part(1)], [5, part(1)])],
     ["with a write in the wrong shard", commit([1, part(2)])],
     ["with a read in the wrong shard", commit([1, part(1, { reads: [{ key: keyOf[0]!, version: at(0) }] })])],
     ["with a range in the wrong shard", commit([1, part(1, { ranges: [range(keyOf[0]!)] })])],
@@ -168,7 +168,7 @@ describe("a question to a coordinator", () => {
   });
 });
 
-test("keys are checked by the client's map, unless the shard refuses it or the node has an older one", () => {
+test("keys are checked against the client's map, unless the shard rejects that map or the node has an older one", () => {
   const moved = new KeyMap({
     shardCount: 4,
     delimiter: "/",
@@ -188,7 +188,7 @@ test("keys are checked by the client's map, unless the shard refuses it or the n
   );
 });
 
-test("a client that knows a new shard before this node does is told to ask again", () => {
+test("a client that knows a new shard before this node does is told to retry", () => {
   const early = expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true });
   expect(() => gate.checkShardRequest(4, { kind: "identities", keys: [], edition: 1 })).toThrow(early);
   const requests = new Map([[4, part(1, { edition: 1 })]]);

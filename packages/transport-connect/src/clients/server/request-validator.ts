@@ -1,8 +1,8 @@
 /**
- * CL-3: checks the questions of clients before anything is done. A question must name existing shards and
- * keys that belong there, and must not be one that only nodes may ask. The log accepts whatever a leader
- * proposes, so a faulty or hostile client has to be stopped here. The leaders of shards check timestamps,
- * because they know the clocks.
+ * CL-3: validates client requests before anything is executed. A request must name existing shards and keys
+ * that belong to them, and must not be one that is reserved for nodes. The log accepts whatever a leader
+ * proposes, so a faulty or hostile client has to be stopped here. Shard leaders validate timestamps, because
+ * they know the clocks.
  */
 import {
   ADVISORY_LOCK_KEYS_MAX,
@@ -15,19 +15,22 @@ import {
 } from "@khonsu/cluster";
 import type { KeyRange } from "@khonsu/core/isolation";
 
-/** The limits of one question. */
+/** The limits of one request. */
 export interface RequestLimits {
-  /** The most keys of a read. Default 1,024. */
+  /** The maximum number of keys in a read. Default 1,024. */
   readonly readKeysMax: number;
-  /** The most ranges of a read. Each gets up to `pageKeysMax` keys and `pageBytesMax` bytes. Default 16. */
+  /**
+   * The maximum number of ranges in a read. Each gets up to `pageKeysMax` keys and `pageBytesMax` bytes.
+   * Default 16.
+   */
   readonly readRangesMax: number;
-  /** The most keys of a page. Default 4,096. */
+  /** The maximum number of keys in a page. Default 4,096. */
   readonly pageKeysMax: number;
-  /** The most bytes of a page. Default 4 MiB. */
+  /** The maximum size of a page. Default 4 MiB. */
   readonly pageBytesMax: number;
-  /** The most reads and writes of a transaction in one shard. Default 65,536. */
+  /** The maximum number of reads and writes of a transaction in one shard. Default 65,536. */
   readonly transactionKeysMax: number;
-  /** The most ranges of a transaction in one shard. Default 4,096. */
+  /** The maximum number of ranges of a transaction in one shard. Default 4,096. */
   readonly transactionRangesMax: number;
 }
 
@@ -60,7 +63,7 @@ export class RequestValidator {
     switch (asked.kind) {
       case "commit":
         if (asked.request.kind !== "inquire")
-          refuse(`a client does not ${asked.request.kind}: coordinators do`);
+          refuse(`only coordinators may send ${asked.request.kind} requests`);
         this.#checkShard(asked.request.id.home);
         return;
       case "read":
@@ -74,7 +77,7 @@ export class RequestValidator {
         atMost("shards", asked.cut.length, SHARDS_MAX);
         return;
       case "turn":
-        // A turn names keys of any shard, and reads none of them.
+        // An advisory lock request names keys of any shard and reads none of them.
         atMost("keys", asked.request.written.length + asked.request.read.length, ADVISORY_LOCK_KEYS_MAX);
         return;
       case "upload":
@@ -91,11 +94,11 @@ export class RequestValidator {
         return;
       }
       case "rules":
-        if (asked.isOfNode) refuse("only nodes ask each other which rules they know");
+        if (asked.isOfNode) refuse("only nodes may ask for the feature version");
         if (asked.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
         return;
       case "shift":
-        refuse("only nodes take steps of a shift");
+        refuse("only nodes may run the steps of a key migration");
     }
   }
 
@@ -134,7 +137,7 @@ export class RequestValidator {
     const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
     atMost("keys", keys.length + rowCount(rows), readKeysMax);
     atMost("ranges", ranges.length, readRangesMax);
-    // Each repetition would be another copy of the value in the answer.
+    // Each duplicate would add another copy of the value to the response.
     if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
     this.#checkKeys(
       shard,
@@ -153,19 +156,19 @@ export class RequestValidator {
     atMost("ranges", ranges, this.#limits.transactionRangesMax);
   }
 
-  /** A client may hear of a shift, and of a new shard, before this node does. It then asks again. */
+  /** A client may learn of a key migration, and of a new shard, before this node does. It then retries. */
   #checkShard(shard: number, epoch = 0): void {
     if (epoch > 0 && epoch > (this.#placement.keys?.editionOf(shard) ?? 0)) {
       const message = `This node does not know yet which keys shard ${shard} has now`;
       throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
     }
     const { shardCount } = this.#placement;
-    if (shard >= shardCount) refuse(`there is no shard ${shard}, they are 0 to ${shardCount - 1}`);
+    if (shard >= shardCount) refuse(`there is no shard ${shard}; shards are numbered 0 to ${shardCount - 1}`);
   }
 
   /**
-   * Checks that the shard has the keys by the client's map. The shard itself refuses every question that goes
-   * by an older map than its own (SH-1), so there is nothing to check then.
+   * Checks that the shard owns the keys according to the client's map. The shard itself rejects every request
+   * based on an older map than its own (SH-1), so there is nothing to check in that case.
    */
   #checkKeys(shard: number, epoch = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
     if (epoch < (this.#placement.keys?.editionOf(shard) ?? 0)) return;

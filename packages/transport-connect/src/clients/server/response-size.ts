@@ -1,6 +1,6 @@
 /**
- * Measures the response of a `KhonsuService` call while it is built, so that a response that is too large
- * is refused before it takes the memory, and before anything is committed (CL-10).
+ * Measures the response of a `KhonsuService` call while it is built, so that a response that is too large is
+ * rejected before it uses the memory, and before anything is committed (CL-10).
  */
 import type { HandlerContext } from "@connectrpc/connect";
 import { encodeBatches } from "@khonsu/core/values";
@@ -9,7 +9,7 @@ import { TransportError } from "../../errors.ts";
 import { messageBytesKey } from "../../server/limits.ts";
 import { type CallMemory, memoryKey } from "./request-memory.ts";
 
-/** An upper bound of the fields around a value. */
+/** An upper bound on the size of the fields around a value. */
 const FIELD_BYTES = { binary: 24, json: 48 } as const;
 
 export class ResponseSize {
@@ -18,7 +18,7 @@ export class ResponseSize {
   readonly #isJson: boolean;
   #bytes = 0;
 
-  /** @param isLimited whether all values together have to fit one message */
+  /** @param isLimited whether all values together have to fit into one message */
   constructor({ requestHeader, values }: HandlerContext, { isLimited = false } = {}) {
     this.#memory = values.get(memoryKey);
     this.#bytesMax = isLimited ? values.get(messageBytesKey) : Number.POSITIVE_INFINITY;
@@ -32,7 +32,7 @@ export class ResponseSize {
   }
 
   /**
-   * Encodes a value for the response. Room is reserved first, since the copies of many refused calls would
+   * Encodes a value for the response. Room is reserved first, since the copies of many rejected calls would
    * fill the memory before they are collected.
    *
    * @throws TransportError `KHONSU_OVERLOADED`; `KHONSU_FRAME_TOO_LARGE` if the response is limited

@@ -1,7 +1,7 @@
 /**
- * `ClientService.Session`, as gRPC without Connect: a stream with the questions of one client, the replies,
- * and the leaders of shards. A client without a valid token is refused before its first message, and the
- * token is checked again with every frame (CL-6). Browsers get the same stream as a WebSocket (CL-13).
+ * `ClientService.Session`, as gRPC without Connect: a stream with one client's requests, the replies, and the
+ * leaders of shards. A client without a valid token is rejected before its first message, and the token is
+ * rechecked with every frame (CL-6). Browsers get the same stream as a WebSocket (CL-13).
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { HybridClock } from "@khonsu/cluster";
@@ -35,10 +35,10 @@ export interface SessionServiceOptions {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-/** The most bytes of a frame of questions beyond the largest question. */
+/** The maximum number of bytes by which a request frame may exceed the largest request. */
 const FRAME_OVERHEAD_BYTES = 1024;
 const CLOCK_BYTES = 16;
-/** The buffer for replies is used again, unless it has grown larger than this. */
+/** The buffer for replies is reused, unless it has grown larger than this. */
 const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
 export function serveSessions(streams: StreamRoutes, options: SessionServiceOptions): void {
@@ -87,7 +87,7 @@ class Session {
   readonly #leave: () => void;
   #writer = new WireWriter(1024);
   #inProgress = 0;
-  /** Whether the client has sent its last question and waits for replies. */
+  /** Whether the client has sent its last request and waits for replies. */
   #isClosing = false;
   #isPaused = false;
   #isEnded = false;

@@ -1,6 +1,6 @@
 /**
- * Bearer tokens from a file that is read again when it changes. Tokens are kept as their SHA-256. A token is
- * compared with all others in constant time, so that the time of an answer tells nothing about them.
+ * Bearer tokens from a file that is reloaded when it changes. Tokens are stored as SHA-256 digests. A token
+ * is compared with all others in constant time, so that the response time reveals nothing about them.
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -21,13 +21,11 @@ export interface TokenFileOptions {
    * hexadecimal. With `"readOnly": true` the client cannot write.
    */
   readonly path: string;
-  /** Milliseconds since 1970. Default: the clock of the machine. */
+  /** Milliseconds since 1970. Default: the system clock. */
   readonly now?: () => number;
   /** The time between two checks of the file, in milliseconds. Default 1,000. */
   readonly pollMs?: number;
-  /**
-   * Receives the error if a changed file cannot be used. The tokens from before stay valid. Default: no call.
-   */
+  /** Receives the error if a changed file cannot be used. The previous tokens stay valid. Default: none. */
   readonly onFailure?: (error: TransportError) => void;
 }
 
@@ -37,7 +35,7 @@ export class TokenFile implements Authenticator {
   readonly #options: TokenFileOptions;
   readonly #now: () => number;
   readonly #timer: NodeJS.Timeout;
-  /** The version of the file just before it was read last. */
+  /** The version of the file just before it was last read. */
   #version: string;
   #entries: readonly Entry[];
 
@@ -79,7 +77,7 @@ export class TokenFile implements Authenticator {
   }
 }
 
-/** A text that changes when the file is changed, replaced or removed. */
+/** A string that changes when the file is changed, replaced or removed. */
 function versionOf(path: string): string {
   try {
     const { ino, size, mtimeNs } = statSync(path, { bigint: true });
@@ -100,7 +98,7 @@ function readTokens(path: string): Entry[] {
   const entries = content.tokens.map((entry: unknown, index) =>
     toEntry(entry, (why) => invalid(path, `token ${index + 1} ${why}`)),
   );
-  // The first entry would win, and an end set in the second would mean nothing.
+  // The first entry would win, and an expiry set in the second would have no effect.
   const places = new Map<string, number>();
   for (const [index, { digest }] of entries.entries()) {
     const text = Buffer.from(digest).toString("hex");
@@ -115,7 +113,7 @@ function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry 
   if (!isObject(entry)) throw wrong("is no object");
   const { name, token, sha256, expires, readOnly = false, ...rest } = entry;
   const unknown = Object.keys(rest)[0];
-  if (unknown !== undefined) throw wrong(`has a field ${JSON.stringify(unknown)}, which means nothing`);
+  if (unknown !== undefined) throw wrong(`has an unknown field ${JSON.stringify(unknown)}`);
   if (typeof name !== "string" || name === "") throw wrong('needs a "name"');
   const expiresAt =
     expires === undefined ? undefined : typeof expires === "string" ? Date.parse(expires) : Number.NaN;
