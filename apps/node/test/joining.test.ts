@@ -51,7 +51,7 @@ test("a node joins with the secret that the first one has made, and needs it onl
   const target = { join: first.node.address, data: place("a2") };
   await expect(start(target)).rejects.toMatchObject({
     code: "KHONSU_PEER_UNAUTHENTICATED",
-    message: expect.stringMatching(/The new node has no secret of the cluster.*KHONSU_SECRET/),
+    message: expect.stringMatching(/The new node has no cluster secret.*KHONSU_SECRET/),
   });
   vi.stubEnv("KHONSU_SECRET", readFileSync(file, "utf8").trim());
   const second = await start(target);

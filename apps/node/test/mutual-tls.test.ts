@@ -63,7 +63,7 @@ test.each([
 ])("%s nobody comes in, neither to data nor to members", async (_, flags) => {
   for (const command of COMMANDS) {
     const { status, stderr } = await khonsu(...command, ...CA, ...flags);
-    expect(stderr).toContain("certificate of the clients' authority");
+    expect(stderr).toContain("certificate signed by the client CA");
     expect(status).toBe(1);
   }
 });

@@ -103,26 +103,23 @@ describe("without a token", () => {
     "gRPC-web": () => createGrpcWebTransport({ baseUrl: cluster.url, httpVersion: "1.1" }),
   };
 
-  test.each(Object.entries(transports))(
-    "%s has no effect, and the error says so",
-    async (_, transport) => {
-      const refused = { code: Code.Unauthenticated };
-      const khonsu = createClient(KhonsuService, transport());
-      const error = await khonsu
-        .put({ key: "k", rows: encodeBatches([one(1)]) })
-        .catch((reason: unknown) => reason);
-      expect(error).toMatchObject(refused);
-      const [failure] = (error as { findDetails: (schema: typeof FailureSchema) => unknown[] }).findDetails(
-        FailureSchema,
-      );
-      expect(failure).toMatchObject({ code: "KHONSU_UNAUTHENTICATED", retryable: false });
-      await expect(khonsu.scan({})[Symbol.asyncIterator]().next()).rejects.toMatchObject(refused);
-      const client = createClient(ClientService, transport());
-      await expect(client.describe({})).rejects.toMatchObject(refused);
-      await expect(client.exchange({})[Symbol.asyncIterator]().next()).rejects.toMatchObject(refused);
-      expect(await cluster.session().transact((tx) => tx.read("k"))).toBeUndefined();
-    },
-  );
+  test.each(Object.entries(transports))("%s has no effect, and the error says so", async (_, transport) => {
+    const refused = { code: Code.Unauthenticated };
+    const khonsu = createClient(KhonsuService, transport());
+    const error = await khonsu
+      .put({ key: "k", rows: encodeBatches([one(1)]) })
+      .catch((reason: unknown) => reason);
+    expect(error).toMatchObject(refused);
+    const [failure] = (error as { findDetails: (schema: typeof FailureSchema) => unknown[] }).findDetails(
+      FailureSchema,
+    );
+    expect(failure).toMatchObject({ code: "KHONSU_UNAUTHENTICATED", retryable: false });
+    await expect(khonsu.scan({})[Symbol.asyncIterator]().next()).rejects.toMatchObject(refused);
+    const client = createClient(ClientService, transport());
+    await expect(client.describe({})).rejects.toMatchObject(refused);
+    await expect(client.exchange({})[Symbol.asyncIterator]().next()).rejects.toMatchObject(refused);
+    expect(await cluster.session().transact((tx) => tx.read("k"))).toBeUndefined();
+  });
 
   test("no stream is opened", async () => {
     async function* nothing(): AsyncGenerator<never> {

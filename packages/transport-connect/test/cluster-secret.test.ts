@@ -54,11 +54,11 @@ test("a node with a different secret or none is rejected, and both sides report 
   const wrong = await startNode(2, { secret: other });
   introduce(a, wrong);
   for (const reason of await reasons(a, wrong))
-    expect(reason).toMatch(/^Node [12] has another secret of the cluster than node [12]$/);
+    expect(reason).toMatch(/^Node [12] has a different cluster secret than node [12]$/);
   await wrong.stop();
   const without = await startNode(2);
   introduce(a, without);
-  const none = "Node 2 has no secret of the cluster, and node 1 links only with nodes that have it";
+  const none = "Node 2 has no cluster secret, and node 1 links only with nodes that have it";
   await until(() => lastError(a, without)?.message === none);
   expect(await reasons(a, without)).toEqual([none, none]);
   expect(a.events).toContainEqual(expect.objectContaining({ kind: "refused", code: UNAUTHENTICATED }));
@@ -133,7 +133,7 @@ test("rotating the secret at run time closes only links that have not proved one
   expect(await after(first, second)).toEqual({ ended, knowsSecret });
   expect(await after(second, first)).toEqual({ ended, knowsSecret });
   expect((await after(second)).ended).toBeGreaterThan(ended);
-  expect(() => a.network.renewSecret({ texts: [] })).toThrow("has no text");
+  expect(() => a.network.renewSecret({ texts: [] })).toThrow("has no value");
   a.network.renewSecret(other);
   await reasons(a, b);
 });
@@ -180,7 +180,7 @@ test("WIRE-12: a server that has received a proof but cannot give its own gets n
   await until(() => a.network.status()[0]!.lastError !== undefined);
   expect(a.network.status()[0]).toMatchObject({
     links: 0,
-    lastError: { code: UNAUTHENTICATED, message: "Node 2 has another secret of the cluster than node 1" },
+    lastError: { code: UNAUTHENTICATED, message: "Node 2 has a different cluster secret than node 1" },
   });
   await fake.stop(0);
 });
@@ -304,7 +304,7 @@ test("a joining node gets the introduction if it knows the secret", async () => 
   });
   await expect(fetchIntroduction({ address })).rejects.toMatchObject({
     code: UNAUTHENTICATED,
-    message: "The new node has no secret of the cluster, and node 1 links only with nodes that have it",
+    message: "The new node has no cluster secret, and node 1 links only with nodes that have it",
   });
   await expect(fetchIntroduction({ address, secret: other })).rejects.toMatchObject({
     code: UNAUTHENTICATED,
@@ -317,7 +317,7 @@ test("a joining node gets the introduction if it knows the secret", async () => 
   });
   await expect(fetchIntroduction({ address: open.address, secret })).rejects.toMatchObject({
     code: UNAUTHENTICATED,
-    message: "Node 2 has no secret of the cluster, and the new node links only with nodes that have it",
+    message: "Node 2 has no cluster secret, and the new node links only with nodes that have it",
   });
   await expect(fetchIntroduction({ address: open.address })).rejects.toMatchObject({
     code: "KHONSU_PEER_FAILED",

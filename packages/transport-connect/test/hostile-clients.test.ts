@@ -318,7 +318,7 @@ describe("limits", () => {
       const put = () => khonsu.put({ key: "k", rows: encodeBatches([one(1)]) });
       await expect(put()).rejects.toMatchObject({
         code: Code.ResourceExhausted,
-        message: expect.stringContaining("2 of clients"),
+        message: expect.stringContaining("2 client requests"),
       });
       ended.abort();
       await expect

@@ -92,7 +92,7 @@ test("an unfetched response is discarded, and the total size is limited", async 
   expect(held.bytes).toBe(0);
   const client = {};
   held.hold(new Uint8Array(5000), client);
-  expect(() => held.hold(new Uint8Array(5000), client)).toThrow("5000 bytes wait");
+  expect(() => held.hold(new Uint8Array(5000), client)).toThrow("5000 bytes are waiting");
   held.hold(new Uint8Array(5000), {});
   held.forget(client);
   expect(held.bytes).toBe(5000);

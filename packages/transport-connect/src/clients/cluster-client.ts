@@ -87,7 +87,8 @@ export class ClusterClient {
       const bootstrapped = { shardCount, delimiter };
       const placement = new LiveKeyMap(keyLayout === undefined ? bootstrapped : decodeKeyLayout(keyLayout));
       if (probesOf(placement).join() !== probes.join()) {
-        const message = "Cannot connect: the cluster places keys with a different hash function than this client";
+        const message =
+          "Cannot connect: the cluster places keys with a different hash function than this client";
         throw new TransportError("KHONSU_PROTOCOL_VERSION", message);
       }
       const remote = new RemoteCluster(placement, connections, runtime, timeouts);

@@ -22,7 +22,7 @@ export interface ClusterSecret {
 /** @throws TransportError `KHONSU_INVALID_OPTION` if `texts` is empty */
 export function checkSecret(secret: ClusterSecret | undefined): void {
   if (secret?.texts.length === 0)
-    throw new TransportError("KHONSU_INVALID_OPTION", "The secret of the cluster has no text");
+    throw new TransportError("KHONSU_INVALID_OPTION", "The cluster secret has no value");
 }
 
 /** @param proved the secret that another node has proved; undefined if it has proved none */
@@ -88,12 +88,12 @@ export function secretBetween(
 /** The error for a node that has no secret, when the other requires one. Both nodes log it. */
 export function hasNone(without: number, other: number): TransportError {
   const why = `${named(other)} links only with nodes that have it`;
-  return unauthenticated(`${named(without)} has no secret of the cluster, and ${why}`);
+  return unauthenticated(`${named(without)} has no cluster secret, and ${why}`);
 }
 
 /** The error for a node whose proof is invalid. Both nodes log it. */
 export function hasAnother(wrong: number, other: number): TransportError {
-  return unauthenticated(`${named(wrong)} has another secret of the cluster than ${named(other)}`);
+  return unauthenticated(`${named(wrong)} has a different cluster secret than ${named(other)}`);
 }
 
 /** @param node 0 for a node that is joining and has no number yet */

@@ -55,7 +55,9 @@ export class PeerOutbox {
     }
     if (this.asks.size >= limits.asksMax) {
       dropped.full++;
-      return Promise.reject(overloaded(`${this.asks.size} requests to node ${node} are waiting for a response`));
+      return Promise.reject(
+        overloaded(`${this.asks.size} requests to node ${node} are waiting for a response`),
+      );
     }
     const { answer, number } = this.asks.open(`Node ${node}`, timeoutMs);
     if (!this.main.push(FrameKind.QUESTION, number, channel, body)) {

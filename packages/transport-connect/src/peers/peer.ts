@@ -373,7 +373,10 @@ export class Peer {
   }
 
   #yielded(): TransportError {
-    return new TransportError("KHONSU_PEER_UNREACHABLE", `The link to node ${this.node} was replaced by another`);
+    return new TransportError(
+      "KHONSU_PEER_UNREACHABLE",
+      `The link to node ${this.node} was replaced by another`,
+    );
   }
 }
 

@@ -165,7 +165,8 @@ export async function wholeResponse(
   const whole = new Uint8Array(length);
   for (let from = 0; from < length; ) {
     const piece = readPiece(await ask(message(PIECE_REQUEST, number, from)));
-    if (from + piece.length > length) throw malformed("the pieces of a response are longer than the response");
+    if (from + piece.length > length)
+      throw malformed("the pieces of a response are longer than the response");
     whole.set(piece, from);
     from += piece.length;
   }
@@ -204,6 +205,7 @@ function place(reader: WireReader, field: number): 0 | 1 {
 function readPiece(bytes: Uint8Array): Uint8Array {
   const reader = readerOf(bytes);
   const piece = reader.field() === PIECE ? reader.bytes() : undefined;
-  if (piece === undefined || piece.length === 0) throw malformed("a response is not a piece of a held response");
+  if (piece === undefined || piece.length === 0)
+    throw malformed("a response is not a piece of a held response");
   return piece;
 }

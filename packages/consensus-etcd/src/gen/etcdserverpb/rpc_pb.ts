@@ -145,7 +145,7 @@ export type RangeRequest = Message<"etcdserverpb.RangeRequest"> & {
   key: Uint8Array;
 
   /**
-   * The keys from `key` to this one, which is not included. Empty: `key` alone.
+   * The exclusive end of the range that starts at `key`. Empty: `key` alone.
    *
    * @generated from field: bytes range_end = 2;
    */
@@ -868,7 +868,7 @@ export type LeaseKeepAliveResponse = Message<"etcdserverpb.LeaseKeepAliveRespons
   ID: bigint;
 
   /**
-   * 0 if the lease has run out.
+   * 0 if the lease has expired.
    *
    * @generated from field: int64 TTL = 3;
    */

@@ -33,7 +33,8 @@ export function registerHealth(router: ConnectRouter, options: HealthOptions): v
     return isServing() ? Status.SERVING : Status.NOT_SERVING;
   };
   async function* watch(service: string, signal: AbortSignal): AsyncGenerator<HealthCheckResponse> {
-    if (streams >= streamsMax) throw new ConnectError("too many health watches are open", Code.ResourceExhausted);
+    if (streams >= streamsMax)
+      throw new ConnectError("too many health watches are open", Code.ResourceExhausted);
     streams++;
     try {
       for (let last: Status | undefined; !signal.aborted; await pause(runtime, LOOK_MS, signal)) {

@@ -2,7 +2,7 @@
 // @generated from file khonsu/backup/v1/backup.proto (package khonsu.backup.v1, syntax proto3)
 /* eslint-disable */
 
-// What the frames of a backup hold. docs/internals/spec/backup-format.md has the framing.
+// The contents of a backup's frames. docs/internals/spec/backup-format.md describes the framing.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -56,14 +56,14 @@ export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
  */
 export type Head = Message<"khonsu.backup.v1.Head"> & {
   /**
-   * The cluster that was backed up, for people.
+   * The cluster that was backed up. Informational.
    *
    * @generated from field: string source = 1;
    */
   source: string;
 
   /**
-   * Milliseconds since 1970 by the clock of whoever made it, for people.
+   * Milliseconds since 1970 by the clock of the backup's creator. Informational.
    *
    * @generated from field: uint64 made_at_ms = 2;
    */
@@ -78,7 +78,7 @@ export const HeadSchema: GenMessage<Head> = /*@__PURE__*/
   messageDesc(file_khonsu_backup_v1_backup, 1);
 
 /**
- * Keys rise strictly over all frames, in the order of UTF-16 code units.
+ * Keys are strictly ascending across all frames, in UTF-16 code unit order.
  *
  * @generated from message khonsu.backup.v1.Entries
  */
@@ -89,7 +89,7 @@ export type Entries = Message<"khonsu.backup.v1.Entries"> & {
   entries: Entry[];
 
   /**
-   * From format 2 on: those of the declared tables that start in this frame.
+   * From format 2 on: the definitions of the declared tables that start in this frame.
    *
    * @generated from field: repeated khonsu.backup.v1.Definition definitions = 2;
    */
@@ -148,7 +148,7 @@ export type Entry = Message<"khonsu.backup.v1.Entry"> & {
   value: Uint8Array;
 
   /**
-   * From format 2 on: these are further rows of the entry before, which has the same key.
+   * From format 2 on: these are further rows of the previous entry, which has the same key.
    *
    * @generated from field: bool continuation = 3;
    */
@@ -163,7 +163,7 @@ export const EntrySchema: GenMessage<Entry> = /*@__PURE__*/
   messageDesc(file_khonsu_backup_v1_backup, 4);
 
 /**
- * The last frame: without it the backup is not whole.
+ * The last frame. A backup without it is incomplete.
  *
  * @generated from message khonsu.backup.v1.Manifest
  */
@@ -186,21 +186,21 @@ export type Manifest = Message<"khonsu.backup.v1.Manifest"> & {
   rows: bigint;
 
   /**
-   * Of keys and values.
+   * The total size of keys and values.
    *
    * @generated from field: uint64 bytes = 4;
    */
   bytes: bigint;
 
   /**
-   * Frames before this one.
+   * The number of frames before this one.
    *
    * @generated from field: uint64 frames = 5;
    */
   frames: bigint;
 
   /**
-   * Made of the checksums of all frames before this one.
+   * Computed from the checksums of all frames before this one.
    *
    * @generated from field: uint32 digest = 6;
    */

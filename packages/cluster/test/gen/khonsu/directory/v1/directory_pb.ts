@@ -2,7 +2,8 @@
 // @generated from file khonsu/directory/v1/directory.proto (package khonsu.directory.v1, syntax proto3)
 /* eslint-disable */
 
-// The directory of a cluster: who is a member, and which replicas each group has. docs/internals/spec/placement.md says what holds.
+// The directory of a cluster: its members and the replicas of each group. docs/internals/spec/placement.md
+// lists the invariants.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -15,7 +16,7 @@ export const file_khonsu_directory_v1_directory: GenFile = /*@__PURE__*/
   fileDesc("CiNraG9uc3UvZGlyZWN0b3J5L3YxL2RpcmVjdG9yeS5wcm90bxITa2hvbnN1LmRpcmVjdG9yeS52MSIsCgdSZXBsaWNhEgwKBG5vZGUYASABKA0SEwoLaW5jYXJuYXRpb24YAiABKA0iqAEKBk1lbWJlchIMCgRub2RlGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEQoEem9uZRgDIAEoCUgAiAEBEg4KBndlaWdodBgEIAEoARITCgtpbmNhcm5hdGlvbhgFIAEoDRINCgVub25jZRgGIAEoCRIvCgVzdGF0ZRgHIAEoDjIgLmtob25zdS5kaXJlY3RvcnkudjEuTWVtYmVyU3RhdGVCBwoFX3pvbmUifAoETW92ZRIuCgNhZGQYASABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAIgBARIxCgZyZW1vdmUYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUirQEKBUdyb3VwEg0KBWdyb3VwGAEgASgNEi4KCHJlcGxpY2FzGAIgAygLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhEiwKBG1vdmUYAyABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmVIAIgBARIuCghmb3VuZGVycxgEIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUIHCgVfbW92ZSIgCgRTcGFuEgwKBGZyb20YASABKAQSCgoCdG8YAiABKAQiXwoFU2hpZnQSDgoGbnVtYmVyGAEgASgNEg0KBWdpdmVyGAIgASgNEg0KBXRha2VyGAMgASgNEigKBXNwYW5zGAQgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuIskBCgZTaGlmdHMSDAoEbGFzdBgBIAEoDRIoCgRkb25lGAIgAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TaGlmdBIyCgl1bmRlcl93YXkYAyABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0SACIAQESEQoJY2FuY2VsbGVkGAQgASgIEjIKB3JlbW92ZWQYBSADKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZWRTaGFyZEIMCgpfdW5kZXJfd2F5Ii8KDFJlbW92ZWRTaGFyZBINCgVzaGFyZBgBIAEoDRIQCghpZF9mbG9vchgCIAEoBCJaCgxHcm93dGhQb2xpY3kSFgoJYXV0b21hdGljGAEgASgISACIAQESFgoJYnl0ZXNfbWF4GAIgASgESAGIAQFCDAoKX2F1dG9tYXRpY0IMCgpfYnl0ZXNfbWF4Iu0CCgVTdGF0ZRIPCgd2ZXJzaW9uGAEgASgEEhIKCmNsdXN0ZXJfaWQYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SFgoJZGVsaW1pdGVyGAQgASgJSACIAQESEAoIcmVwbGljYXMYBSABKA0SGAoQbGFzdF9pbmNhcm5hdGlvbhgGIAEoDRIsCgdtZW1iZXJzGAcgAygLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5NZW1iZXISKgoGZ3JvdXBzGAggAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm91cBIwCgZzaGlmdHMYCSABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0c0gBiAEBEjYKBmdyb3d0aBgKIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuR3Jvd3RoUG9saWN5SAKIAQFCDAoKX2RlbGltaXRlckIJCgdfc2hpZnRzQgkKB19ncm93dGgi7gUKB0NvbW1hbmQSKwoFZm91bmQYASABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlN0YXRlSAASKwoFYWRtaXQYAiABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLkFkbWl0SAASLQoGdXBkYXRlGAMgASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5VcGRhdGVIABItCgZyZW1vdmUYBCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZUgAEjQKCmJlZ2luX21vdmUYBSABKAsyHi5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luTW92ZUgAEjAKCGVuZF9tb3ZlGAYgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5FbmRNb3ZlSAASNgoLY2FuY2VsX21vdmUYByABKAsyHy5raG9uc3UuZGlyZWN0b3J5LnYxLkNhbmNlbE1vdmVIABItCgZyZXRpcmUYCCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJldGlyZUgAEjgKDHNldF9yZXBsaWNhcxgJIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuU2V0UmVwbGljYXNIABI2CgtiZWdpbl9zaGlmdBgKIAEoCzIfLmtob25zdS5kaXJlY3RvcnkudjEuQmVnaW5TaGlmdEgAEjgKDGNhbmNlbF9zaGlmdBgLIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuQ2FuY2VsU2hpZnRIABIyCgllbmRfc2hpZnQYDCABKAsyHS5raG9uc3UuZGlyZWN0b3J5LnYxLkVuZFNoaWZ0SAASOAoMcmVtb3ZlX3NoYXJkGA0gASgLMiAua2hvbnN1LmRpcmVjdG9yeS52MS5SZW1vdmVTaGFyZEgAEjcKCnNldF9ncm93dGgYDiABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkdyb3d0aFBvbGljeUgAQgkKB2NvbW1hbmQiPwoLUmVtb3ZlU2hhcmQSDQoFc2hhcmQYASABKA0SDwoHZWRpdGlvbhgCIAEoDRIQCghpZF9mbG9vchgDIAEoBCJ1CgpCZWdpblNoaWZ0Eg0KBWdpdmVyGAEgASgNEhIKBXRha2VyGAIgASgNSACIAQESKAoFc3BhbnMYAyADKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLlNwYW4SEAoIZm91bmRlcnMYBCADKA1CCAoGX3Rha2VyIhwKC0NhbmNlbFNoaWZ0Eg0KBXNoaWZ0GAEgASgNIicKCEVuZFNoaWZ0Eg0KBXNoaWZ0GAEgASgNEgwKBGRvbmUYAiABKAgiYQoFQWRtaXQSDAoEbm9kZRgBIAEoDRINCgVub25jZRgCIAEoCRIPCgdhZGRyZXNzGAMgASgJEhEKBHpvbmUYBCABKAlIAIgBARIOCgZ3ZWlnaHQYBSABKAFCBwoFX3pvbmUiWAoGVXBkYXRlEgwKBG5vZGUYASABKA0SFAoHYWRkcmVzcxgCIAEoCUgAiAEBEhMKBndlaWdodBgDIAEoAUgBiAEBQgoKCF9hZGRyZXNzQgkKB193ZWlnaHQiFgoGUmVtb3ZlEgwKBG5vZGUYASABKA0icgoJQmVnaW5Nb3ZlEg0KBWdyb3VwGAEgASgNEhAKA2FkZBgCIAEoDUgAiAEBEjEKBnJlbW92ZRgDIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUgBiAEBQgYKBF9hZGRCCQoHX3JlbW92ZSJBCgdFbmRNb3ZlEg0KBWdyb3VwGAEgASgNEicKBG1vdmUYAiABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmUiRgoKQ2FuY2VsTW92ZRINCgVncm91cBgBIAEoDRIpCgNhZGQYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2EiFgoGUmV0aXJlEgwKBG5vZGUYASABKA0iHwoLU2V0UmVwbGljYXMSEAoIcmVwbGljYXMYASABKA0iVQoHT3V0Y29tZRIOCgRkb25lGAEgASgESAASLwoHcmVmdXNlZBgCIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVmdXNlZEgAQgkKB291dGNvbWUiOwoHUmVmdXNlZBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSEQoJcmV0cnlhYmxlGAMgASgIKnUKC01lbWJlclN0YXRlEhwKGE1FTUJFUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE01FTUJFUl9TVEFURV9BQ1RJVkUQARIYChRNRU1CRVJfU1RBVEVfTEVBVklORxACEhUKEU1FTUJFUl9TVEFURV9HT05FEANiBnByb3RvMw");
 
 /**
- * One life of a replica: no two replicas of a cluster have the same incarnation on one node.
+ * One incarnation of a replica. No two replicas of a cluster have the same incarnation on one node.
  *
  * @generated from message khonsu.directory.v1.Replica
  */
@@ -55,7 +56,7 @@ export type Member = Message<"khonsu.directory.v1.Member"> & {
   address: string;
 
   /**
-   * What fails together. Absent: each node by itself.
+   * The failure domain. Absent: the node is its own zone.
    *
    * @generated from field: optional string zone = 3;
    */
@@ -67,14 +68,14 @@ export type Member = Message<"khonsu.directory.v1.Member"> & {
   weight: number;
 
   /**
-   * Its replicas of a lower incarnation are lost.
+   * Its replicas with a lower incarnation are lost.
    *
    * @generated from field: uint32 incarnation = 5;
    */
   incarnation: number;
 
   /**
-   * Which life of the disk this is.
+   * Identifies the disk's current incarnation.
    *
    * @generated from field: string nonce = 6;
    */
@@ -125,7 +126,7 @@ export type Group = Message<"khonsu.directory.v1.Group"> & {
   group: number;
 
   /**
-   * Rising by node.
+   * Sorted by node.
    *
    * @generated from field: repeated khonsu.directory.v1.Replica replicas = 2;
    */
@@ -137,7 +138,7 @@ export type Group = Message<"khonsu.directory.v1.Group"> & {
   move?: Move | undefined;
 
   /**
-   * The first voters of a shard that was added since the foundation.
+   * The initial voters of a shard that was added after bootstrap.
    *
    * @generated from field: repeated khonsu.directory.v1.Replica founders = 4;
    */
@@ -176,7 +177,7 @@ export const SpanSchema: GenMessage<Span> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 4);
 
 /**
- * Keys that move from one shard to another.
+ * A key migration: keys that move from one shard to another.
  *
  * @generated from message khonsu.directory.v1.Shift
  */
@@ -197,7 +198,7 @@ export type Shift = Message<"khonsu.directory.v1.Shift"> & {
   taker: number;
 
   /**
-   * Rising.
+   * In ascending order.
    *
    * @generated from field: repeated khonsu.directory.v1.Span spans = 4;
    */
@@ -216,14 +217,14 @@ export const ShiftSchema: GenMessage<Shift> = /*@__PURE__*/
  */
 export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
   /**
-   * The highest number given so far.
+   * The highest number assigned so far.
    *
    * @generated from field: uint32 last = 1;
    */
   last: number;
 
   /**
-   * Rising by number.
+   * Sorted by number.
    *
    * @generated from field: repeated khonsu.directory.v1.Shift done = 2;
    */
@@ -235,14 +236,14 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
   underWay?: Shift | undefined;
 
   /**
-   * Whether the one in progress is to be given up.
+   * Whether the migration in progress is being cancelled.
    *
    * @generated from field: bool cancelled = 4;
    */
   cancelled: boolean;
 
   /**
-   * Rising by shard.
+   * Sorted by shard.
    *
    * @generated from field: repeated khonsu.directory.v1.RemovedShard removed = 5;
    */
@@ -257,7 +258,7 @@ export const ShiftsSchema: GenMessage<Shifts> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 6);
 
 /**
- * A shard whose group has ended.
+ * A shard whose group has been dissolved.
  *
  * @generated from message khonsu.directory.v1.RemovedShard
  */
@@ -268,7 +269,7 @@ export type RemovedShard = Message<"khonsu.directory.v1.RemovedShard"> & {
   shard: number;
 
   /**
-   * No transaction that was born later has committed in it.
+   * No transaction with a later start timestamp has committed in it.
    *
    * @generated from field: uint64 id_floor = 2;
    */
@@ -283,7 +284,7 @@ export const RemovedShardSchema: GenMessage<RemovedShard> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 7);
 
 /**
- * When shards are divided and merged by themselves. Absent fields: as the nodes are configured.
+ * When shards are split and merged automatically. Absent fields use the nodes' configuration.
  *
  * @generated from message khonsu.directory.v1.GrowthPolicy
  */
@@ -311,7 +312,7 @@ export const GrowthPolicySchema: GenMessage<GrowthPolicy> = /*@__PURE__*/
  */
 export type State = Message<"khonsu.directory.v1.State"> & {
   /**
-   * Counts the changes.
+   * Incremented by each change.
    *
    * @generated from field: uint64 version = 1;
    */
@@ -333,7 +334,7 @@ export type State = Message<"khonsu.directory.v1.State"> & {
   delimiter?: string | undefined;
 
   /**
-   * How many replicas a group is to have.
+   * The target number of replicas per group.
    *
    * @generated from field: uint32 replicas = 5;
    */
@@ -345,21 +346,21 @@ export type State = Message<"khonsu.directory.v1.State"> & {
   lastIncarnation: number;
 
   /**
-   * Rising by node.
+   * Sorted by node.
    *
    * @generated from field: repeated khonsu.directory.v1.Member members = 7;
    */
   members: Member[];
 
   /**
-   * Rising by group.
+   * Sorted by group.
    *
    * @generated from field: repeated khonsu.directory.v1.Group groups = 8;
    */
   groups: Group[];
 
   /**
-   * Absent: there was none.
+   * Absent: there has been no key migration.
    *
    * @generated from field: optional khonsu.directory.v1.Shifts shifts = 9;
    */
@@ -467,7 +468,7 @@ export type Command = Message<"khonsu.directory.v1.Command"> & {
     case: "removeShard";
   } | {
     /**
-     * Absent fields stay as they are.
+     * Absent fields are left unchanged.
      *
      * @generated from field: khonsu.directory.v1.GrowthPolicy set_growth = 14;
      */
@@ -493,7 +494,7 @@ export type RemoveShard = Message<"khonsu.directory.v1.RemoveShard"> & {
   shard: number;
 
   /**
-   * The edition in which the shard was found without keys and unfinished transactions.
+   * The shard epoch in which the shard was found to have no keys and no unfinished transactions.
    *
    * @generated from field: uint32 edition = 2;
    */
@@ -680,7 +681,7 @@ export type BeginMove = Message<"khonsu.directory.v1.BeginMove"> & {
   group: number;
 
   /**
-   * The node that is to have a replica.
+   * The node that should get a replica.
    *
    * @generated from field: optional uint32 add = 2;
    */
@@ -813,7 +814,7 @@ export const OutcomeSchema: GenMessage<Outcome> = /*@__PURE__*/
  */
 export type Refused = Message<"khonsu.directory.v1.Refused"> & {
   /**
-   * KHONSU_ and words.
+   * An error code that starts with KHONSU_.
    *
    * @generated from field: string code = 1;
    */

@@ -2,7 +2,7 @@
 // @generated from file khonsu/directory/v1/question.proto (package khonsu.directory.v1, syntax proto3)
 /* eslint-disable */
 
-// What nodes ask each other about membership, outside the log.
+// Membership requests between nodes, outside the log.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -61,7 +61,7 @@ export type Question = Message<"khonsu.directory.v1.Question"> & {
     case: "changeGroup";
   } | {
     /**
-     * Whether the node can take part in shifts of keys. An older one refuses the question.
+     * Whether the node can take part in key migrations. An older node rejects the request.
      *
      * @generated from field: khonsu.directory.v1.KnowsShifts knows_shifts = 7;
      */
@@ -69,7 +69,7 @@ export type Question = Message<"khonsu.directory.v1.Question"> & {
     case: "knowsShifts";
   } | {
     /**
-     * A node that answers this also knows `RemoveShard` and `GrowthPolicy`.
+     * A node that responds to this also supports `RemoveShard` and `GrowthPolicy`.
      *
      * @generated from field: khonsu.directory.v1.AskUsage usage = 8;
      */
@@ -116,7 +116,7 @@ export const AskUsageSchema: GenMessage<AskUsage> = /*@__PURE__*/
  */
 export type NodeUsage = Message<"khonsu.directory.v1.NodeUsage"> & {
   /**
-   * The share of one processor that the node has used lately.
+   * The fraction of one CPU that the node has used recently.
    *
    * @generated from field: double load = 1;
    */
@@ -192,7 +192,7 @@ export type Answer = Message<"khonsu.directory.v1.Answer"> & {
     case: "state";
   } | {
     /**
-     * Nothing newer than what the asker has.
+     * There is nothing newer than the requester's version.
      *
      * @generated from field: khonsu.directory.v1.NothingNew nothing_new = 3;
      */
@@ -218,7 +218,7 @@ export type Answer = Message<"khonsu.directory.v1.Answer"> & {
     case: "groupChanged";
   } | {
     /**
-     * Not done; nothing was changed.
+     * Rejected; nothing was changed.
      *
      * @generated from field: khonsu.directory.v1.Refused refused = 7;
      */
@@ -241,7 +241,7 @@ export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_question, 5);
 
 /**
- * Who are you?
+ * Asks a node to identify itself.
  *
  * @generated from message khonsu.directory.v1.Hello
  */
@@ -281,7 +281,7 @@ export type Greeting = Message<"khonsu.directory.v1.Greeting"> & {
   clusterId?: string | undefined;
 
   /**
-   * The founding of the cluster, for a founder that has not heard of it.
+   * The cluster's bootstrap state, for a bootstrap member that has not received it.
    *
    * @generated from field: optional khonsu.directory.v1.State founding = 3;
    */
@@ -302,7 +302,7 @@ export const GreetingSchema: GenMessage<Greeting> = /*@__PURE__*/
  */
 export type Fetch = Message<"khonsu.directory.v1.Fetch"> & {
   /**
-   * 0 for whoever has none.
+   * 0 if the requester has no state.
    *
    * @generated from field: uint64 after = 1;
    */
@@ -381,7 +381,7 @@ export const GroupViewSchema: GenMessage<GroupView> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_question, 11);
 
 /**
- * To the leader of a group: change its members, or hand leadership over.
+ * Sent to the leader of a group to change its members or transfer leadership.
  *
  * @generated from message khonsu.directory.v1.ChangeGroup
  */

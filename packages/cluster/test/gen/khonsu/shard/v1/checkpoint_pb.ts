@@ -2,8 +2,9 @@
 // @generated from file khonsu/shard/v1/checkpoint.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// A checkpoint of a shard: a header, outcomes rising by id, versions rising by key and timestamp, an end. Each record stands
-// behind its length (32 bits, little-endian), and the bytes of a value follow the record of its version.
+// A checkpoint of a shard: a header, outcomes sorted by id, versions sorted by key and timestamp, and an end
+// marker. Each record is prefixed with its length (32 bits, little-endian), and the bytes of a value follow
+// the record of its version.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -97,14 +98,14 @@ export type CheckpointHeader = Message<"khonsu.shard.v1.CheckpointHeader"> & {
   gcFloor: bigint;
 
   /**
-   * Absent: below every birth.
+   * Absent: below every start timestamp.
    *
    * @generated from field: optional uint64 id_floor = 5;
    */
   idFloor?: bigint | undefined;
 
   /**
-   * Absent: no key of the shard was ever shifted.
+   * Absent: no key of the shard has ever been migrated.
    *
    * @generated from field: khonsu.shard.v1.ShiftingState shifting = 6;
    */
@@ -223,7 +224,7 @@ export type DroppedRows = Message<"khonsu.shard.v1.DroppedRows"> & {
   step: number;
 
   /**
-   * Positions, rising. Deleted rows follow those that are put.
+   * Positions in ascending order. Deleted rows follow the rows that are put.
    *
    * @generated from field: repeated uint32 rows = 3;
    */
@@ -316,14 +317,14 @@ export const TombstoneSchema: GenMessage<Tombstone> = /*@__PURE__*/
  */
 export type ValueChunks = Message<"khonsu.shard.v1.ValueChunks"> & {
   /**
-   * Whether these chunks stand behind those of the version before, of the same key.
+   * Whether these chunks are appended to those of the key's previous version.
    *
    * @generated from field: bool extends_older = 1;
    */
   extendsOlder: boolean;
 
   /**
-   * Of the chunks that follow, in bytes.
+   * The lengths of the chunks that follow, in bytes.
    *
    * @generated from field: repeated uint32 lengths = 2;
    */

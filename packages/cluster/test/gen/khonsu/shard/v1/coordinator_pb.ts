@@ -2,7 +2,7 @@
 // @generated from file khonsu/shard/v1/coordinator.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// What a client asks of the node that coordinates its transaction, and what it is answered.
+// Requests from a client to the node that coordinates its transaction, and their responses.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -55,7 +55,7 @@ export const CoordinatorRequestSchema: GenMessage<CoordinatorRequest> = /*@__PUR
  */
 export type CommitParts = Message<"khonsu.shard.v1.CommitParts"> & {
   /**
-   * Rising by shard, home included.
+   * Sorted by shard, including home.
    *
    * @generated from field: repeated khonsu.shard.v1.CommitPart parts = 1;
    */
@@ -96,7 +96,7 @@ export const CommitPartSchema: GenMessage<CommitPart> = /*@__PURE__*/
  */
 export type RecoverParticipants = Message<"khonsu.shard.v1.RecoverParticipants"> & {
   /**
-   * Rising, home included.
+   * In ascending order, including home.
    *
    * @generated from field: repeated uint32 participants = 1;
    */

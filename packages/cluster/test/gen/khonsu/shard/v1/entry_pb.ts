@@ -2,7 +2,8 @@
 // @generated from file khonsu/shard/v1/entry.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// An entry of a shard's log. What is unknown in an entry stops a replica, since it could only guess what others do with it.
+// An entry of a shard's log. Unknown content in an entry stops the replica, since it could only guess how
+// other replicas apply it.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -163,7 +164,7 @@ export type Prepare = Message<"khonsu.shard.v1.Prepare"> & {
   id?: TransactionId | undefined;
 
   /**
-   * All of them, home included, rising.
+   * All participants including home, in ascending order.
    *
    * @generated from field: repeated uint32 participants = 2;
    */
@@ -197,14 +198,14 @@ export type Commit = Message<"khonsu.shard.v1.Commit"> & {
   request?: Transaction | undefined;
 
   /**
-   * All of them, home included, rising. Empty: home is the only one.
+   * All participants including home, in ascending order. Empty: home is the only one.
    *
    * @generated from field: repeated uint32 participants = 3;
    */
   participants: number[];
 
   /**
-   * What all the others have voted, merged. Absent: there are no others.
+   * The merged votes of all other participants. Absent: there are no others.
    *
    * @generated from field: khonsu.shard.v1.Commitment votes = 4;
    */
@@ -250,7 +251,7 @@ export type Acknowledge = Message<"khonsu.shard.v1.Acknowledge"> & {
   id?: TransactionId | undefined;
 
   /**
-   * Rising.
+   * In ascending order.
    *
    * @generated from field: repeated uint32 participants = 2;
    */

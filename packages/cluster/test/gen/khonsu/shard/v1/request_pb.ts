@@ -2,8 +2,8 @@
 // @generated from file khonsu/shard/v1/request.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// What a replica of a shard is asked, by other nodes and by clients through them, and what it answers. Every request is safe
-// to send again.
+// Requests to a shard's replica, from other nodes and from clients through them, and their responses. Every
+// request is safe to resend.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -40,7 +40,7 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
     case: "command";
   } | {
     /**
-     * What is known of a transaction.
+     * Queries the status of a transaction.
      *
      * @generated from field: khonsu.shard.v1.TransactionId inquire = 2;
      */
@@ -84,7 +84,7 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
     case: "turn";
   } | {
     /**
-     * The next piece of an answer that the node holds.
+     * The next piece of a response that the node holds.
      *
      * @generated from field: khonsu.shard.v1.PieceRequest piece = 9;
      */
@@ -98,7 +98,7 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
     case: "reach";
   } | {
     /**
-     * A step of a shift, which only nodes ask for.
+     * A step of a key migration. Only nodes send this.
      *
      * @generated from field: khonsu.shard.v1.ShiftRequest shift = 11;
      */
@@ -127,13 +127,13 @@ export const ShardRequestSchema: GenMessage<ShardRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 0);
 
 /**
- * For the highest version of transactions that the shard takes.
+ * Requests the highest feature version that the shard accepts.
  *
  * @generated from message khonsu.shard.v1.RulesRequest
  */
 export type RulesRequest = Message<"khonsu.shard.v1.RulesRequest"> & {
   /**
-   * That the node knows, which only nodes ask for.
+   * Requests the version that the node supports instead. Only nodes send this.
    *
    * @generated from field: bool of_node = 1;
    */
@@ -173,7 +173,7 @@ export const RulesRequestSchema: GenMessage<RulesRequest> = /*@__PURE__*/
  */
 export type ShiftRequest = Message<"khonsu.shard.v1.ShiftRequest"> & {
   /**
-   * For the shard's log. Absent: only tell how far shifts have come.
+   * For the shard's log. Absent: only report the progress of key migrations.
    *
    * @generated from field: khonsu.shard.v1.Entry command = 1;
    */
@@ -193,7 +193,7 @@ export const ShiftRequestSchema: GenMessage<ShiftRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 2);
 
 /**
- * For a digest of the keys of the target shard's last shift, as they came.
+ * Requests a digest of the keys that the target shard received in its last migration, as they arrived.
  *
  * @generated from message khonsu.shard.v1.DigestRequest
  */
@@ -252,7 +252,7 @@ export type ReadRequest = Message<"khonsu.shard.v1.ReadRequest"> & {
   timestamp: bigint;
 
   /**
-   * Behind a read index.
+   * Read after a read index.
    *
    * @generated from field: bool fresh = 3;
    */
@@ -269,7 +269,7 @@ export type ReadRequest = Message<"khonsu.shard.v1.ReadRequest"> & {
   ranges: RangeRequest[];
 
   /**
-   * The edition of the shard in the client's map, here and in the other requests. Absent: 0.
+   * The shard epoch in the client's map, here and in the other requests. Absent: 0.
    *
    * @generated from field: uint32 edition = 6;
    */
@@ -303,21 +303,21 @@ export type RangeRequest = Message<"khonsu.shard.v1.RangeRequest"> & {
   reverse: boolean;
 
   /**
-   * At most so many keys, 1 or more.
+   * The maximum number of keys, at least 1.
    *
    * @generated from field: uint32 limit = 3;
    */
   limit: number;
 
   /**
-   * No further key once values of so many bytes are read.
+   * No further key is read once the values reach this many bytes.
    *
    * @generated from field: uint64 bytes_max = 4;
    */
   bytesMax: bigint;
 
   /**
-   * Asks for summaries in place of entries: of declared tables, and of other values with at least this size.
+   * Requests summaries instead of entries for declared tables, and for other values of at least this size.
    *
    * @generated from field: optional uint64 summaries_from = 5;
    */
@@ -332,20 +332,20 @@ export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 6);
 
 /**
- * Up to which time the replica can be read without others.
+ * Requests the replica's safe timestamp, up to which it can be read without other replicas.
  *
  * @generated from message khonsu.shard.v1.ReachRequest
  */
 export type ReachRequest = Message<"khonsu.shard.v1.ReachRequest"> & {
   /**
-   * The replica waits a moment to come to this time.
+   * The replica waits briefly to reach this timestamp.
    *
    * @generated from field: uint64 since = 1;
    */
   since: bigint;
 
   /**
-   * The times at which the shards are read, by shard; none in the first question.
+   * The timestamps at which the shards are read, by shard; empty in the first request.
    *
    * @generated from field: repeated uint64 cut = 2;
    */
@@ -445,7 +445,7 @@ export type ChangesRequest = Message<"khonsu.shard.v1.ChangesRequest"> & {
   edition: number;
 
   /**
-   * The time from which the watch was told of changes. Absent: it takes no changes of single rows.
+   * The timestamp from which the watch has received changes. Absent: it does not accept row-level changes.
    *
    * @generated from field: optional uint64 told_from = 4;
    */
@@ -468,20 +468,21 @@ export const ChangesRequestSchema: GenMessage<ChangesRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 10);
 
 /**
- * For a turn at keys, which is a hint and decides nothing; without keys, the one that is held is given back.
+ * Requests an advisory lock on keys, which is only a hint and affects no outcome. Without keys, it releases
+ * the lock that is held.
  *
  * @generated from message khonsu.shard.v1.TurnRequest
  */
 export type TurnRequest = Message<"khonsu.shard.v1.TurnRequest"> & {
   /**
-   * What the transaction has, or waits for, a turn by.
+   * Identifies the transaction that holds or waits for the lock.
    *
    * @generated from field: uint64 token = 1;
    */
   token: bigint;
 
   /**
-   * When it first met a conflict: the oldest comes first.
+   * When the transaction first met a conflict. The oldest goes first.
    *
    * @generated from field: uint64 since = 2;
    */
@@ -530,7 +531,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "read";
   } | {
     /**
-     * The floor below which versions are purged.
+     * The GC threshold, below which versions are purged.
      *
      * @generated from field: uint64 snapshot_too_old = 3;
      */
@@ -556,7 +557,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "valid";
   } | {
     /**
-     * The clock to read again at, or above.
+     * Retry the read at this timestamp or above.
      *
      * @generated from field: uint64 outdated = 7;
      */
@@ -564,7 +565,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "outdated";
   } | {
     /**
-     * Why nothing was done: another replica, or a later try, may do better.
+     * Why the request had no effect. Another replica or a later attempt may succeed.
      *
      * @generated from field: string unavailable = 8;
      */
@@ -586,7 +587,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "turn";
   } | {
     /**
-     * The answer is too large for one message: the node holds it, to be fetched in pieces.
+     * The response is too large for one message: the node holds it, to be fetched in pieces.
      *
      * @generated from field: khonsu.shard.v1.HeldAnswer held = 11;
      */
@@ -608,7 +609,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "reach";
   } | {
     /**
-     * The client's map is older than the last shift of the shard. This is a newer one.
+     * The client's map is older than the shard's last key migration. This is a newer map.
      *
      * @generated from field: khonsu.shard.v1.KeyLayout moved = 14;
      */
@@ -664,7 +665,7 @@ export const RulesAnswerSchema: GenMessage<RulesAnswer> = /*@__PURE__*/
  */
 export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
   /**
-   * The edition of the shard.
+   * The shard epoch.
    *
    * @generated from field: uint32 edition = 1;
    */
@@ -676,8 +677,8 @@ export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
   state?: ShiftingState | undefined;
 
   /**
-   * Absent: not asked for, or the versions of that time are purged.
-   * After a `receive`: XXH32 of the last such entry that counted.
+   * Absent: not requested, or the versions of that time are purged. After a `receive`: XXH32 of the last such
+   * entry that took effect.
    *
    * @generated from field: optional uint32 digest = 3;
    */
@@ -769,14 +770,14 @@ export type ReachAnswer = Message<"khonsu.shard.v1.ReachAnswer"> & {
   upTo: bigint;
 
   /**
-   * How long ago the replica had everything that was committed.
+   * How long ago the replica was last known to have all commits.
    *
    * @generated from field: uint64 age_ms = 2;
    */
   ageMs: bigint;
 
   /**
-   * All commits that came from other shards are at or below this. 0: none came.
+   * All commits that came from other shards are at or below this. 0: there are none.
    *
    * @generated from field: uint64 taken_up_to = 3;
    */
@@ -795,7 +796,7 @@ export const ReachAnswerSchema: GenMessage<ReachAnswer> = /*@__PURE__*/
  */
 export type TurnAnswer = Message<"khonsu.shard.v1.TurnAnswer"> & {
   /**
-   * Otherwise the transaction continues without.
+   * If false, the transaction continues without the lock.
    *
    * @generated from field: bool granted = 1;
    */
@@ -827,7 +828,7 @@ export const UnknownSchema: GenMessage<Unknown> = /*@__PURE__*/
  */
 export type Valid = Message<"khonsu.shard.v1.Valid"> & {
   /**
-   * Only in the answer to a wait that has seen no change: the reads are current at this time too.
+   * Only in the response to a wait that has seen no change: the reads are current at this time too.
    *
    * @generated from field: optional uint64 clock = 1;
    */
@@ -851,7 +852,7 @@ export type ReadAnswer = Message<"khonsu.shard.v1.ReadAnswer"> & {
   at: bigint;
 
   /**
-   * Behind a read index, with nothing prepared on what was read.
+   * Read after a read index, with no prepared transaction on the data that was read.
    *
    * @generated from field: bool newest = 2;
    */
@@ -868,7 +869,7 @@ export type ReadAnswer = Message<"khonsu.shard.v1.ReadAnswer"> & {
   ranges: RangeResult[];
 
   /**
-   * For each `RowsRead` of the question.
+   * One for each `RowsRead` of the request.
    *
    * @generated from field: repeated khonsu.shard.v1.FoundRows rows = 5;
    */
@@ -906,7 +907,7 @@ export type FoundRows = Message<"khonsu.shard.v1.FoundRows"> & {
   since: bigint;
 
   /**
-   * Arrow IPC: the rows that are there. Absent: there is no table, or its rows cannot be found by key.
+   * Arrow IPC: the rows that exist. Absent: there is no table, or its rows cannot be found by key.
    *
    * @generated from field: optional bytes found = 4;
    */
@@ -954,7 +955,7 @@ export type ReadEntry = Message<"khonsu.shard.v1.ReadEntry"> & {
   version: bigint;
 
   /**
-   * Absent: the key is.
+   * Absent if the key does not exist.
    *
    * @generated from field: khonsu.shard.v1.Value value = 3;
    */
@@ -1007,7 +1008,7 @@ export type RangeResult = Message<"khonsu.shard.v1.RangeResult"> & {
   cut: boolean;
 
   /**
-   * Whether summaries were asked for.
+   * Whether summaries were requested.
    *
    * @generated from field: bool has_summaries = 4;
    */
@@ -1136,7 +1137,8 @@ export type ChangedKey = Message<"khonsu.shard.v1.ChangedKey"> & {
   key: Uint8Array;
 
   /**
-   * Absent without rows: the key was deleted. Absent with rows: it is the value that was told before, with these changes.
+   * Absent without rows: the key was deleted. Absent with rows: the value is the previously reported one with
+   * these changes applied.
    *
    * @generated from field: khonsu.shard.v1.Value value = 2;
    */

@@ -2,7 +2,7 @@
 // @generated from file khonsu/shard/v1/shift.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// Shifts of keys from one shard, the source shard, to another, the target shard.
+// Key migrations from a source shard to a target shard.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -58,7 +58,7 @@ export type Shift = Message<"khonsu.shard.v1.Shift"> & {
   taker: number;
 
   /**
-   * Rising.
+   * In ascending order.
    *
    * @generated from field: repeated khonsu.shard.v1.Span spans = 4;
    */
@@ -77,7 +77,7 @@ export const ShiftSchema: GenMessage<Shift> = /*@__PURE__*/
  */
 export type KeyLayout = Message<"khonsu.shard.v1.KeyLayout"> & {
   /**
-   * At the foundation of the cluster.
+   * The number of shards at bootstrap.
    *
    * @generated from field: uint32 shard_count = 1;
    */
@@ -89,7 +89,7 @@ export type KeyLayout = Message<"khonsu.shard.v1.KeyLayout"> & {
   delimiter?: string | undefined;
 
   /**
-   * All since then, rising by number.
+   * All migrations since then, sorted by number.
    *
    * @generated from field: repeated khonsu.shard.v1.Shift shifts = 3;
    */
@@ -108,7 +108,7 @@ export const KeyLayoutSchema: GenMessage<KeyLayout> = /*@__PURE__*/
  */
 export type Give = Message<"khonsu.shard.v1.Give"> & {
   /**
-   * After the shift, which is the last one.
+   * The layout after the migration, which is the last one in it.
    *
    * @generated from field: khonsu.shard.v1.KeyLayout layout = 1;
    */
@@ -203,14 +203,14 @@ export type Receive = Message<"khonsu.shard.v1.Receive"> & {
   attempt: number;
 
   /**
-   * From 1.
+   * Starts at 1.
    *
    * @generated from field: uint32 piece = 3;
    */
   piece: number;
 
   /**
-   * With the first piece: the layout after the shift.
+   * With the first piece: the layout after the migration.
    *
    * @generated from field: khonsu.shard.v1.KeyLayout layout = 4;
    */
@@ -229,7 +229,7 @@ export type Receive = Message<"khonsu.shard.v1.Receive"> & {
   upTo?: bigint | undefined;
 
   /**
-   * In place of versions: bytes of a chunk that a later piece completes. From feature version 3 on.
+   * Instead of versions: bytes of a chunk that a later piece completes. From feature version 3 on.
    *
    * @generated from field: optional bytes fragment = 7;
    */
@@ -305,7 +305,7 @@ export const ForgetSchema: GenMessage<Forget> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_shift, 8);
 
 /**
- * How far shifts from or to a shard have come.
+ * The progress of key migrations from or to a shard.
  *
  * @generated from message khonsu.shard.v1.ShiftingState
  */
@@ -326,7 +326,7 @@ export type ShiftingState = Message<"khonsu.shard.v1.ShiftingState"> & {
   withdrawn?: Withdraw | undefined;
 
   /**
-   * The numbers of shifts whose keys were given and are kept, rising.
+   * The numbers of the migrations whose keys were handed over but are still retained, in ascending order.
    *
    * @generated from field: repeated uint32 given = 4;
    */
@@ -351,7 +351,7 @@ export const ShiftingStateSchema: GenMessage<ShiftingState> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_shift, 9);
 
 /**
- * The last shift that brought keys.
+ * The last migration that brought keys into the shard.
  *
  * @generated from message khonsu.shard.v1.Taken
  */
@@ -362,7 +362,7 @@ export type Taken = Message<"khonsu.shard.v1.Taken"> & {
   shift: number;
 
   /**
-   * That of the source shard.
+   * The clock of the source shard.
    *
    * @generated from field: uint64 clock = 2;
    */

@@ -2,10 +2,12 @@
 // @generated from file khonsu/shard/v1/transaction.proto (package khonsu.shard.v1, syntax proto3)
 /* eslint-disable */
 
-// What a shard certifies, and what it says of it. The rules are in docs/internals/spec/transactions.md.
+// The transactions that a shard certifies, and its votes on them. The invariants are in
+// docs/internals/spec/transactions.md.
 //
-// Timestamps, births and random parts are safe integers: 0 to 2^53 - 1. Keys and column names are UTF-8, as bytes, so that
-// nothing between two nodes normalises them. Lists of keys rise strictly in the order of UTF-16 code units.
+// Timestamps, start timestamps and random parts are safe integers: 0 to 2^53 - 1. Keys and column names are
+// UTF-8, as bytes, so that nothing between two nodes normalises them. Lists of keys are strictly ascending in
+// UTF-16 code unit order.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -99,14 +101,15 @@ export type Transaction = Message<"khonsu.shard.v1.Transaction"> & {
   readBack: Uint8Array[];
 
   /**
-   * The rules by which rows are merged: 2 if the transaction has single rows, else 1.
+   * The feature version that governs how rows are merged: 2 if the transaction has row-level operations,
+   * otherwise 1.
    *
    * @generated from field: uint32 merge_version = 9;
    */
   mergeVersion: number;
 
   /**
-   * The edition of the shard in the client's map. Absent: 0.
+   * The shard epoch in the client's map. Absent: 0.
    *
    * @generated from field: uint32 edition = 10;
    */
@@ -135,7 +138,7 @@ export const TransactionSchema: GenMessage<Transaction> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_transaction, 1);
 
 /**
- * Rows of a table that were read by a key column, there or not.
+ * Rows of a table that were read by a key column, whether or not they exist.
  *
  * @generated from message khonsu.shard.v1.RowsRead
  */
@@ -156,7 +159,7 @@ export type RowsRead = Message<"khonsu.shard.v1.RowsRead"> & {
   rows: RowKey[];
 
   /**
-   * From feature version 3 on: a range of an index, in place of rows. Empty for the definition of the table.
+   * From feature version 3 on: a range of an index, instead of rows. Empty for the definition of the table.
    *
    * @generated from field: optional bytes query = 4;
    */
@@ -196,7 +199,7 @@ export type RowKey = Message<"khonsu.shard.v1.RowKey"> & {
     case: "text";
   } | {
     /**
-     * A safe integer from 0 on.
+     * A non-negative safe integer.
      *
      * @generated from field: uint64 positive = 2;
      */
@@ -212,7 +215,7 @@ export type RowKey = Message<"khonsu.shard.v1.RowKey"> & {
     case: "negative";
   } | {
     /**
-     * Another number of 64 bits, little-endian.
+     * Any other number, as a 64-bit little-endian float.
      *
      * @generated from field: bytes float = 4;
      */
@@ -220,7 +223,7 @@ export type RowKey = Message<"khonsu.shard.v1.RowKey"> & {
     case: "float";
   } | {
     /**
-     * The digits of another integer.
+     * The digits of any other integer.
      *
      * @generated from field: bytes digits = 5;
      */
@@ -349,7 +352,8 @@ export type Write = Message<"khonsu.shard.v1.Write"> & {
   onConflict: Resolution;
 
   /**
-   * The version that the write replaces. Absent: whichever there is when it is applied, or see since_snapshot.
+   * The version that the write replaces. Absent: whichever version is current when it is applied, or see
+   * since_snapshot.
    *
    * @generated from field: optional uint64 baseline = 7;
    */
@@ -370,7 +374,7 @@ export type Write = Message<"khonsu.shard.v1.Write"> & {
   conditional: boolean;
 
   /**
-   * The write replaces what is there at the snapshot; without a baseline then, and not under read committed.
+   * The write replaces the version at the snapshot. It then has no baseline. Not used under read committed.
    *
    * @generated from field: bool since_snapshot = 10;
    */
@@ -476,7 +480,7 @@ export const MergeStepSchema: GenMessage<MergeStep> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_transaction, 10);
 
 /**
- * Single rows, found by a key column. Their conflicts are resolved row by row.
+ * Individual rows, identified by a key column. Their conflicts are resolved row by row.
  *
  * @generated from message khonsu.shard.v1.ChangeRows
  */
@@ -506,7 +510,7 @@ export const ChangeRowsSchema: GenMessage<ChangeRows> = /*@__PURE__*/
  */
 export type RowsStep = Message<"khonsu.shard.v1.RowsStep"> & {
   /**
-   * Arrow IPC: rows that are added, or take the place of those with their keys. Absent: none.
+   * Arrow IPC: rows that are added, or that replace those with the same keys. Absent: none.
    *
    * @generated from field: optional bytes put = 1;
    */
@@ -525,7 +529,8 @@ export type RowsStep = Message<"khonsu.shard.v1.RowsStep"> & {
   onConflict: Resolution;
 
   /**
-   * The version of the table that the step is based on. Absent: whichever there is, or see since_snapshot.
+   * The version of the table that the step is based on. Absent: whichever version is current, or see
+   * since_snapshot.
    *
    * @generated from field: optional uint64 baseline = 4;
    */
@@ -621,7 +626,7 @@ export const MergeBySchema: GenMessage<MergeBy> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_transaction, 14);
 
 /**
- * What a vote, and the decision, carries.
+ * The value that a vote and the decision carry.
  *
  * @generated from message khonsu.shard.v1.Commitment
  */
@@ -665,7 +670,7 @@ export type Refusal = Message<"khonsu.shard.v1.Refusal"> & {
     case: "busy";
   } | {
     /**
-     * The floor below which versions are purged.
+     * The GC threshold, below which versions are purged.
      *
      * @generated from field: uint64 snapshot_too_old = 3;
      */
@@ -891,7 +896,7 @@ export type AbortReason = Message<"khonsu.shard.v1.AbortReason"> & {
     case: "refused";
   } | {
     /**
-     * The participant that had expired the id.
+     * The participant at which the id had expired.
      *
      * @generated from field: uint32 expired = 3;
      */

@@ -15,7 +15,7 @@ export const file_khonsu_shard_v1_upload: GenFile = /*@__PURE__*/
   fileDesc("ChxraG9uc3Uvc2hhcmQvdjEvdXBsb2FkLnByb3RvEg9raG9uc3Uuc2hhcmQudjEifgoPVXBsb2FkUmVmZXJlbmNlEgoKAmlkGAEgASgEEg4KBnBpZWNlcxgCIAEoDRIMCgRoYXNoGAMgASgHEg0KBWJ5dGVzGAQgASgEEjIKCHBheWxvYWRzGAUgAygLMiAua2hvbnN1LnNoYXJkLnYxLlVwbG9hZGVkUGF5bG9hZCIyCg9VcGxvYWRlZFBheWxvYWQSEAoIcG9zaXRpb24YASABKA0SDQoFcGFydHMYAiABKA0iXQoLVXBsb2FkUGllY2USDgoGdXBsb2FkGAEgASgEEg0KBXBpZWNlGAIgASgNEhQKB3BhZGRpbmcYAyABKAxIAIgBARINCgVwYXJ0cxgEIAMoDEIKCghfcGFkZGluZyIcCgpEcm9wVXBsb2FkEg4KBnVwbG9hZBgBIAEoBCKAAQoNVXBsb2FkUmVxdWVzdBIOCgZ1cGxvYWQYASABKAQSKQoEc3RlcBgCIAEoDjIbLmtob25zdS5zaGFyZC52MS5VcGxvYWRTdGVwEg0KBXBpZWNlGAMgASgNEg0KBXBhcnRzGAQgAygMEhYKDmV4cGVjdGVkX2J5dGVzGAUgASgEInwKDFVwbG9hZEFuc3dlchIOCgZwaWVjZXMYASABKA0SFwoPcGllY2VfYnl0ZXNfbWF4GAIgASgEEhIKCnRpbWVvdXRfbXMYAyABKAQSDQoFcGFydHMYBCADKAwSFAoHcmVmdXNhbBgFIAEoDEgAiAEBQgoKCF9yZWZ1c2FsKoIBCgpVcGxvYWRTdGVwEhsKF1VQTE9BRF9TVEVQX1VOU1BFQ0lGSUVEEAASFQoRVVBMT0FEX1NURVBfUkVORVcQARITCg9VUExPQURfU1RFUF9BREQQAhIVChFVUExPQURfU1RFUF9GRVRDSBADEhQKEFVQTE9BRF9TVEVQX0RST1AQBGIGcHJvdG8z");
 
 /**
- * In a transaction.
+ * A transaction's reference to an upload.
  *
  * @generated from message khonsu.shard.v1.UploadReference
  */
@@ -62,7 +62,7 @@ export const UploadReferenceSchema: GenMessage<UploadReference> = /*@__PURE__*/
  */
 export type UploadedPayload = Message<"khonsu.shard.v1.UploadedPayload"> & {
   /**
-   * Counts the fields with rows in the writes of the transaction, from 0.
+   * The zero-based index among the row-carrying fields in the transaction's writes.
    *
    * @generated from field: uint32 position = 1;
    */
@@ -82,7 +82,7 @@ export const UploadedPayloadSchema: GenMessage<UploadedPayload> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_upload, 1);
 
 /**
- * In a log and in a checkpoint.
+ * A piece of an upload, as stored in a log and in a checkpoint.
  *
  * @generated from message khonsu.shard.v1.UploadPiece
  */
@@ -192,14 +192,14 @@ export type UploadAnswer = Message<"khonsu.shard.v1.UploadAnswer"> & {
   pieceBytesMax: bigint;
 
   /**
-   * The leader drops an upload that is not renewed for this time.
+   * The leader drops an upload that is not renewed within this time.
    *
    * @generated from field: uint64 timeout_ms = 3;
    */
   timeoutMs: bigint;
 
   /**
-   * Those of the fetched piece.
+   * The parts of the fetched piece.
    *
    * @generated from field: repeated bytes parts = 4;
    */

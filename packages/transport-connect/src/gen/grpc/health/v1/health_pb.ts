@@ -68,7 +68,7 @@ export const HealthCheckResponse_ServingStatus = {
   NOT_SERVING: 2,
 
   /**
-   * Only by Watch.
+   * Used only by Watch.
    *
    * @generated from enum value: SERVICE_UNKNOWN = 3;
    */

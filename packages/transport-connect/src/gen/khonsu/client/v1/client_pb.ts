@@ -2,8 +2,8 @@
 // @generated from file khonsu/client/v1/client.proto (package khonsu.client.v1, syntax proto3)
 /* eslint-disable */
 
-// What Khonsu's own client asks of a node: questions to shards and to coordinators, many at a time. What is in them is defined
-// in khonsu/shard/v1, and passes through here as bytes.
+// The protocol between Khonsu's own client and a node: concurrent requests to shards and coordinators. Their
+// contents are defined in khonsu/shard/v1 and pass through here as bytes.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -22,7 +22,7 @@ export const file_khonsu_client_v1_client: GenFile = /*@__PURE__*/
  */
 export type DescribeRequest = Message<"khonsu.client.v1.DescribeRequest"> & {
   /**
-   * Versions of this protocol that the client speaks.
+   * The protocol versions that the client supports.
    *
    * @generated from field: uint32 version_min = 1;
    */
@@ -46,7 +46,7 @@ export const DescribeRequestSchema: GenMessage<DescribeRequest> = /*@__PURE__*/
  */
 export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   /**
-   * The version to speak.
+   * The version to use.
    *
    * @generated from field: uint32 version = 1;
    */
@@ -63,7 +63,7 @@ export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   node: number;
 
   /**
-   * At the foundation.
+   * The number of shards at bootstrap.
    *
    * @generated from field: uint32 shard_count = 4;
    */
@@ -77,7 +77,8 @@ export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   delimiter?: string | undefined;
 
   /**
-   * The shards of the keys "0", "1" and so on: a client that finds others has another hash function.
+   * The shards of the keys "0", "1" and so on. A client that computes different shards has a different hash
+   * function.
    *
    * @generated from field: repeated uint32 probes = 6;
    */
@@ -91,14 +92,14 @@ export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   clock: bigint;
 
   /**
-   * Where members of the cluster are reached, as host:port.
+   * The addresses of the cluster's members, as host:port.
    *
    * @generated from field: repeated string addresses = 8;
    */
   addresses: string[];
 
   /**
-   * Questions of a client that may be in progress, those that wait for a change apart.
+   * The maximum number of concurrent requests per client, with a separate limit for long polls.
    *
    * @generated from field: uint32 questions_max = 9;
    */
@@ -110,7 +111,7 @@ export type DescribeResponse = Message<"khonsu.client.v1.DescribeResponse"> & {
   waitsMax: number;
 
   /**
-   * The largest question, in bytes.
+   * The maximum request size in bytes.
    *
    * @generated from field: uint32 question_bytes_max = 11;
    */
@@ -136,7 +137,7 @@ export const DescribeResponseSchema: GenMessage<DescribeResponse> = /*@__PURE__*
  */
 export type SessionRequest = Message<"khonsu.client.v1.SessionRequest"> & {
   /**
-   * None: asks for a sign of life.
+   * A frame without requests asks for a heartbeat.
    *
    * @generated from field: repeated khonsu.client.v1.Question questions = 1;
    */
@@ -160,14 +161,14 @@ export type SessionResponse = Message<"khonsu.client.v1.SessionResponse"> & {
   replies: Reply[];
 
   /**
-   * Milliseconds since 1970 by the node's clock; in a sign of life.
+   * Milliseconds since 1970 by the node's clock. Sent in heartbeats.
    *
    * @generated from field: optional uint64 clock = 2;
    */
   clock?: bigint | undefined;
 
   /**
-   * In the first frame, and whenever it has changed since; absent from nodes of before.
+   * Sent in the first frame and after each change. Older nodes omit it.
    *
    * @generated from field: optional khonsu.client.v1.Leaders leaders = 3;
    */
@@ -182,13 +183,13 @@ export const SessionResponseSchema: GenMessage<SessionResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_client_v1_client, 3);
 
 /**
- * Who leads what, as far as the node knows. A hint: what is asked of another node is answered as well.
+ * The shard leaders, as far as the node knows. This is a hint: a request sent to another node is served too.
  *
  * @generated from message khonsu.client.v1.Leaders
  */
 export type Leaders = Message<"khonsu.client.v1.Leaders"> & {
   /**
-   * The number of the node that leads, by shard; 0 where this node knows none.
+   * The leader's node number for each shard; 0 if this node does not know it.
    *
    * @generated from field: repeated uint32 nodes = 1;
    */
@@ -272,7 +273,7 @@ export const ExchangeResponseSchema: GenMessage<ExchangeResponse> = /*@__PURE__*
  */
 export type Question = Message<"khonsu.client.v1.Question"> & {
   /**
-   * Chosen by the client, another one for each question in progress.
+   * Chosen by the client; unique among its requests in flight.
    *
    * @generated from field: uint32 number = 1;
    */
@@ -322,7 +323,7 @@ export type ShardQuestion = Message<"khonsu.client.v1.ShardQuestion"> & {
   request: Uint8Array;
 
   /**
-   * How long one replica may take, in milliseconds. 0: as the node has it.
+   * The timeout for one replica, in milliseconds. 0: the node's default.
    *
    * @generated from field: uint32 patience_ms = 3;
    */
@@ -358,7 +359,7 @@ export type Reply = Message<"khonsu.client.v1.Reply"> & {
     case: "answer";
   } | {
     /**
-     * A part of an answer that is too large for one frame; more follow, in order.
+     * A part of a response that is too large for one frame; more follow, in order.
      *
      * @generated from field: bytes part = 3;
      */
@@ -385,7 +386,7 @@ export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
  */
 export const ClientService: GenService<{
   /**
-   * What a client has to know of the cluster, and whether the two understand each other.
+   * Describes the cluster to a client and negotiates the protocol version.
    *
    * @generated from rpc khonsu.client.v1.ClientService.Describe
    */
@@ -395,7 +396,7 @@ export const ClientService: GenService<{
     output: typeof DescribeResponseSchema;
   },
   /**
-   * Questions and replies of one client, in any order, in frames that hold what came together. As gRPC, over HTTP/2.
+   * One client's requests and replies, in any order, batched into frames. Uses gRPC over HTTP/2.
    *
    * @generated from rpc khonsu.client.v1.ClientService.Session
    */
@@ -405,7 +406,8 @@ export const ClientService: GenService<{
     output: typeof SessionResponseSchema;
   },
   /**
-   * The same for those who cannot send a stream, such as browsers: replies come as they are there.
+   * The same for clients that cannot stream requests, such as browsers. Each reply is sent as soon as it is
+   * ready.
    *
    * @generated from rpc khonsu.client.v1.ClientService.Exchange
    */

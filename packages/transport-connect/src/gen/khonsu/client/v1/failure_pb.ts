@@ -2,7 +2,7 @@
 // @generated from file khonsu/client/v1/failure.proto (package khonsu.client.v1, syntax proto3)
 /* eslint-disable */
 
-// An error as Khonsu knows it; also the detail of every error status.
+// A Khonsu error. It is also the detail of every error status.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

@@ -2,8 +2,8 @@
 // @generated from file khonsu/client/v1/khonsu.proto (package khonsu.client.v1, syntax proto3)
 /* eslint-disable */
 
-// Khonsu for everybody: by curl with JSON, by gRPC, by Connect. Keys are text, rows are Arrow IPC streams. Every call is a
-// transaction of its own; errors carry a Failure.
+// The general-purpose API, available through curl with JSON, gRPC and Connect. Keys are text and rows are
+// Arrow IPC streams. Every call is a separate transaction; errors carry a Failure.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -40,13 +40,13 @@ export const GetRequestSchema: GenMessage<GetRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_client_v1_khonsu, 0);
 
 /**
- * Read what the reachable replicas have, without a majority: each commit whole or not at all.
+ * A stale read from the reachable replicas, without a quorum. Each commit is visible entirely or not at all.
  *
  * @generated from message khonsu.client.v1.Available
  */
 export type Available = Message<"khonsu.client.v1.Available"> & {
   /**
-   * Fail if the data may be older. Absent: any age will do.
+   * Fail if the data may be older. Absent: any age is accepted.
    *
    * @generated from field: optional uint64 max_age_ms = 1;
    */
@@ -65,21 +65,21 @@ export const AvailableSchema: GenMessage<Available> = /*@__PURE__*/
  */
 export type GetResponse = Message<"khonsu.client.v1.GetResponse"> & {
   /**
-   * Absent: the key is. Otherwise an Arrow IPC stream.
+   * An Arrow IPC stream. Absent if the key does not exist.
    *
    * @generated from field: optional bytes rows = 1;
    */
   rows?: Uint8Array | undefined;
 
   /**
-   * The commit that the rows are from; 0 where the key is absent.
+   * The commit that the rows are from; 0 if the key does not exist.
    *
    * @generated from field: uint64 version = 2;
    */
   version: bigint;
 
   /**
-   * With `available`: how old the data may be.
+   * With `available`: an upper bound on the age of the data.
    *
    * @generated from field: optional uint64 age_ms = 3;
    */
@@ -103,7 +103,7 @@ export type PutRequest = Message<"khonsu.client.v1.PutRequest"> & {
   key: string;
 
   /**
-   * An Arrow IPC stream or file, of which all batches are taken as one.
+   * An Arrow IPC stream or file. All its batches are combined into one.
    *
    * @generated from field: bytes rows = 2;
    */
@@ -179,7 +179,8 @@ export const DeleteResponseSchema: GenMessage<DeleteResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_client_v1_khonsu, 6);
 
 /**
- * What the key must hold, or nothing is done: KHONSU_VERSION_MISMATCH.
+ * A precondition on the key. If it does not hold, nothing is applied and the call fails with
+ * KHONSU_VERSION_MISMATCH.
  *
  * @generated from message khonsu.client.v1.Expectation
  */
@@ -218,7 +219,7 @@ export const ExpectationSchema: GenMessage<Expectation> = /*@__PURE__*/
  */
 export type TransactRequest = Message<"khonsu.client.v1.TransactRequest"> & {
   /**
-   * At least one. Each sees what those before it have written.
+   * At least one. Each sees the writes of the preceding ones.
    *
    * @generated from field: repeated khonsu.client.v1.Operation operations = 1;
    */
@@ -235,14 +236,14 @@ export type TransactRequest = Message<"khonsu.client.v1.TransactRequest"> & {
   onConflict: OnConflict;
 
   /**
-   * The column by which rows are merged. Default: "id" where both sides have it.
+   * The column by which rows are merged. Default: "id" if both sides have it.
    *
    * @generated from field: optional string key_column = 4;
    */
   keyColumn?: string | undefined;
 
   /**
-   * How often it is tried again after a conflict. Default: 100.
+   * The maximum number of retries after a conflict. Default: 100.
    *
    * @generated from field: optional uint32 retries_max = 5;
    */
@@ -291,7 +292,7 @@ export type Operation = Message<"khonsu.client.v1.Operation"> & {
     case: "append";
   } | {
     /**
-     * Adds rows to a key, in the place of those with the same value in the key column.
+     * Adds rows to a key, replacing those with the same value in the key column.
      *
      * @generated from field: khonsu.client.v1.RowsRequest upsert = 5;
      */
@@ -362,14 +363,14 @@ export const ExpectRequestSchema: GenMessage<ExpectRequest> = /*@__PURE__*/
  */
 export type TransactResponse = Message<"khonsu.client.v1.TransactResponse"> & {
   /**
-   * The commit timestamp; 0 where nothing was written.
+   * The commit timestamp; 0 if nothing was written.
    *
    * @generated from field: uint64 timestamp = 1;
    */
   timestamp: bigint;
 
   /**
-   * Of the gets, in their order.
+   * The results of the gets, in order.
    *
    * @generated from field: repeated khonsu.client.v1.GetResponse gets = 2;
    */
@@ -384,7 +385,7 @@ export const TransactResponseSchema: GenMessage<TransactResponse> = /*@__PURE__*
   messageDesc(file_khonsu_client_v1_khonsu, 12);
 
 /**
- * Which keys: all, unless a field says less. Prefix and bounds exclude each other.
+ * Selects keys: all of them unless a field narrows the selection. Prefix and bounds are mutually exclusive.
  *
  * @generated from message khonsu.client.v1.Selection
  */
@@ -431,7 +432,7 @@ export type ScanRequest = Message<"khonsu.client.v1.ScanRequest"> & {
   selection?: Selection | undefined;
 
   /**
-   * At most so many keys. 0: all.
+   * The maximum number of keys. 0: no limit.
    *
    * @generated from field: uint32 limit = 2;
    */
@@ -443,7 +444,7 @@ export type ScanRequest = Message<"khonsu.client.v1.ScanRequest"> & {
   reverse: boolean;
 
   /**
-   * Absent: a snapshot with everything that was committed before.
+   * Absent: a snapshot that includes all earlier commits.
    *
    * @generated from field: khonsu.client.v1.Available available = 4;
    */
@@ -472,7 +473,7 @@ export type ScanResponse = Message<"khonsu.client.v1.ScanResponse"> & {
   rows: Uint8Array;
 
   /**
-   * With `available`: how old the data may be.
+   * With `available`: an upper bound on the age of the data.
    *
    * @generated from field: optional uint64 age_ms = 3;
    */
@@ -496,14 +497,15 @@ export type WatchRequest = Message<"khonsu.client.v1.WatchRequest"> & {
   selection?: Selection | undefined;
 
   /**
-   * Begin with the commits after this. Absent: those from now on.
+   * Start with the commits after this timestamp. Absent: the commits from now on.
    *
    * @generated from field: optional uint64 from_timestamp = 2;
    */
   fromTimestamp?: bigint | undefined;
 
   /**
-   * Go on where another watch was, by shard: the position that it began at, with the timestamps of the events that came since.
+   * Resumes an earlier watch. For each shard: the position at which it began, updated with the timestamps of
+   * the events received since.
    *
    * @generated from field: map<uint32, uint64> resume = 3;
    */
@@ -522,7 +524,7 @@ export const WatchRequestSchema: GenMessage<WatchRequest> = /*@__PURE__*/
  */
 export type WatchResponse = Message<"khonsu.client.v1.WatchResponse"> & {
   /**
-   * In the first response alone, which has no changes.
+   * Only in the first response, which has no changes.
    *
    * @generated from field: map<uint32, uint64> position = 4;
    */
@@ -602,7 +604,7 @@ export type OutcomeResponse = Message<"khonsu.client.v1.OutcomeResponse"> & {
   outcome: OutcomeClass;
 
   /**
-   * Of the commit.
+   * The commit timestamp.
    *
    * @generated from field: optional uint64 timestamp = 2;
    */
@@ -712,21 +714,21 @@ export const OutcomeClass = {
   COMMITTED: 1,
 
   /**
-   * And never will be.
+   * It was not applied and never will be.
    *
    * @generated from enum value: OUTCOME_CLASS_NOT_APPLIED = 2;
    */
   NOT_APPLIED: 2,
 
   /**
-   * Forgotten: committed long ago, or never. Nothing is in flight any more.
+   * The outcome has expired: it committed long ago or never. Nothing is in flight any more.
    *
    * @generated from enum value: OUTCOME_CLASS_UNKNOWN_SETTLED = 3;
    */
   UNKNOWN_SETTLED: 3,
 
   /**
-   * Ask again.
+   * It may still take effect. Query again.
    *
    * @generated from enum value: OUTCOME_CLASS_UNKNOWN_IN_FLIGHT = 4;
    */
@@ -775,7 +777,7 @@ export const KhonsuService: GenService<{
     output: typeof DeleteResponseSchema;
   },
   /**
-   * Several operations, all or nothing.
+   * Several operations, applied atomically.
    *
    * @generated from rpc khonsu.client.v1.KhonsuService.Transact
    */
@@ -785,7 +787,7 @@ export const KhonsuService: GenService<{
     output: typeof TransactResponseSchema;
   },
   /**
-   * Keys with their rows, in order, of one snapshot.
+   * Keys with their rows, in order, from one snapshot.
    *
    * @generated from rpc khonsu.client.v1.KhonsuService.Scan
    */
@@ -795,7 +797,7 @@ export const KhonsuService: GenService<{
     output: typeof ScanResponseSchema;
   },
   /**
-   * What is committed from now on, or after a timestamp.
+   * Streams the commits from now on, or after a timestamp.
    *
    * @generated from rpc khonsu.client.v1.KhonsuService.Watch
    */
@@ -805,7 +807,7 @@ export const KhonsuService: GenService<{
     output: typeof WatchResponseSchema;
   },
   /**
-   * What became of a transaction whose outcome was unknown. One that is not decided yet is aborted by asking.
+   * Looks up a transaction whose outcome was unknown. The call aborts a transaction that is not decided yet.
    *
    * @generated from rpc khonsu.client.v1.KhonsuService.Outcome
    */

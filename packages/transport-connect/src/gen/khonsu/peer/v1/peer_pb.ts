@@ -2,7 +2,7 @@
 // @generated from file khonsu/peer/v1/peer.proto (package khonsu.peer.v1, syntax proto3)
 /* eslint-disable */
 
-// How two nodes speak to each other. `docs/internals/spec/wire.md` has the rules.
+// The protocol between two nodes. `docs/internals/spec/wire.md` has the invariants.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -24,7 +24,7 @@ export type LinkRequest = Message<"khonsu.peer.v1.LinkRequest"> & {
   hello?: Hello | undefined;
 
   /**
-   * A serialized `Frames`; as bytes because frames are many, and written and read by code made for them.
+   * A serialized `Frames`. It is passed as bytes because frames are numerous and have a hand-written codec.
    *
    * @generated from field: bytes frames = 2;
    */
@@ -38,7 +38,7 @@ export type LinkRequest = Message<"khonsu.peer.v1.LinkRequest"> & {
   checksum: number;
 
   /**
-   * After a challenge: that the caller knows the secret of the cluster.
+   * After a challenge: proof that the caller knows the cluster secret.
    *
    * @generated from field: bytes proof = 4;
    */
@@ -72,14 +72,14 @@ export type LinkResponse = Message<"khonsu.peer.v1.LinkResponse"> & {
   checksum: number;
 
   /**
-   * Before `welcome`, if both nodes have a secret of the cluster: 32 random bytes.
+   * Before `welcome`, if both nodes have a cluster secret: 32 random bytes.
    *
    * @generated from field: bytes challenge = 4;
    */
   challenge: Uint8Array;
 
   /**
-   * After `welcome`, if there was a challenge: that the called node knows the secret as well.
+   * After `welcome`, if there was a challenge: proof that the accepting node knows the secret too.
    *
    * @generated from field: bytes proof = 5;
    */
@@ -145,13 +145,13 @@ export const BulkResponseSchema: GenMessage<BulkResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_peer_v1_peer, 3);
 
 /**
- * Who calls.
+ * Identifies the caller.
  *
  * @generated from message khonsu.peer.v1.Hello
  */
 export type Hello = Message<"khonsu.peer.v1.Hello"> & {
   /**
-   * The versions of this protocol that the caller speaks.
+   * The protocol versions that the caller supports.
    *
    * @generated from field: uint32 protocol_min = 1;
    */
@@ -175,28 +175,29 @@ export type Hello = Message<"khonsu.peer.v1.Hello"> & {
   node: number;
 
   /**
-   * Of the node's disk: higher with each one that was lost; 0 while it is not known.
+   * The incarnation of the node's disk, which increases with each lost disk; 0 while it is unknown.
    *
    * @generated from field: uint64 incarnation = 5;
    */
   incarnation: bigint;
 
   /**
-   * The node that the caller believes it calls. 0 if the caller is to join and asks for an introduction. Its `node` is 0 then.
+   * The node that the caller intends to reach. 0 if the caller is joining and requests an introduction; its
+   * `node` is then 0 too.
    *
    * @generated from field: uint32 to = 6;
    */
   to: number;
 
   /**
-   * Names the link: 16 random bytes.
+   * Identifies the link: 16 random bytes.
    *
    * @generated from field: bytes link = 7;
    */
   link: Uint8Array;
 
   /**
-   * 32 random bytes, from a caller that has a secret of the cluster.
+   * 32 random bytes, from a caller that has a cluster secret.
    *
    * @generated from field: bytes nonce = 8;
    */
@@ -249,7 +250,7 @@ export const StartsSchema: GenMessage<Starts> = /*@__PURE__*/
   messageDesc(file_khonsu_peer_v1_peer, 5);
 
 /**
- * Who was called, and the version that both use from here on: the highest that both speak.
+ * Identifies the accepting node and the version used from here on: the highest that both support.
  *
  * @generated from message khonsu.peer.v1.Welcome
  */
@@ -275,7 +276,7 @@ export type Welcome = Message<"khonsu.peer.v1.Welcome"> & {
   incarnation: bigint;
 
   /**
-   * For a caller that is to join. The stream ends afterwards.
+   * For a caller that is joining. The stream ends afterwards.
    *
    * @generated from field: khonsu.peer.v1.Introduction introduction = 5;
    */
@@ -297,13 +298,13 @@ export const WelcomeSchema: GenMessage<Welcome> = /*@__PURE__*/
   messageDesc(file_khonsu_peer_v1_peer, 6);
 
 /**
- * What a new node has to know of a cluster to join it.
+ * The information that a new node needs to join a cluster.
  *
  * @generated from message khonsu.peer.v1.Introduction
  */
 export type Introduction = Message<"khonsu.peer.v1.Introduction"> & {
   /**
-   * The name of the cluster, for people.
+   * The human-readable name of the cluster.
    *
    * @generated from field: string cluster = 1;
    */
@@ -317,14 +318,14 @@ export type Introduction = Message<"khonsu.peer.v1.Introduction"> & {
   members: Member[];
 
   /**
-   * A number that no node of the cluster has had.
+   * A number that no node of the cluster has ever used.
    *
    * @generated from field: uint32 free_number = 3;
    */
   freeNumber: number;
 
   /**
-   * Whether the node lets clients in only with a token or a certificate.
+   * Whether the node requires clients to authenticate with a token or a certificate.
    *
    * @generated from field: bool asks_clients = 4;
    */
@@ -363,7 +364,7 @@ export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
   messageDesc(file_khonsu_peer_v1_peer, 8);
 
 /**
- * The detail of the error that ends a link, or refuses one.
+ * The detail of the error that ends a link, or rejects one.
  *
  * @generated from message khonsu.peer.v1.Refusal
  */
@@ -410,22 +411,22 @@ export type Frame = Message<"khonsu.peer.v1.Frame"> & {
   kind: FrameKind;
 
   /**
-   * Of a message: its group. Of a question, its answer or its failure: the number that the asker gave it. Of a ping and its
-   * pong: any.
+   * For a message: its group. For a request, its response or its failure: the number that the requester
+   * assigned. For a ping and its pong: any number.
    *
    * @generated from field: uint64 number = 2;
    */
   number: bigint;
 
   /**
-   * Of a question: what it is about. Of a failure: a code of docs/errors.md.
+   * For a request: its channel. For a failure: a code of docs/errors.md.
    *
    * @generated from field: string name = 3;
    */
   name: string;
 
   /**
-   * Opaque. Of a failure: text in UTF-8.
+   * Opaque. For a failure: text in UTF-8.
    *
    * @generated from field: bytes body = 4;
    */
@@ -440,7 +441,7 @@ export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
   messageDesc(file_khonsu_peer_v1_peer, 11);
 
 /**
- * The body of a question on channel "shard".
+ * The body of a request on channel "shard".
  *
  * @generated from message khonsu.peer.v1.ShardQuestion
  */
@@ -451,7 +452,7 @@ export type ShardQuestion = Message<"khonsu.peer.v1.ShardQuestion"> & {
   shard: number;
 
   /**
-   * A serialized `khonsu.shard.v1.ShardRequest`; the body of the answer is a `khonsu.shard.v1.ShardAnswer`.
+   * A serialized `khonsu.shard.v1.ShardRequest`; the body of the response is a `khonsu.shard.v1.ShardAnswer`.
    *
    * @generated from field: bytes request = 2;
    */
@@ -475,7 +476,7 @@ export const FrameKind = {
   UNSPECIFIED: 0,
 
   /**
-   * Safe to lose, to repeat and to reorder.
+   * Safe to lose, duplicate and reorder.
    *
    * @generated from enum value: FRAME_KIND_MESSAGE = 1;
    */
@@ -519,7 +520,7 @@ export const FrameKindSchema: GenEnum<FrameKind> = /*@__PURE__*/
   enumDesc(file_khonsu_peer_v1_peer, 0);
 
 /**
- * One link a pair of nodes: a connection with two streams, either of which carries frames both ways.
+ * One link per pair of nodes: a connection with two streams, each of which carries frames in both directions.
  *
  * @generated from service khonsu.peer.v1.PeerService
  */

@@ -2,8 +2,8 @@
 // @generated from file khonsu/paxos/v1/message.proto (package khonsu.paxos.v1, syntax proto3)
 /* eslint-disable */
 
-// What replicas of a group say to each other, as in `packages/paxos/src/message.ts`; that file has the meaning of each field.
-// All integers are at most 2^53 - 1.
+// The messages between the replicas of a group, as in `packages/paxos/src/message.ts`; that file documents
+// each field. All integers are at most 2^53 - 1.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -762,7 +762,7 @@ export const ProposalIdSchema: GenMessage<ProposalId> = /*@__PURE__*/
   messageDesc(file_khonsu_paxos_v1_message, 23);
 
 /**
- * The checksum is the entry's own, made where it was sealed and looked at wherever it is stored.
+ * The entry's own checksum is computed when it is sealed and verified wherever it is stored.
  *
  * @generated from message khonsu.paxos.v1.Entry
  */
@@ -778,7 +778,7 @@ export type Entry = Message<"khonsu.paxos.v1.Entry"> & {
   checksum: number;
 
   /**
-   * Of a command.
+   * Set for a command.
    *
    * @generated from field: fixed64 client = 3;
    */
@@ -795,7 +795,7 @@ export type Entry = Message<"khonsu.paxos.v1.Entry"> & {
   command: Uint8Array;
 
   /**
-   * Of a change of membership.
+   * Set for a membership change.
    *
    * @generated from field: khonsu.paxos.v1.Configuration membership = 6;
    */
