@@ -26,7 +26,7 @@ export function unauthenticated(
   { takesPassword = false } = {},
 ): string | undefined {
   if (needsCertificate && !connectionOf(request).isClient)
-    return "There is no certificate of the clients' authority";
+    return "There is no certificate signed by the client CA";
   if (authenticator === undefined) return undefined;
   const token = tokenOf(request.headers.authorization, takesPassword);
   if (authenticator.authenticate(token) !== undefined) return undefined;
