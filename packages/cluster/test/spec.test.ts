@@ -30,7 +30,7 @@ function filesUnder(directory: string): string[] {
 }
 
 test("every rule has a row that says what enforces it, and every row a rule", () => {
-  const numbered = rules.match(/^\| (TX-\d+)/gm)?.map((line) => line.slice(2)) ?? [];
+  const numbered = rules.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
   expect(numbered).toEqual(Array.from({ length: 43 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)

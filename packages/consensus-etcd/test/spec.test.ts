@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/consensus-etcd/`;
 const SPEC = readFileSync(`${ROOT}docs/internals/spec/etcd-log.md`, "utf8");
 const [before = "", enforcement = ""] = SPEC.split("## Where each is enforced");
-const ids = [...before.matchAll(/^\| (ET-\d+) /gm)].map((match) => match[1]!);
+const ids = [...before.matchAll(/^- \*\*(ET-\d+)\*\* /gm)].map((match) => match[1]!);
 const rows = [...enforcement.matchAll(/^\| (ET-\d+) +\| (.*?) +\| (.*?) +\|$/gm)].map(
   ([, id = "", code = "", tests = ""]) => ({ id, code, tests }),
 );

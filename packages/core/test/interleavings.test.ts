@@ -266,8 +266,8 @@ test.each(SPACES)("every interleaving: $name", async (space) => {
 test.runIf(isLong)("how many transactions each rule rejects, and how many of them needlessly", () => {
   expect(spacesRun, "run the whole file").toBe(SPACES.length);
   const content = [
-    `Over all ${everySchedule.schedules} schedules of two or three transactions. Blind writes of one key by two transactions are`,
-    "refused by the first committer's rule, and need not be; `replace` resolves them:",
+    `Over all ${everySchedule.schedules} schedules of two or three transactions. The first committer rule refuses two blind writes of`,
+    "one key needlessly; `replace` resolves them:",
     "",
     everySchedule,
     "",

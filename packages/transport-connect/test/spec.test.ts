@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/transport-connect/`;
 const SPEC = readFileSync(`${ROOT}docs/internals/spec/wire.md`, "utf8");
 const [before = "", enforcement = ""] = SPEC.split("## Where each is enforced");
-const ids = [...before.matchAll(/^\| (WIRE-\d+) /gm)].map((match) => match[1]!);
+const ids = [...before.matchAll(/^- \*\*(WIRE-\d+)\*\* /gm)].map((match) => match[1]!);
 const rows = [...enforcement.matchAll(/^\| (WIRE-\d+) +\| (.*?) +\| (.*?) +\|$/gm)].map(
   ([, id = "", code = "", tests = ""]) => ({ id, code, tests }),
 );
