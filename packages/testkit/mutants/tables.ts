@@ -31,15 +31,15 @@ const mutants: readonly Mutant[] = [
     name: "tb-6-unique-not-checked",
     description: "A change of single rows is not checked against a unique index.",
     file: core("table-index/table-indexes.ts"),
-    search: "const values = unique ? entry.slice(0, on.length) : undefined;",
-    replace: "const values = unique && place < 0 ? entry.slice(0, on.length) : undefined;",
+    search: 'if (typeof hash === "number") throw next.#duplicate(number, hash, table);',
+    replace: 'if (typeof hash === "number") hash = built.hash;',
   },
   {
     name: "tb-6-nulls-collide",
     description: "Two nulls violate a unique index.",
-    file: core("table-index/table-indexes.ts"),
-    search: "if (values !== undefined && !values.includes(null)) {",
-    replace: "if (values !== undefined) {",
+    file: "packages/core/src/table-index/index-entries.ts",
+    search: "return length === 1 ? this.valueAt(place, 0) :",
+    replace: "return length === 1 ? (this.valueAt(place, 0) ?? 0) :",
   },
   {
     name: "tb-6-unique-not-locked",
@@ -86,9 +86,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-11-old-entry-stays",
     description: "A changed row keeps its old index entry.",
-    file: core("table-index/table-indexes.ts"),
-    search: "tree = withoutEntry(tree, entry, place);",
-    replace: "if (!isThere) tree = withoutEntry(tree, entry, place);",
+    file: "packages/core/src/table-index/deferred-tree.ts",
+    search: "if (place < base.#places) edit.remove(entry, place);",
+    replace: "if (place < base.#places && !entries.has(place)) edit.remove(entry, place);",
   },
   {
     name: "tb-12-name-comes-back",

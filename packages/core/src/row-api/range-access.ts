@@ -37,11 +37,14 @@ export class EmbeddedRanges implements RangeAccess {
   }
 
   select(query: IndexQuery): Selection | undefined {
-    const table = this.#table();
+    const declared = this.#unchangedDeclared();
+    const table = declared ?? this.#table();
     if (table === undefined) return undefined;
     const { indexes } = table;
     const places = indexes.select(query, this.#name);
-    if (query.limit === 0 || !this.#isTrackedByRange()) return { table, places };
+    const isTracked =
+      declared === undefined ? this.#isTrackedByRange() : this.#state.active.reads !== undefined;
+    if (query.limit === 0 || !isTracked) return { table, places };
     const last = places.length === query.limit ? places.at(-1) : undefined;
     this.#track(() => {
       const number = indexes.numberOf(query.index, this.#name);
@@ -63,6 +66,13 @@ export class EmbeddedRanges implements RangeAccess {
     const count = this.#table()?.indexes.count(range, this.#name) ?? 0;
     if (this.#isTrackedByRange()) this.#track(() => range);
     return count;
+  }
+
+  /** The common case, which needs no merge: a declared table that the transaction has not written. */
+  #unchangedDeclared(): Rows | undefined {
+    if (this.#state.entry(this.#name) !== undefined) return undefined;
+    const visible = visibleValue(this.#state, this.#name);
+    return definitionOf(visible) === undefined ? undefined : (visible as Rows);
   }
 
   #table(): Rows | undefined {

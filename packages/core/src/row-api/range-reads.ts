@@ -3,9 +3,8 @@
  * reads are synchronous gets synchronous results.
  */
 import type { RecordBatch } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
+import type { KhonsuError } from "../errors.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
-import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { checkCount } from "../store/options.ts";
 import { DELETED } from "../table/changed-row.ts";
@@ -13,21 +12,12 @@ import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import type { Rows } from "../table/rows.ts";
-import { entryColumns } from "../table-index/index-entries.ts";
-import {
-  type Bound,
-  compareBounds,
-  decodeCursor,
-  encodeCursor,
-  FIRST,
-  type IndexQuery,
-  type IndexRange,
-  LAST,
-} from "../table-index/index-range.ts";
+import { encodeCursor, type IndexQuery, type IndexRange } from "../table-index/index-range.ts";
 import { plainSortReader, type SortValue, sortReader } from "../table-index/sort-value.ts";
-import { duplicateIn, unknownIndex } from "../table-index/table-indexes.ts";
+import { duplicateIn } from "../table-index/table-indexes.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
+import { firstWith, type QueryBuilder, queryBuilder } from "./range-query.ts";
 import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
 import type { TableHead } from "./table-head.ts";
 
@@ -87,17 +77,25 @@ export class RangeReads<R extends object> {
   }
 
   get(index: string, value: unknown): MaybePromise<R | undefined> {
-    const prefix = Array.isArray(value) ? value : [value];
-    return andThen(
-      this.#select(index, { prefix, limit: 1 }, true),
-      (found) => found && this.#rowsOf(found)[0],
+    const head = this.#access.head();
+    if (head instanceof Promise) return head.then((known) => this.#get(known, index, value));
+    return this.#get(head, index, value);
+  }
+
+  /** It avoids `andThen`, whose closures would take a tenth of the time of an embedded lookup. */
+  #get(head: TableHead | undefined, index: string, value: unknown): MaybePromise<R | undefined> {
+    if (head === undefined) return undefined;
+    const found = this.#access.select(
+      this.#builder(head, index).first(Array.isArray(value) ? value : [value]),
     );
+    if (found instanceof Promise) return found.then((selection) => selection && this.#rowsOf(selection)[0]);
+    return found && this.#rowsOf(found)[0];
   }
 
   count(index: string, range: RangeOptions): MaybePromise<number> {
     refuseUnknownOptions("count", range, RANGE_OPTIONS);
     return andThen(this.#access.head(), (head) =>
-      head === undefined ? 0 : this.#access.count(this.#query(head, index, range)),
+      head === undefined ? 0 : this.#access.count(this.#builder(head, index).range(range)),
     );
   }
 
@@ -132,11 +130,7 @@ export class RangeReads<R extends object> {
         continue;
       const values = index.on.map((name) => this.#valueIn(write, name));
       if (values.includes(null)) continue;
-      const [low, high] = [
-        { values, isAfter: false },
-        { values, isAfter: true },
-      ];
-      const select = () => this.#access.select({ index: index.name, low, high, isReverse: false, limit: 1 });
+      const select = () => this.#access.select(firstWith(index.name, values));
       checked = andThen(andThen(checked, select), (found) => {
         if (!found?.places.some((place) => found.table.keyAt(place) !== write.key)) return;
         throw duplicateIn(head!.schema, index, values, this.#name);
@@ -161,11 +155,15 @@ export class RangeReads<R extends object> {
     return sortReader(schema.fields[position]!.type)((source as RecordBatch).data.children[position]!, row);
   }
 
-  #select(index: string, options: PageOptions, isExact = false): MaybePromise<Selection | undefined> {
+  #select(index: string, options: PageOptions): MaybePromise<Selection | undefined> {
     return andThen(
       this.#access.head(),
-      (head) => head && this.#access.select(this.#query(head, index, options, isExact)),
+      (head) => head && this.#access.select(this.#builder(head, index).range(options)),
     );
+  }
+
+  #builder(head: TableHead, index: string): QueryBuilder {
+    return queryBuilder(this.#type, head, index, this.#name);
   }
 
   #rowsOf({ table, places }: Selection): R[] {
@@ -174,56 +172,4 @@ export class RangeReads<R extends object> {
     const binding = type.bind(table.schema);
     return places.map((place) => binding.present(table.read(place, binding.format)!) as R);
   }
-
-  /** @param isExact whether the prefix must have a value for each indexed column */
-  #query(head: TableHead, index: string, options: PageOptions, isExact = false): IndexQuery {
-    const key = head.definition?.key ?? this.#type.keyColumns;
-    const found = index === "" ? { on: key } : head.definition?.indexes.find(({ name }) => name === index);
-    if (found === undefined) throw unknownIndex(this.#name, index);
-    const columns = entryColumns(key, found.on);
-    const { prefix, from, to, after, reverse = false, limit = Number.POSITIVE_INFINITY } = options;
-    if (isExact && prefix!.length !== found.on.length)
-      throw invalidRange("get takes a value for each of", found.on);
-    let [low, high] = [FIRST, LAST];
-    const narrow = (bound: Bound, isLow: boolean) => {
-      if (isLow && compareBounds(bound, low) > 0) low = bound;
-      else if (!isLow && compareBounds(bound, high) < 0) high = bound;
-    };
-    if (prefix !== undefined) {
-      const values = this.#valuesOf(head, columns, prefix, "prefix");
-      [low, high] = [
-        { values, isAfter: false },
-        { values, isAfter: true },
-      ];
-    }
-    if (from !== undefined)
-      narrow({ values: this.#valuesOf(head, columns, from, "from"), isAfter: false }, true);
-    if (to !== undefined) narrow({ values: this.#valuesOf(head, columns, to, "to"), isAfter: false }, false);
-    if (after !== undefined)
-      narrow({ values: decodeCursor(index, after, columns.length), isAfter: !reverse }, !reverse);
-    return { index, low, high, isReverse: reverse, limit };
-  }
-
-  #valuesOf(
-    head: TableHead,
-    columns: readonly string[],
-    given: readonly unknown[],
-    option: string,
-  ): SortValue[] {
-    if (!Array.isArray(given) || given.length > columns.length || given.includes(undefined)) {
-      throw invalidRange(`${option} must be an array with values for a prefix of`, columns);
-    }
-    return given.map((value, i) => {
-      if (value === null) return null;
-      const own = this.#type.format.names.indexOf(columns[i]!);
-      const { schema } = own < 0 ? head : this.#type;
-      const position = own < 0 ? schema.fields.findIndex(({ name }) => name === columns[i]) : own;
-      const stored = codecsOf(schema)[position]!.keep(own < 0 ? value : this.#type.storedValue(own, value));
-      return plainSortReader(schema, position)(stored);
-    });
-  }
-}
-
-function invalidRange(why: string, columns: readonly string[]): KhonsuError {
-  return new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select rows: ${why} ${columns.join(", ")}`);
 }

@@ -12,27 +12,16 @@ const RUN_ROWS = 8;
 /** This many base-257 digits fit in the 53 bits of a number. The digit 0 means that the text has ended. */
 const BYTES_PER_KEY = 6;
 
-export interface SortedPlaces {
-  /** The ids of the existing rows, in index order. */
-  readonly places: Int32Array;
-  /** The id of a row that has the same non-null values as another row in all unique columns. */
-  readonly duplicate: number | undefined;
-}
-
 /**
+ * Returns the places that have rows, in the order of their entries.
+ *
  * @param parts how many values an entry has
- * @param uniqueParts how many leading values must be unique across rows; 0 for a non-unique index
  */
-export function* sortedPlaces(
-  entries: IndexEntries,
-  parts: number,
-  uniqueParts: number,
-  table: { readonly places: number; readonly numRows: number; has(place: number): boolean },
-): Generator<void, SortedPlaces, void> {
-  const sorter = new Sorter(table.numRows);
+export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<void, Int32Array, void> {
+  const sorter = new Sorter(entries.numRows);
   const { places, keys } = sorter;
-  for (let place = 0, row = 0; place < table.places; place++) {
-    if (table.has(place)) places[row++] = place;
+  for (let place = 0, row = 0; place < entries.places; place++) {
+    if (entries.has(place)) places[row++] = place;
     if (place % SLICE_ROWS === 0) yield;
   }
   // Reading a column in row id order is much faster than reading it in sorted order.
@@ -41,11 +30,8 @@ export function* sortedPlaces(
   let work = 0;
   for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
     const { from, to, part, depth } = run;
-    const isUniqueTie = part === uniqueParts && part > 0 && depth === 0;
-    if (isUniqueTie && !entries.at(places[from]!).slice(0, part).includes(null))
-      return { places, duplicate: places[from] };
     if (part === parts) continue;
-    columns[part] ??= yield* columnOf(entries, part, table);
+    columns[part] ??= yield* columnOf(entries, part);
     const values = columns[part]!;
     let hasMore = false;
     for (let row = from; row < to; row++) {
@@ -67,17 +53,13 @@ export function* sortedPlaces(
         });
     }
   }
-  return { places, duplicate: undefined };
+  return places;
 }
 
-function* columnOf(
-  entries: IndexEntries,
-  part: number,
-  table: { readonly places: number; has(place: number): boolean },
-): Generator<void, SortValue[], void> {
-  const values = new Array<SortValue>(table.places);
-  for (let place = 0; place < table.places; place++) {
-    values[place] = table.has(place) ? entries.valueAt(place, part) : 0;
+function* columnOf(entries: IndexEntries, part: number): Generator<void, SortValue[], void> {
+  const values = new Array<SortValue>(entries.places);
+  for (let place = 0; place < entries.places; place++) {
+    values[place] = entries.has(place) ? entries.valueAt(place, part) : 0;
     if (place % SLICE_ROWS === 0) yield;
   }
   return values;

@@ -2,10 +2,11 @@
  * Reads the entries of an index from the rows of one version of a table. Entries are never stored (TB-11).
  */
 import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { IndexDefinition } from "../table/definition.ts";
 import type { Contents } from "../table/table-contents.ts";
-import type { Entries } from "./index-tree.ts";
+import type { Entries } from "./index-leaf.ts";
 import {
   compareValues,
   plainSortReader,
@@ -15,6 +16,7 @@ import {
   sortComparer,
   sortReader,
 } from "./sort-value.ts";
+import { type UniqueRows, uniqueKeyOf } from "./unique-values.ts";
 
 interface IndexColumn {
   readonly name: string;
@@ -50,15 +52,37 @@ export function entryColumns(key: readonly string[], on: readonly string[]): str
   return [...on, ...key.filter((name) => !on.includes(name))];
 }
 
-export class IndexEntries implements Entries {
+export class IndexEntries implements Entries, UniqueRows {
+  readonly #plan: IndexPlan;
   readonly #columns: readonly IndexColumn[];
   readonly #contents: Contents;
   readonly #chunkBits: number;
 
-  constructor({ columns }: IndexPlan, contents: Contents, chunkBits: number) {
-    this.#columns = columns;
+  constructor(plan: IndexPlan, contents: Contents, chunkBits: number) {
+    this.#plan = plan;
+    this.#columns = plan.columns;
     this.#contents = contents;
     this.#chunkBits = chunkBits;
+  }
+
+  get places(): number {
+    return this.#contents.places;
+  }
+
+  get numRows(): number {
+    return this.#contents.numRows;
+  }
+
+  has(place: number): boolean {
+    const { chunks, stamp } = this.#contents;
+    return chunks[place >>> this.#chunkBits]?.has(place & ((1 << this.#chunkBits) - 1), stamp) === true;
+  }
+
+  /** The values of the indexed columns as one primitive. Undefined if no row is there. */
+  keyAt(place: number): KeyValue | null | undefined {
+    if (!this.has(place)) return undefined;
+    const { length } = this.#plan.definition.on;
+    return length === 1 ? this.valueAt(place, 0) : uniqueKeyOf(this.at(place).slice(0, length));
   }
 
   at(place: number): SortValue[] {

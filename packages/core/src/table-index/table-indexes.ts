@@ -3,19 +3,24 @@
  * definition. A version inherits the trees of its predecessor with the entries of the changed rows replaced.
  */
 import type { Schema } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
 import { columnsOfKey } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
 import { constraintViolated, type IndexDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
+import type { KeyPlaces } from "../table/key-places.ts";
 import type { ChangedPlaces } from "../table/row-table.ts";
 import type { Contents } from "../table/table-contents.ts";
 import type { TableShape } from "../table/table-shape.ts";
 import { sortedPlaces } from "./build-index.ts";
+import { DeferredTree, type OutdatedEntry } from "./deferred-tree.ts";
 import { IndexEntries, IndexPlan } from "./index-entries.ts";
 import type { IndexQuery, IndexRange } from "./index-range.ts";
-import { collect, type IndexTree, rankOf, treeOf, withEntry, withoutEntry } from "./index-tree.ts";
-import type { SortValue } from "./sort-value.ts";
+import { collect, type IndexTree, rankOf, treeOf } from "./index-tree.ts";
+import { comparePrefixes, type SortValue } from "./sort-value.ts";
+import { hashAll, hashChanged, uniqueKeyOf } from "./unique-values.ts";
 
 /** If more than one in this many rows has changed, sorting all rows is faster than updating entries. */
 const ROWS_PER_CHANGE_MIN = 8;
@@ -37,37 +42,35 @@ function plansOf(shape: TableShape): readonly IndexPlan[] {
   return plans;
 }
 
+/** One index in one version. Versions share it until an entry changes. */
+class BuiltIndex {
+  readonly tree: DeferredTree;
+  /** Only a unique index has one. */
+  readonly hash: KeyPlaces | undefined;
+
+  constructor(tree: DeferredTree, hash: KeyPlaces | undefined) {
+    this.tree = tree;
+    this.hash = hash;
+  }
+}
+
 export class TableIndexes {
   readonly plans: readonly IndexPlan[];
   readonly #shape: TableShape;
   readonly #contents: Contents;
   /** By position in `plans`. Undefined: not built yet. */
-  readonly #trees: (IndexTree | undefined)[];
+  readonly #built: (BuiltIndex | undefined)[];
 
   /** @param plans the plans of the shape, if the caller already has them */
   constructor(shape: TableShape, contents: Contents, plans = plansOf(shape)) {
     this.plans = plans;
     this.#shape = shape;
     this.#contents = contents;
-    this.#trees = plans.map(() => undefined);
+    this.#built = new Array(plans.length);
   }
 
   get isComplete(): boolean {
-    return !this.#trees.includes(undefined);
-  }
-
-  get places(): number {
-    return this.#contents.places;
-  }
-
-  get numRows(): number {
-    return this.#contents.numRows;
-  }
-
-  has(place: number): boolean {
-    const { chunkBits } = this.#shape;
-    const { chunks, stamp } = this.#contents;
-    return chunks[place >>> chunkBits]?.has(place & ((1 << chunkBits) - 1), stamp) === true;
+    return !this.#built.includes(undefined);
   }
 
   /** Builds the missing trees incrementally. @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
@@ -85,9 +88,9 @@ export class TableIndexes {
     const count = changes.changed.length + contents.places - changes.addedFrom;
     const isRebuilt = count > CHANGES_MIN && count * ROWS_PER_CHANGE_MIN > contents.numRows;
     for (let number = 0; number < this.plans.length; number++) {
-      if (this.#trees[number] === undefined) continue;
-      if (isRebuilt && changes.addedFrom < contents.places) next.#treeOf(number, table);
-      else next.#trees[number] = this.#changed(number, next, changes, table);
+      if (this.#built[number] === undefined) continue;
+      if (isRebuilt && changes.addedFrom < contents.places) next.#indexOf(number, table);
+      else next.#built[number] = this.#changed(number, next, changes, table);
     }
     return next;
   }
@@ -106,15 +109,21 @@ export class TableIndexes {
           plan.columns.length === columns.length &&
           plan.columns.every(({ name }, i) => nameOf(name) === columns[i]!.name),
       );
-      this.#trees[number] ??= other.#trees[same];
+      this.#built[number] ??= other.#built[same];
     }
   }
 
   /** The ids of the rows that the query selects, in its order. */
   select(query: IndexQuery, table: string): number[] {
     const number = this.numberOf(query.index, table);
-    const tree = this.#orderedTree(number, table);
     const entries = this.#entries(number);
+    const hash = this.plans[number]!.definition.unique ? this.#indexOf(number, table).hash : undefined;
+    const key = hash && query.limit > 0 ? exactKeyOf(query, this.plans[number]!) : null;
+    if (key !== null) {
+      const place = hash!.find(key, entries);
+      return place < 0 ? [] : [place];
+    }
+    const tree = this.#orderedTree(number, table);
     const { low, high, isReverse } = query;
     // A short page is read from its start and then truncated, which saves the search for its other end.
     const isShort = query.limit <= SHORT_PAGE_ROWS;
@@ -142,76 +151,79 @@ export class TableIndexes {
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table has no such index */
   numberOf(index: string, table: string): number {
-    const number = this.plans.findIndex(({ definition }) => definition.name === index);
-    if (number < 0) throw unknownIndex(table, index);
-    return number;
+    const { plans } = this;
+    for (let number = 0; number < plans.length; number++) {
+      if (plans[number]!.definition.name === index) return number;
+    }
+    throw unknownIndex(table, index);
   }
 
   #orderedTree(number: number, table: string): IndexTree {
     if (number === 0) checkOrderedKey(this.#shape.schema, this.plans[0]!, table);
-    return this.#treeOf(number, table);
+    return this.#indexOf(number, table).tree.current(this.#entries(number));
   }
 
   #entries(number: number): IndexEntries {
     return new IndexEntries(this.plans[number]!, this.#contents, this.#shape.chunkBits);
   }
 
-  #treeOf(number: number, table: string): IndexTree {
-    if (this.#trees[number] === undefined) for (const _ of this.#building(number, table));
-    return this.#trees[number]!;
+  #indexOf(number: number, table: string): BuiltIndex {
+    if (this.#built[number] === undefined) for (const _ of this.#building(number, table));
+    return this.#built[number]!;
   }
 
   *#building(number: number, table: string): Generator<void, void, void> {
-    if (this.#trees[number] !== undefined) return;
+    if (this.#built[number] !== undefined) return;
     const { columns, definition } = this.plans[number]!;
     const entries = this.#entries(number);
-    const uniqueParts = definition.unique ? definition.on.length : 0;
-    const { places, duplicate } = yield* sortedPlaces(entries, columns.length, uniqueParts, this);
-    if (duplicate !== undefined)
-      throw this.#duplicate(number, entries.at(duplicate).slice(0, uniqueParts), table);
-    this.#trees[number] = yield* treeOf(places, entries);
+    const hash = definition.unique ? yield* hashAll(entries) : undefined;
+    if (typeof hash === "number") throw this.#duplicate(number, hash, table);
+    const tree = yield* treeOf(yield* sortedPlaces(entries, columns.length), entries);
+    this.#built[number] = new BuiltIndex(new DeferredTree(tree, entries.places), hash);
   }
 
-  /**
-   * All old entries are removed before the new ones are added, so one operation may swap two unique values
-   * (TB-7).
-   */
-  #changed(
-    number: number,
-    next: TableIndexes,
-    { changed, addedFrom }: ChangedPlaces,
-    table: string,
-  ): IndexTree {
-    const [before, after] = [this.#entries(number), next.#entries(number)];
-    const moved: number[] = [];
-    let tree = this.#trees[number]!;
+  #changed(number: number, next: TableIndexes, changes: ChangedPlaces, table: string): BuiltIndex {
+    const built = this.#built[number]!;
+    const after = next.#entries(number);
+    const outdated = changes.changed.length === 0 ? NONE : this.#outdated(number, after, changes.changed);
+    if (outdated.length === 0 && changes.addedFrom === after.places) return built;
+    let hash: KeyPlaces | number | undefined = built.hash;
+    if (hash !== undefined) {
+      const places = outdated.map(({ place }) => place);
+      for (let place = changes.addedFrom; place < after.places; place++) places.push(place);
+      hash = hashChanged(hash, after, places);
+      if (typeof hash === "number") throw next.#duplicate(number, hash, table);
+    }
+    return new BuiltIndex(built.tree.after(outdated, after), hash);
+  }
+
+  /** The entries of this version that a later one does not have. */
+  #outdated(number: number, after: IndexEntries, changed: readonly number[]): readonly OutdatedEntry[] {
+    const before = this.#entries(number);
+    let outdated: readonly OutdatedEntry[] = NONE;
     for (const place of changed) {
-      const isThere = next.has(place);
+      const isThere = after.has(place);
       // A row keeps its key, so the order of keys changes only when rows are inserted or deleted.
       if (isThere && number === 0) continue;
       const entry = before.at(place);
-      if (isThere && after.compare(place, entry) === 0) continue;
-      tree = withoutEntry(tree, entry, place);
-      if (isThere) moved.push(place);
+      if (!isThere || after.compare(place, entry) !== 0) outdated = appended(outdated, { place, entry });
     }
-    for (let place = addedFrom; place < next.places; place++) if (next.has(place)) moved.push(place);
-    const { unique, on } = this.plans[number]!.definition;
-    for (const place of moved) {
-      const entry = after.at(place);
-      const values = unique ? entry.slice(0, on.length) : undefined;
-      if (values !== undefined && !values.includes(null)) {
-        const other = collect(tree, { values, isAfter: false }, 1, 1, after, [])[0];
-        if (other !== undefined && after.compare(other, values) === 0)
-          throw this.#duplicate(number, values, table);
-      }
-      tree = withEntry(tree, entry, place, after);
-    }
-    return tree;
+    return outdated;
   }
 
-  #duplicate(number: number, values: readonly SortValue[], table: string): KhonsuError {
-    return duplicateIn(this.#shape.schema, this.plans[number]!.definition, values, table);
+  #duplicate(number: number, place: number, table: string): KhonsuError {
+    const { definition } = this.plans[number]!;
+    const values = this.entryAt(number, place).slice(0, definition.on.length);
+    return duplicateIn(this.#shape.schema, definition, values, table);
   }
+}
+
+/** The hash key of a range that fixes each column of a unique index to a value; otherwise null. */
+function exactKeyOf({ low, high }: IndexRange, { definition }: IndexPlan): KeyValue | null {
+  const { length } = definition.on;
+  const isExact =
+    !low.isAfter && high.isAfter && low.values.length === length && high.values.length === length;
+  return isExact && comparePrefixes(low.values, high.values) === 0 ? uniqueKeyOf(low.values) : null;
 }
 
 /** The error for two rows with these values in a unique index. */

@@ -242,7 +242,12 @@ export class Chunk {
   eachBeside(visit: (row: ChangedRow, place: number) => void): void {
     const beside = this.#beside;
     if (beside === undefined) return;
-    for (const place of Uint16Array.from(beside.keys()).sort()) visit(beside.get(place)!, place);
+    // `Uint16Array.from` of an iterator is several times slower than this loop.
+    const places = new Uint16Array(beside.size);
+    let count = 0;
+    for (const place of beside.keys()) places[count++] = place;
+    places.sort();
+    for (let i = 0; i < count; i++) visit(beside.get(places[i]!)!, places[i]!);
   }
 
   #isNewer(place: number, stamp: number): boolean {

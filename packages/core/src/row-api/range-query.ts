@@ -1,0 +1,131 @@
+/** Turns the options of `page`, `count` and `get` into a range of an index. */
+import { KhonsuError } from "../errors.ts";
+import { codecsOf } from "../row-codec/plain-columns.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import { entryColumns } from "../table-index/index-entries.ts";
+import {
+  type Bound,
+  compareBounds,
+  decodeCursor,
+  FIRST,
+  type IndexQuery,
+  LAST,
+} from "../table-index/index-range.ts";
+import { plainSortReader, type SortValue } from "../table-index/sort-value.ts";
+import { unknownIndex } from "../table-index/table-indexes.ts";
+import type { PageOptions } from "./table-api.ts";
+import type { TableHead } from "./table-head.ts";
+
+type AnyRowType = SomeRowType<object>;
+
+/** Finding the columns and their conversions costs more than a lookup by hash, so the builders are kept. */
+const buildersOfType = new WeakMap<object, Map<string, QueryBuilder>>();
+
+/**
+ * @param index "" for the primary key
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table has no such index
+ */
+export function queryBuilder<R extends object>(
+  type: SomeRowType<R>,
+  head: TableHead,
+  index: string,
+  table: string,
+): QueryBuilder {
+  let builders = buildersOfType.get(type);
+  if (builders === undefined) {
+    builders = new Map();
+    buildersOfType.set(type, builders);
+  }
+  let builder = builders.get(index);
+  if (builder?.isFor(head) !== true) {
+    builder = new QueryBuilder(type as unknown as AnyRowType, head, index, table);
+    builders.set(index, builder);
+  }
+  return builder;
+}
+
+/** Builds queries on one index of tables with one schema and definition, from the values of one row type. */
+export class QueryBuilder {
+  readonly #head: TableHead;
+  readonly #index: string;
+  readonly #on: readonly string[];
+  /** The indexed columns, and then the other columns of the key. */
+  readonly #columns: readonly string[];
+  readonly #converters: readonly ((value: unknown) => SortValue)[];
+
+  constructor(type: AnyRowType, head: TableHead, index: string, table: string) {
+    const key = head.definition?.key ?? type.keyColumns;
+    const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
+    if (on === undefined) throw unknownIndex(table, index);
+    this.#head = head;
+    this.#index = index;
+    this.#on = on;
+    this.#columns = entryColumns(key, on);
+    this.#converters = this.#columns.map((column) => converterOf(type, head, column));
+  }
+
+  isFor({ schema, definition }: TableHead): boolean {
+    return schema === this.#head.schema && definition === this.#head.definition;
+  }
+
+  /** The first row with these values in the indexed columns. */
+  first(given: readonly unknown[]): IndexQuery {
+    if (given.length !== this.#on.length) throw invalidRange("get takes a value for each of", this.#on);
+    return firstWith(this.#index, this.#valuesOf(given, "prefix"));
+  }
+
+  range(options: PageOptions): IndexQuery {
+    const { prefix, from, to, after, reverse = false, limit = Number.POSITIVE_INFINITY } = options;
+    let low = FIRST;
+    let high = LAST;
+    const narrow = (bound: Bound, isLow: boolean) => {
+      if (isLow && compareBounds(bound, low) > 0) low = bound;
+      else if (!isLow && compareBounds(bound, high) < 0) high = bound;
+    };
+    if (prefix !== undefined) {
+      const values = this.#valuesOf(prefix, "prefix");
+      low = { values, isAfter: false };
+      high = { values, isAfter: true };
+    }
+    if (from !== undefined) narrow({ values: this.#valuesOf(from, "from"), isAfter: false }, true);
+    if (to !== undefined) narrow({ values: this.#valuesOf(to, "to"), isAfter: false }, false);
+    if (after !== undefined)
+      narrow({ values: decodeCursor(this.#index, after, this.#columns.length), isAfter: !reverse }, !reverse);
+    return { index: this.#index, low, high, isReverse: reverse, limit };
+  }
+
+  #valuesOf(given: readonly unknown[], option: string): SortValue[] {
+    if (!Array.isArray(given) || given.length > this.#columns.length || given.includes(undefined)) {
+      throw invalidRange(`${option} must be an array with values for a prefix of`, this.#columns);
+    }
+    const values = new Array<SortValue>(given.length);
+    for (let i = 0; i < values.length; i++)
+      values[i] = given[i] === null ? null : this.#converters[i]!(given[i]);
+    return values;
+  }
+}
+
+/** The query for the first entry that starts with the values. */
+export function firstWith(index: string, values: readonly SortValue[]): IndexQuery {
+  return {
+    index,
+    low: { values, isAfter: false },
+    high: { values, isAfter: true },
+    isReverse: false,
+    limit: 1,
+  };
+}
+
+/** A column that the row type lacks takes the plain values of its Arrow type. */
+function converterOf(type: AnyRowType, head: TableHead, column: string): (value: unknown) => SortValue {
+  const own = type.format.names.indexOf(column);
+  const { schema } = own < 0 ? head : type;
+  const position = own < 0 ? schema.fields.findIndex(({ name }) => name === column) : own;
+  const codec = codecsOf(schema)[position]!;
+  const read = plainSortReader(schema, position);
+  return (value) => read(codec.keep(own < 0 ? value : type.storedValue(own, value)));
+}
+
+function invalidRange(why: string, columns: readonly string[]): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select rows: ${why} ${columns.join(", ")}`);
+}
