@@ -156,7 +156,13 @@ export function vector(length: number): ColumnType<Float32Array> {
   return {
     arrowType: new FixedSizeList(length, new Field("item", new Float32(), false)),
     toStored: (value) => value,
-    fromStored: (value) => Float32Array.from(value as (number | null)[], (item) => item ?? Number.NaN),
+    fromStored: (value) => {
+      // `Float32Array.from` with a callback takes ten times as long.
+      const items = value as (number | null)[];
+      const array = new Float32Array(items.length);
+      for (let i = 0; i < items.length; i++) array[i] = items[i] ?? Number.NaN;
+      return array;
+    },
   };
 }
 

@@ -9,6 +9,7 @@ import {
   type Dictionary,
   Field,
   type FixedSizeList,
+  Precision,
   type Union,
   Utf8,
   Vector,
@@ -17,6 +18,7 @@ import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
 import { newArray } from "../arrow/build-data.ts";
 import { indexTypeFor, withDictionaryTypes } from "../arrow/index-types.ts";
 import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
+import { makeColumn } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { KhonsuError } from "../errors.ts";
 import type { ColumnCodec } from "./value-codec.ts";
@@ -73,7 +75,7 @@ function layoutFor(field: Field, codecOf: CodecOf): Layout {
     case "fixed-size-list":
       return DataType.isMap(field.type)
         ? maps(field, inner(children[0]!))
-        : lists(field, inner(children[0]!));
+        : withFloatRuns(field, lists(field, inner(children[0]!)));
     default:
       return unions(field, children.map(inner));
   }
@@ -220,6 +222,43 @@ function lists(field: Field, items: ColumnCodec): Layout {
     },
     isExact: (value) => (value as unknown[]).every(items.isExact),
   };
+}
+
+/**
+ * Copies fixed-size lists of floats, such as embeddings, in one loop. Anything else, and every invalid value,
+ * goes to the general layout, which calls the codec of the items for each one.
+ */
+function withFloatRuns(field: Field, general: Layout): Layout {
+  const item: DataType = field.type.children[0].type;
+  const FloatArray: Float32ArrayConstructor = item.ArrayType;
+  const isFloat = DataType.isFloat(item) && item.precision !== Precision.HALF;
+  if (!isFloat || !DataType.isFixedSizeList(field.type)) return general;
+  const size = field.type.listSize;
+  const isRun = (value: unknown) =>
+    value instanceof FloatArray ? value.length === size : isListOfNumbers(value, size);
+  return {
+    write: (values) => {
+      if (!values.every(isRun)) return general.write(values);
+      const all = new FloatArray(values.length * size);
+      for (let row = 0; row < values.length; row++) all.set(values[row] as ArrayLike<number>, row * size);
+      const items = makeColumn(item, all.length, 0, [undefined, all, new Uint8Array(0)]);
+      return build(field.type, values, undefined, undefined, [items]);
+    },
+    read: (column, row) => {
+      const { nullCount, values } = column.children[0]!;
+      if (nullCount !== 0) return general.read(column, row);
+      const list = new Array<number>(size);
+      for (let i = 0; i < size; i++) list[i] = values[row * size + i];
+      return list;
+    },
+    isExact: (value) => !(value as unknown[]).includes(Number.NaN),
+  };
+}
+
+function isListOfNumbers(value: unknown, length: number): boolean {
+  if (!Array.isArray(value) || value.length !== length) return false;
+  for (let i = 0; i < length; i++) if (typeof value[i] !== "number") return false;
+  return true;
 }
 
 function maps(field: Field, entries: ColumnCodec): Layout {
