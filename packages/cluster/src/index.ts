@@ -1,8 +1,8 @@
 /**
  * `@khonsu/cluster`: transactions over shards, each of which is replicated over several nodes.
  *
- * Start at `node/` for how a node is put together, or at `session/` for how a client commits. Each folder's
- * `index.ts` says what the folder is for and lists what it makes public.
+ * Start at `node/` for how a node is assembled, or at `session/` for how a client commits. Each folder's
+ * `index.ts` says what the folder is for and lists its exports.
  */
 
 export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";

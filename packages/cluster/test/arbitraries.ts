@@ -19,7 +19,7 @@ export const key = fc.oneof(
   fc.constantFrom("a", "b", "\uFEFFa", "\uFFFD", "𝒳", "a\u0000"),
 );
 
-/** Any string, also such that are not well-formed: half a surrogate pair may end a range. */
+/** Any string, including ill-formed ones: half a surrogate pair may end a range. */
 const bound = fc.oneof(
   key,
   fc.array(fc.nat({ max: 0xffff }), { maxLength: 4 }).map((units) => String.fromCharCode(...units)),
@@ -101,7 +101,7 @@ const rowsRead: fc.Arbitrary<RowsRead> = fc.record({
   ),
 });
 
-/** Most requests read no single rows. */
+/** Most requests read no individual rows. */
 export const rowsReads = fc.option(fc.array(rowsRead, { minLength: 1, maxLength: 2 }), {
   nil: undefined,
   freq: 1,
@@ -131,7 +131,7 @@ export const transaction: fc.Arbitrary<ShardTransaction> = fc
     each.isolation === "read-committed" ? { ...each, writes: each.writes.map(atNoSnapshot) } : each,
   );
 
-/** Read committed has no snapshot that a write could replace something of. */
+/** Read committed has no snapshot on which a write could be based. */
 function atNoSnapshot(each: Write): Write {
   const { operation: what } = each;
   if (what.kind === "rows") {
@@ -201,7 +201,7 @@ const shifts = fc
   })
   .map((list) => list.sort((a, b) => a.number - b.number));
 
-/** With at least one shift. */
+/** With at least one migration. */
 export const layout: fc.Arbitrary<KeyLayout> = fc.record({
   shardCount: fc.integer({ min: 1, max: 16_384 }),
   delimiter: fc.option(fc.constantFrom("/", ":"), { nil: undefined }),

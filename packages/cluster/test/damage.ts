@@ -1,13 +1,13 @@
 /**
- * Damages encoded messages at random, and checks that a decoder either refuses the bytes with the right error
- * or returns a valid message.
+ * Corrupts encoded messages at random, and checks that a decoder either rejects the bytes with the right
+ * error or returns a valid message.
  */
 import fc from "fast-check";
 import { expect } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { ShardValue } from "../src/index.ts";
 
-/** With values as their bytes, which is what tells them apart. */
+/** Replaces values with their bytes, which is what distinguishes them. */
 export function plain(message: unknown): unknown {
   if (message instanceof ShardValue) return { chunks: message.chunks() };
   if (Array.isArray(message)) return message.map(plain);
@@ -16,7 +16,7 @@ export function plain(message: unknown): unknown {
   return Object.fromEntries(Object.entries(message).map(([name, value]) => [name, plain(value)]));
 }
 
-/** Changes of single bytes, a cut now and then. */
+/** Single-byte changes, and an occasional truncation. */
 export const damage = fc.record({
   changes: fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 3 }),
   cut: fc.nat(),
@@ -30,7 +30,7 @@ export function damaged(
   return bytes.subarray(0, bytes.length - (cut % 4 === 0 ? cut % (bytes.length + 1) : 0));
 }
 
-/** @returns how many of the bytes were refused */
+/** @returns how many of the inputs were rejected */
 export function assertNothingElse<T>(
   bytes: fc.Arbitrary<Uint8Array>,
   encode: (message: T) => Uint8Array,

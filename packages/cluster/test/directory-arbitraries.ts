@@ -23,7 +23,7 @@ export function bootstrapped(nodes: number, shards: number, replicas = 3): Direc
 const node = fc.integer({ min: 1, max: 7 });
 const group = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constant(DIRECTORY_GROUP));
 
-/** Commands that make sense now and then: `which` picks among the replicas that there are. */
+/** Commands that are sometimes valid: `which` picks among the existing replicas. */
 export const intention = fc.record({
   kind: fc.constantFrom(
     "admit",
@@ -109,7 +109,7 @@ export function commandFor(
   }
 }
 
-/** A shift as `khonsu shards` begins it, or one that moves what nobody asked for. */
+/** A migration as `khonsu shards` starts it, or one that moves arbitrary keys. */
 function beginningOf(
   state: DirectoryState,
   kind: "split" | "merge",
@@ -127,7 +127,7 @@ function beginningOf(
   }
 }
 
-/** Every state that a list of intentions leads to, with the command and what came before. */
+/** Every state that a list of intentions leads to, with the command and the previous state. */
 export function* history(start: DirectoryState, intentions: readonly Intention[]) {
   let before = start;
   for (const each of intentions) {
@@ -139,14 +139,14 @@ export function* history(start: DirectoryState, intentions: readonly Intention[]
   }
 }
 
-/** The state after a command that must not be refused. */
+/** The state after a command that must not be rejected. */
 export function done(state: DirectoryState, command: DirectoryCommand): DirectoryState {
   const { outcome, state: next } = applyCommand(state, command);
   if (outcome.kind === "refused") throw new Error(outcome.refusal.message);
   return next!;
 }
 
-/** The state after a whole shift. */
+/** The state after a complete migration. */
 export function migrated(state: DirectoryState, change: ShardChange): DirectoryState {
   const begun = done(state, planMigration(state, change)!);
   return done(begun, { kind: "endShift", shift: migrationsOf(begun).last, isDone: true });

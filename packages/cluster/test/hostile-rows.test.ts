@@ -1,6 +1,6 @@
 /**
- * Tests that a shard survives forged rows of a client: it merges them or refuses them. If merging them threw,
- * every replica of the shard would stop.
+ * Tests that a shard survives forged rows from a client: it merges them or refuses them. If merging them
+ * threw, every replica of the shard would stop.
  */
 import { encodeBatches, xxHash32 } from "@khonsu/core/values";
 import { type Table, tableFromArrays } from "apache-arrow";
@@ -11,7 +11,7 @@ import { RowError, ShardValue } from "../src/shard/shard-value.ts";
 
 const TRAILER_BYTES = 16;
 
-/** Bytes that were changed, and sealed as if they were right. */
+/** Corrupted bytes with a valid checksum. */
 function sealed(bytes: Uint8Array, changes: readonly (readonly [number, number])[]): Uint8Array {
   const copy = bytes.slice();
   const stream = copy.subarray(0, copy.length - TRAILER_BYTES);
@@ -29,7 +29,7 @@ const originals = tables.map((table) => encodeBatches(table.batches));
 const change = fc.tuple(fc.nat(), fc.oneof(fc.nat({ max: 255 }), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)));
 const changes = fc.array(change, { maxLength: 3 });
 
-test("merging what was made up gives a value that can be read, or an error about the rows", () => {
+test("merging forged rows gives a readable value or a row error", () => {
   const met = { merged: 0, refused: 0 };
   const property = fc.property(
     fc.constantFrom(...originals),

@@ -25,7 +25,7 @@ export class ManualRuntime implements Runtime {
     };
   }
 
-  /** Lets `milliseconds` go by, with whatever follows from the timers that go off. */
+  /** Advances time by `milliseconds`, running the timers that fire and their consequences. */
   async pass(milliseconds: number): Promise<void> {
     const end = this.#now + milliseconds;
     for (;;) {
@@ -40,7 +40,7 @@ export class ManualRuntime implements Runtime {
   }
 }
 
-/** Once everything that can continue without time going by has done so. */
+/** Resolves once everything that can proceed without advancing time has done so. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

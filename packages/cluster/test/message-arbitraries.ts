@@ -1,4 +1,4 @@
-/** Random requests and answers of shards and coordinators, for property tests. */
+/** Random requests and responses of shards and coordinators, for property tests. */
 import fc from "fast-check";
 import {
   type CommitRequest,
@@ -31,7 +31,7 @@ import {
 
 const RECORDS: ReadonlySet<string> = new Set(["prepare", "commit", "decide", "acknowledge"]);
 
-/** That of most requests is 0, which is left out. */
+/** The epoch of most requests is 0, which is omitted. */
 const edition = fc.constantFrom(undefined, undefined, 1, 300);
 
 const commitRequest: fc.Arbitrary<CommitRequest> = fc.oneof(

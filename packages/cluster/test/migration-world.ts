@@ -21,7 +21,7 @@ function sequence(seed: number): () => number {
   };
 }
 
-/** A map of its own for each client, and one for the node, as in a cluster. */
+/** A separate key map for each client and for the node, as in a cluster. */
 class TestPlacement extends LiveKeyMap implements Placement {
   override get shardCount(): number {
     return SHARDS;
@@ -44,7 +44,7 @@ export class World {
   /** The probability that a replica restarts from its checkpoint before an entry. */
   restores = 0.02;
 
-  /** The time that each entry takes at least, in milliseconds. */
+  /** The minimum time that each entry takes, in milliseconds. */
   readonly #entryMs: number;
 
   constructor(seed: number, entryMs = 1, snapshotMs = 2000) {
@@ -73,7 +73,7 @@ export class World {
     }
   }
 
-  /** A log in which entries take a moment. It starts again from an image now and then. */
+  /** A log whose entries take a short time. It occasionally restarts from a checkpoint. */
   #openLog(application: LogApplication): Consensus {
     let last: Promise<unknown> = Promise.resolve();
     let index = 0;
@@ -93,7 +93,7 @@ export class World {
     };
   }
 
-  /** Lets time pass until `work` has ended. Then the node is closed. */
+  /** Advances time until `work` has finished. Then the node is closed. */
   async until<T>(work: () => Promise<T>): Promise<T> {
     let isOver = false;
     const result = work().finally(() => (isOver = true));
@@ -112,7 +112,10 @@ export class World {
     return items[Math.floor(this.random() * items.length)]!;
   }
 
-  /** Moves a part of what a shard has to another one. The copier dies now and then, and another continues. */
+  /**
+   * Migrates some of a shard's keys to another shard. The copier occasionally crashes, and another one
+   * resumes.
+   */
   async shift(): Promise<void> {
     const keys = this.placement.keys;
     const giver = this.pick(keys.shards);
@@ -128,7 +131,7 @@ export class World {
     this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
     const layout: KeyLayout = { ...BOOTSTRAPPED, shifts: this.shifts };
     for (let isDone = false; !isDone; ) {
-      // Nobody copies for a while, so that deletions are purged in the middle of a shift.
+      // No copier runs for a while, so that deletions are purged in the middle of a migration.
       const { edition, state } = this.node.replicaOf(giver)!.log.machine.shifting;
       const isServing = edition < this.shifts.length && state.closing === undefined;
       if (isServing && this.random() < 0.1) await this.pause(2500);
@@ -146,7 +149,7 @@ export class World {
     this.placement.learn(layout);
   }
 
-  /** Takes the last shift of a layout on until it is done or over. */
+  /** Runs the last migration of a layout until it is done or stopped. */
   copy(layout: KeyLayout, isOver: () => boolean, pieceMs = 5): Promise<boolean> {
     return copyKeys({
       giver: this.node.replicaOf(layout.shifts.at(-1)!.giver)!,
@@ -158,7 +161,7 @@ export class World {
     });
   }
 
-  /** Some steps of a shift come a second time, later. */
+  /** Some migration steps are delivered a second time, later. */
   #ask(...[shard, request, timeoutMs]: Parameters<ClusterNode["router"]["ask"]>) {
     const asked = this.node.router.ask(shard, request, timeoutMs);
     if (this.random() < 0.2) {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
-test("the example of a shard alone runs as it stands", async () => {
+test("the standalone shard example runs unchanged", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const { href } = new URL("../src/index.ts", import.meta.url);
   const example = /```js\n(import .*?)```/s.exec(readme)![1]!.replace("@khonsu/cluster", href);
@@ -13,5 +13,5 @@ test("the example of a shard alone runs as it stands", async () => {
   expect(run.hash).toBe(HASH);
 });
 
-/** Of the state in the example. It changes with the format of what is hashed, and with nothing else. */
+/** The hash of the state in the example. It changes only if the format of the hashed data does. */
 const HASH = 3_381_257_696;

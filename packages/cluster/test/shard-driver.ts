@@ -25,7 +25,7 @@ export interface Description {
   readonly snapshot?: number;
   readonly proposed?: number;
   readonly observed?: number;
-  /** Keys read at the snapshot, or with the versions that are said to have been seen. */
+  /** Keys read at the snapshot, or with the versions that the transaction claims to have seen. */
   readonly reads?: readonly string[] | Readonly<Record<string, number>>;
   readonly ranges?: readonly KeyRange[];
   /** Values are the bytes of the text, except where `rows` are merged. */
@@ -39,7 +39,7 @@ export interface Description {
   readonly keyColumn?: string;
   readonly mergeBy?: MergeBy;
   readonly onConflict?: NamedResolution;
-  /** Default: the versions at the moment. */
+  /** Default: the current versions. */
   readonly baselines?: Readonly<Record<string, number | "snapshot" | undefined>>;
   readonly readBack?: readonly string[];
   readonly isConditional?: boolean;
@@ -151,7 +151,7 @@ export class ShardDriver {
   }
 }
 
-/** Rows with a column `id` and where they are from, as bytes. */
+/** Rows with a column `id` and their origin, as bytes. */
 export function batchOf(ids: readonly number[], from = 0): Uint8Array {
   const table = tableFromArrays({ id: Int32Array.from(ids), from: Int32Array.from(ids, () => from) });
   return encodeBatches(table.batches);

@@ -1,6 +1,7 @@
 /**
- * Compares the rules of docs/internals/spec/transactions.md with the code. Each rule must have a row in the
- * table of its enforcement. The files, scenarios and mutants in the row must exist and name the rule.
+ * Compares the invariants of docs/internals/spec/transactions.md with the code. Each invariant must have a
+ * row in the enforcement table. The files, scenarios and mutants in the row must exist and cite the
+ * invariant.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -29,7 +30,7 @@ function filesUnder(directory: string): string[] {
     .map((entry) => `${entry.parentPath}/${entry.name}`);
 }
 
-test("every rule has a row that says what enforces it, and every row a rule", () => {
+test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = rules.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
   expect(numbered).toEqual(Array.from({ length: 43 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
@@ -37,7 +38,7 @@ test("every rule has a row that says what enforces it, and every row a rule", ()
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
 });
 
-test("every rule named in code, tests and scenarios is one of the list", () => {
+test("every invariant cited in code, tests and scenarios is in the list", () => {
   for (const directory of ["src", "test", "scenarios"]) {
     for (const file of filesUnder(PACKAGE + directory)) {
       for (const id of idsIn(readFileSync(file, "utf8"))) expect(rows.has(id), `${id} in ${file}`).toBe(true);
@@ -45,7 +46,7 @@ test("every rule named in code, tests and scenarios is one of the list", () => {
   }
 });
 
-test("the files that a row names are there", () => {
+test("the files listed in a row exist", () => {
   for (const [id, { code, outside }] of rows) {
     for (const [, name] of `${code} ${outside}`.matchAll(/`((?:2pc\/)?[\w/-]+\.ts)`/g)) {
       const path = name!.startsWith("2pc/")
@@ -57,7 +58,7 @@ test("the files that a row names are there", () => {
   }
 });
 
-test("the scenarios that a row names are there and name the rule", () => {
+test("the scenarios listed in a row exist and cite the invariant", () => {
   const own = readdirSync(`${PACKAGE}scenarios`);
   for (const [id, { outside }] of rows) {
     for (const [, number] of outside.matchAll(/scenario (\d+|`tx-\d+`)/g)) {
@@ -76,10 +77,10 @@ test("the scenarios that a row names are there and name the rule", () => {
 });
 
 /**
- * Scenario files of shards and of two-phase commit by the rules that they name, and tests that are called
- * after one.
+ * The scenario files of shards and of two-phase commit, by the invariants that they cite, and tests that are
+ * named after one.
  */
-test("every rule has a scenario", () => {
+test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
@@ -90,7 +91,7 @@ test("every rule has a scenario", () => {
   expect(without.map(([id]) => id)).toEqual([]);
 });
 
-test("the mutants of a row are those that are named after the rule", () => {
+test("the mutants of a row are those that are named after the invariant", () => {
   const named = [...MUTANTS.matchAll(/name: "(tx-(\d+)-[\w-]+)"/g)].map(([, name, number]) => [
     `TX-${number}`,
     name!,

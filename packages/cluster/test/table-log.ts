@@ -93,7 +93,7 @@ export class TableLog {
   #startTimes = 0;
   readonly #common: Partial<ShardTransaction>;
 
-  /** @param common parts of every request */
+  /** @param common fields shared by every request */
   constructor(version: number, common: Partial<ShardTransaction> = {}) {
     this.#common = common;
     this.apply({ kind: "rules", version });

@@ -73,7 +73,7 @@ const mutants: readonly Mutant[] = [
     name: "up-6-gate",
     description: "A shard takes pieces before all nodes know them.",
     file: cluster("replica/uploads/upload-service.ts"),
-    search: 'throw new Error("Not all nodes are known to take uploads");',
+    search: 'throw new Error("Not all nodes are known to support uploads");',
     replace: "void 0;",
   },
   {

@@ -1,6 +1,4 @@
-/**
- * Turns keys and their rows into the bytes of a backup. A reader can tell whether they are complete (BK-2).
- */
+/** Encodes keys and their rows as a backup. A reader can verify that it is complete (BK-2). */
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { TransactionContext } from "@khonsu/core";
 import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
@@ -44,16 +42,19 @@ export interface BackupOptions {
   readonly source?: string | undefined;
   /** Milliseconds since 1970, for readers of the backup. Default: 0. */
   readonly madeAtMs?: number | undefined;
-  /** A frame is written once it has this many bytes of keys and values. From 1. Default 1 MiB. */
+  /** A frame is written once it has this many bytes of keys and values. At least 1. Default 1 MiB. */
   readonly frameBytes?: number | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
-  /** Gives the timestamp of the entries. Called after the last entry. Default: not known. */
+  /** Returns the timestamp of the entries. Called after the last entry. Default: not known. */
   readonly snapshot?: (() => number) | undefined;
   /** @internal The result of `tablesToBackUp` at the snapshot of the entries. */
   readonly tables?: readonly Pick<TableSummary, "key" | "definition">[] | undefined;
 }
 
-/** A restore could not hold a larger value in little memory, so it is stored in several entries. */
+/**
+ * A restore could not handle a larger value with bounded memory, so such a value is stored in several
+ * entries.
+ */
 const WHOLE_BYTES_MAX = 2 ** 26;
 const PART_BYTES = 2 ** 22;
 
@@ -63,11 +64,12 @@ export async function tablesToBackUp(tx: TransactionContext): Promise<readonly T
 }
 
 /**
- * The bytes of a backup of `entries`, in pieces. Returns the manifest.
+ * Yields the backup of `entries` in chunks. Returns the manifest.
  *
- * @param entries keys in the order of UTF-16 code units, each once, with all their rows
+ * @param entries keys in UTF-16 code unit order, each once, with all their rows
  * @param valueBytesMax for tests
- * @throws what `entries` throws; KhonsuError `KHONSU_UNSUPPORTED_TYPE`; ClusterError `KHONSU_VALUE_TOO_LARGE`
+ * @throws the error of `entries`; KhonsuError `KHONSU_UNSUPPORTED_TYPE`; ClusterError
+ * `KHONSU_VALUE_TOO_LARGE`
  * @internal
  */
 export async function* backupFrames(
@@ -128,7 +130,7 @@ export async function* backupFrames(
 }
 
 function tooLarge(key: string, bytes: number, bytesMax: number): ClusterError {
-  const message = `Cannot back up ${JSON.stringify(key)}: rows that cannot be divided take ${bytes} bytes, and ${bytesMax} are possible`;
+  const message = `Cannot back up ${JSON.stringify(key)}: rows that cannot be split take ${bytes} bytes, and the limit is ${bytesMax}`;
   return new ClusterError("KHONSU_VALUE_TOO_LARGE", message);
 }
 
@@ -143,7 +145,7 @@ function toMessage({ snapshot, keys, rows, bytes, frames, digest }: BackupManife
   });
 }
 
-/** Numbers the frames, and computes the digest of all. */
+/** Numbers the frames and computes their combined digest. */
 class Sealer {
   frames = 0;
   digest = 0;

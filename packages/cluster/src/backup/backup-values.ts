@@ -15,7 +15,7 @@ export interface ValueHead {
 export type BackupValue = ValueHead &
   (
     | { readonly kind: "small"; readonly batch: RecordBatch; readonly bytes: number }
-    /** The caller reads `batches` before it asks for the next value. It should upload them. */
+    /** The caller reads `batches` before it requests the next value. It should upload them. */
     | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
   );
 
@@ -26,12 +26,12 @@ const SMALL_BYTES_MAX = 2 ** 19;
 
 /** @internal */
 export interface ValueOptions {
-  /** Gets the size of the key and the rows of each entry that is read. */
+  /** Receives the size of the key and the rows of each entry that is read. */
   readonly onEntry?: (bytes: number) => void;
   readonly onManifest?: (manifest: BackupManifest) => void;
 }
 
-/** @throws as `readBackup` @internal */
+/** @throws the same errors as `readBackup` @internal */
 export async function* readValues(
   source: AsyncIterable<Uint8Array>,
   options: ValueOptions = {},
@@ -81,8 +81,8 @@ async function* entriesOf(
 const GROUP_BYTES = 2 ** 18;
 
 /**
- * Divides values into the transactions of a restore: a list of up to `keysMax` small values, or one large
- * value. The division depends only on the backup, so an interrupted restore can resume by position.
+ * Groups values into the transactions of a restore: a list of up to `keysMax` small values, or one large
+ * value. The grouping depends only on the backup, so an interrupted restore can resume by position.
  * @internal
  */
 export async function* groupForRestore(

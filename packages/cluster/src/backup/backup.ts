@@ -1,21 +1,22 @@
 /**
- * Makes a backup of a whole cluster: all keys at one snapshot, which is a state of the serial order (BK-1).
- * Other clients can read and write meanwhile. Memory holds one page of each shard and one frame.
+ * Backs up a whole cluster: all keys at one snapshot, which is a state of the serial order (BK-1). Other
+ * clients can read and write meanwhile. Memory holds one page of each shard and one frame.
  */
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { type BackupManifest, type BackupOptions, backupFrames, tablesToBackUp } from "./backup-frames.ts";
 
 export interface BackupSink {
-  /** Takes bytes, which do not change afterwards. Resolves once the sink can take more. */
+  /** Accepts bytes, which are not modified afterwards. Resolves once the sink can accept more. */
   write(bytes: Uint8Array): Promise<void>;
 }
 
 /**
- * Writes all keys of a cluster at one snapshot to `sink`. The snapshot includes every commit that any client
- * was told of before the call. Shards keep it while it is read, up to `retention.snapshotMaxMs`.
+ * Writes all keys of a cluster at one snapshot to `sink`. The snapshot includes every commit that was
+ * acknowledged to any client before the call. Shards keep it while it is read, up to
+ * `retention.snapshotMaxMs`.
  *
  * @throws ClusterError `KHONSU_SNAPSHOT_TOO_OLD` if reading took too long; `KHONSU_UNAVAILABLE`
- * @throws what `sink` throws. The bytes up to then are an incomplete backup, and reading them reports that.
+ * @throws the error of `sink`. The bytes written until then are an incomplete backup, which a reader detects.
  */
 export async function backup(
   session: ClusterSession,

@@ -14,12 +14,15 @@ import { ClusterError } from "../errors.ts";
 
 const MAGIC = new TextEncoder().encode("KHONSUBK");
 const FORMAT = 1;
-/** Adds definitions, and values in several entries. */
+/** Adds table definitions, and values that span several entries. */
 export const TABLES_FORMAT = 2;
 const HEADER_BYTES = 8;
-/** The largest frame. A greater length is damage, and the reader must not wait for that many bytes. */
+/**
+ * The maximum frame size. A greater length indicates corruption, and the reader must not wait for that many
+ * bytes.
+ */
 const FRAME_BYTES_MAX = 2 ** 30;
-/** The largest value. A frame has at most `frameBytes` of other entries, and the fields around them. */
+/** The maximum value size. A frame has at most `frameBytes` of other entries, plus the fields around them. */
 export const VALUE_BYTES_MAX = FRAME_BYTES_MAX - 2 ** 26;
 
 export function corrupt(what: string, cause?: unknown): ClusterError {
@@ -62,12 +65,12 @@ export function seal(
 export interface ReadFrame {
   readonly payload: Uint8Array;
   readonly checksum: number;
-  /** That of the backup. */
+  /** The format of the backup. */
   readonly format: number;
 }
 
 /**
- * The frames of a backup, however its bytes are cut into chunks.
+ * The frames of a backup, regardless of how its bytes are split into chunks.
  *
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`
  */
@@ -77,10 +80,10 @@ export async function* readFrames(
   const reader = new ChunkReader(source);
   const start = await reader.take(MAGIC.length + 4);
   if (start === undefined || !MAGIC.every((byte, at) => start[at] === byte))
-    throw corrupt("it is no backup of Khonsu");
+    throw corrupt("it is not a Khonsu backup");
   const format = new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length, true);
   if (format !== FORMAT && format !== TABLES_FORMAT)
-    throw corrupt(`its format is ${format}, this version reads those up to ${TABLES_FORMAT}`);
+    throw corrupt(`its format is ${format}, and this version reads formats up to ${TABLES_FORMAT}`);
   for (let index = 0; ; index++) {
     const header = await reader.take(HEADER_BYTES);
     if (header === undefined) return;
@@ -89,13 +92,13 @@ export async function* readFrames(
     if (length > FRAME_BYTES_MAX) throw corrupt(`frame ${index} claims ${length} bytes`);
     const payload = (await reader.take(length)) ?? new Uint8Array();
     if (payload.length < length || xxHash32(payload, index) >>> 0 !== checksum) {
-      throw corrupt(`the checksum of frame ${index} does not hold`);
+      throw corrupt(`the checksum of frame ${index} does not match`);
     }
     yield { payload, checksum, format };
   }
 }
 
-/** Takes a given number of bytes from chunks of any length. */
+/** Reads a given number of bytes from chunks of any length. */
 class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #chunk: Uint8Array = new Uint8Array();

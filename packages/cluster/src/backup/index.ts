@@ -1,6 +1,6 @@
 /**
  * Backup and restore of a whole cluster. A backup is one consistent snapshot in checksummed frames. Any
- * client with a session can make one. Start at `backup.ts`.
+ * client with a session can create one. Start at `backup.ts`.
  */
 
 export { type BackupSink, backup } from "./backup.ts";

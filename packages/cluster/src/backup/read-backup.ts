@@ -16,7 +16,7 @@ export interface BackupEntry {
   readonly key: string;
   /** To be read with `decodeBatches` of `@khonsu/core/values`. */
   readonly value: Uint8Array;
-  /** Of a declared table: its primary key and indexes, as JSON. */
+  /** For a declared table: its primary key and indexes, as JSON. */
   readonly definition?: string;
 }
 
@@ -29,7 +29,7 @@ export interface StoredEntry extends BackupEntry {
  * The entries of a backup, frame by frame. Returns the manifest. Only a caller that reads to the end knows
  * that the backup is complete.
  *
- * @throws ClusterError `KHONSU_BACKUP_CORRUPT`; what `source` throws
+ * @throws ClusterError `KHONSU_BACKUP_CORRUPT`; the error of `source`
  */
 export async function* readBackup(
   source: AsyncIterable<Uint8Array>,
@@ -69,7 +69,7 @@ export function batchesOf({ key, value }: BackupEntry): RecordBatch[] {
   }
 }
 
-/** As `readBackup`, without joining the entries of a value. */
+/** Like `readBackup`, without joining the entries of a value. */
 export async function* readStored(
   source: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<
@@ -81,7 +81,7 @@ export async function* readStored(
   let manifest: BackupManifest | undefined;
   let last = "";
   for await (const { payload, checksum, format } of readFrames(source)) {
-    if (manifest !== undefined) throw corrupt("something stands behind its manifest");
+    if (manifest !== undefined) throw corrupt("there is data after its manifest");
     const content = contentOf(payload);
     if ((content.case === "head") !== (counted.frames === 0))
       throw corrupt("its head is not its first frame");
@@ -96,12 +96,13 @@ export async function* readStored(
       content.value.definitions.map(({ key, text }) => [toText(key), checkedDefinition(text)]),
     );
     const isNewer = definitions.size > 0 || content.value.entries.some(({ continuation }) => continuation);
-    if (isNewer && format < TABLES_FORMAT) throw corrupt(`it has records that format ${format} does not`);
+    if (isNewer && format < TABLES_FORMAT)
+      throw corrupt(`it has records that format ${format} does not allow`);
     const entries: StoredEntry[] = [];
     for (const { key: bytes, value, continuation: isContinuation } of content.value.entries) {
       const key = toText(bytes);
       if (isContinuation ? key !== last : key <= last)
-        throw corrupt(`its keys do not rise at ${JSON.stringify(key)}`);
+        throw corrupt(`its keys are not ascending at ${JSON.stringify(key)}`);
       last = key;
       if (!isContinuation) counted.keys += 1;
       counted.bytes += bytes.length + value.length;
@@ -123,7 +124,7 @@ function contentOf(payload: Uint8Array): Frame["content"] {
     known(content.value, `a frame of ${content.case}`);
     return content;
   } catch (cause) {
-    throw corrupt("a frame cannot be understood", cause);
+    throw corrupt("a frame cannot be decoded", cause);
   }
 }
 
@@ -132,7 +133,7 @@ function checkedDefinition(text: string): string {
     decodeDefinition(text);
     return text;
   } catch (cause) {
-    throw corrupt("a table definition cannot be understood", cause);
+    throw corrupt("a table definition cannot be decoded", cause);
   }
 }
 
@@ -166,14 +167,14 @@ function checked(
     manifest.bytes === counted.bytes &&
     manifest.frames === counted.frames &&
     manifest.digest === counted.digest;
-  if (!agrees) throw corrupt("its manifest does not agree with what stands before it");
+  if (!agrees) throw corrupt("its manifest does not match its contents");
   return manifest;
 }
 
 /**
  * Reads a backup to its end and resolves with its manifest.
  *
- * @throws ClusterError `KHONSU_BACKUP_CORRUPT`; what `source` throws
+ * @throws ClusterError `KHONSU_BACKUP_CORRUPT`; the error of `source`
  */
 export async function verifyBackup(source: AsyncIterable<Uint8Array>): Promise<BackupManifest> {
   const reading = readStored(source);

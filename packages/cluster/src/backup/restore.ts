@@ -1,9 +1,9 @@
 /**
  * Loads a backup into an empty cluster. It reads the backup twice: first to check that it is complete, then
- * to write some keys in each transaction. A restore that fails halfway leaves a part of the keys and reports
- * it. It can start again from the beginning, because writing a key again changes nothing (BK-3).
+ * to write the keys in batches, one transaction each. A restore that fails halfway leaves some of the keys
+ * and reports that. It can be restarted from the beginning, because rewriting a key changes nothing (BK-3).
  *
- * A large value is uploaded, so that each value appears whole and with its definition (BK-4).
+ * A large value is uploaded, so that each value appears atomically and with its definition (BK-4).
  */
 import { type LoadOptions, loadRows, type TableDefinition } from "@khonsu/core/tables";
 import { ClusterError } from "../errors.ts";
@@ -14,13 +14,13 @@ import { verifyBackup } from "./read-backup.ts";
 
 export interface RestoreOptions {
   /**
-   * Whether this continues an earlier restore of the same backup, so that the cluster may have keys. Default:
+   * Whether this resumes an earlier restore of the same backup, so that the cluster may have keys. Default:
    * false.
    */
   readonly resume?: boolean | undefined;
-  /** The number of keys in one transaction. From 1. Default 200. */
+  /** The number of keys in one transaction. At least 1. Default 200. */
   readonly keysPerTransaction?: number | undefined;
-  /** The number of concurrent transactions. From 1. Default 4. */
+  /** The number of concurrent transactions. At least 1. Default 4. */
   readonly transactionsMax?: number | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
 }
@@ -28,9 +28,9 @@ export interface RestoreOptions {
 /**
  * Restores a backup. No other client may write meanwhile.
  *
- * @param open starts to read the backup from the beginning; called twice
+ * @param open starts reading the backup from the beginning; called twice
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
- * @throws any other error: a part may have been written; try again with `resume`
+ * @throws any other error: some keys may have been written; retry with `resume`
  */
 export async function restore(
   session: ClusterSession,

@@ -1,6 +1,6 @@
 /**
  * Reads the replicas of a stopped node without its cluster, to rescue their data. Transactions with
- * `consistency: "available"` read them, so each commit is seen whole or not at all.
+ * `consistency: "available"` read them, so each commit is seen entirely or not at all.
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -29,7 +29,7 @@ export interface StoppedNodeOptions {
 
 export interface StoppedNode {
   readonly node: number;
-  /** Its scans leave out the missing shards. Reading a key of one fails with `KHONSU_UNAVAILABLE`. */
+  /** Its scans skip the missing shards. Reading a key of such a shard fails with `KHONSU_UNAVAILABLE`. */
   readonly session: ClusterSession;
   readonly shards: readonly number[];
   /** The shards without a readable replica on this node; undefined if it does not know all shards. */
@@ -80,17 +80,17 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
 }
 
 async function stopped(): Promise<never> {
-  throw new ClusterError("KHONSU_UNAVAILABLE", "The node is stopped, and its data is only read");
+  throw new ClusterError("KHONSU_UNAVAILABLE", "The node is stopped, and its data is read-only");
 }
 
-/** A log that takes no more entries, so that the state does not change while it is read. */
+/** A log that accepts no more entries, so that the state does not change while it is read. */
 const STOPPED: Consensus = {
   propose: stopped,
   readBarrier: stopped,
   status: () => ({ isLeader: false, leader: undefined, applied: 0 }),
 };
 
-/** The cluster's map of keys, in which ranges have only the shards that can be read. */
+/** The cluster's key map, restricted so that ranges map only to the readable shards. */
 class ReadableKeys extends KeyMap {
   readonly #readable: ReadonlySet<number>;
 
@@ -125,10 +125,7 @@ class LocalPlacement implements Placement {
 
   shardOf(key: string): number {
     if (this.keys !== undefined) return this.keys.shardOf(key);
-    throw new ClusterError(
-      "KHONSU_UNAVAILABLE",
-      "The node does not know the shards of single keys: scan them",
-    );
+    throw new ClusterError("KHONSU_UNAVAILABLE", "The node cannot map single keys to shards: use a scan");
   }
 
   shardsOf(range: KeyRange): readonly number[] {

@@ -1,7 +1,7 @@
 /**
- * The leader of each shard goes through its keys slice by slice, and compares a digest of each with those of
- * the other replicas. Nothing is written to the log, so it works with any consensus, and a node that does not
- * know the request is left out (RC-3).
+ * The leader of each shard walks its keys slice by slice, and compares a digest of each with those of the
+ * other replicas. Nothing is written to the log, so it works with any consensus, and a node that does not
+ * support the request is skipped (RC-3).
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -24,14 +24,14 @@ export interface ReplicaComparisonOptions {
   readonly ask: (node: number, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
   /** Called when a replica is first found to differ. */
   readonly onMismatch: (mismatch: ReplicaMismatch) => void;
-  /** Receives the error if this node cannot digest a shard. The next round tries again. */
+  /** Receives the error if this node cannot digest a shard. The next round retries. */
   readonly onProblem: (shard: number, error: unknown) => void;
   /** The pause between two rounds over all shards, in milliseconds. Default 10,000. */
   readonly roundMs?: number | undefined;
 }
 
 /**
- * Keys in which the replica on `node` differs from the leader. Either of the two may be the wrong one.
+ * A key range in which the replica on `node` differs from the leader. Either of the two may be the wrong one.
  * @internal
  */
 export interface ReplicaMismatch {
@@ -45,7 +45,7 @@ export interface ReplicaMismatch {
 export interface ComparisonReport {
   /** How many slices this node has compared with another replica since its start. */
   readonly slices: number;
-  /** The nodes whose replica differs, rising. Only the leader knows them. */
+  /** The nodes whose replica differs, in ascending order. Only the leader knows them. */
   readonly differing: readonly number[];
 }
 
@@ -74,7 +74,10 @@ const DIGEST_MS = 120_000;
 const CATCH_UP_MS = 1000;
 /** The pause within a digest, in milliseconds. */
 const SLICE_PAUSE_MS = 5;
-/** The pause after a slice for each unit of its work, in milliseconds. It gives about 1 % of a CPU. */
+/**
+ * The pause after a slice for each unit of its work, in milliseconds. This limits the comparison to about 1 %
+ * of a CPU.
+ */
 const PAUSE_PER_WORK_MS = 0.02;
 
 /** @internal */
@@ -114,7 +117,7 @@ export class ReplicaComparison {
     return encode(digestResponse, { digest });
   }
 
-  /** After `close` its pause never ends. */
+  /** After `close` its pause never resolves. */
   async #run(): Promise<void> {
     const { node, onProblem, roundMs = 10_000 } = this.#options;
     for (;;) {
@@ -155,7 +158,7 @@ export class ReplicaComparison {
     for (const node of equalSoFar) state.differing.delete(node);
   }
 
-  /** Whether each follower has the same contents. Those that cannot tell are left out. */
+  /** Whether each follower has the same contents. Followers that cannot compute the digest are skipped. */
   async #compareSlice(
     { log }: ShardReplica,
     slice: Slice,
@@ -180,7 +183,7 @@ export class ReplicaComparison {
     return results;
   }
 
-  /** Undefined also if the node is down, or is of a release without this request. */
+  /** Undefined also if the node is down, or runs a release without this request. */
   async #ask(node: number, request: DigestRequest): Promise<number | undefined> {
     try {
       const bytes = await this.#options.ask(node, encode(digestRequest, request), DIGEST_MS);
@@ -190,7 +193,7 @@ export class ReplicaComparison {
     }
   }
 
-  /** None unless the replica leads. */
+  /** Empty unless this replica is the leader. */
   #followersOf({ consensus, log }: ShardReplica): number[] {
     const { node, self } = this.#options;
     if (node.replicaOf(log.shard)?.log !== log || !consensus.status().isLeader) return [];

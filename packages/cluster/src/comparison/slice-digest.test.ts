@@ -1,4 +1,4 @@
-/** RC-2: a digest follows the values of rows, and nothing else. */
+/** RC-2: a digest depends only on the values of the rows. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeBatches } from "@khonsu/core/values";
 import {
@@ -48,7 +48,7 @@ function digestOf(value: ShardValue, isByRows = true, key = "key", timestamp = 1
   );
 }
 
-test("equal rows have one digest, whatever their chunks, dictionaries and history", async () => {
+test("equal rows have the same digest, regardless of chunks, dictionaries and history", async () => {
   const changed = upserted(upserted(undefined, [[3, "Rome", [9]]]), ROWS);
   const values = [
     ShardValue.ofChunks(ROWS.map((row) => bytesOf([row]))),
@@ -60,7 +60,7 @@ test("equal rows have one digest, whatever their chunks, dictionaries and histor
   for (const value of values) expect(await digestOf(value)).toBe(expected);
 });
 
-test("another value, row, key or timestamp gives another digest", async () => {
+test("a different value, row, key or timestamp gives a different digest", async () => {
   const variants: readonly (readonly Row[])[] = [
     ROWS,
     ROWS.slice(1),
@@ -83,7 +83,7 @@ test("bytes that are not rows have a digest", async () => {
   expect(await a).not.toBe(await b);
 });
 
-test("a large table is digested over many turns", async () => {
+test("a large table is digested over many event loop turns", async () => {
   const value = upserted(
     undefined,
     Array.from({ length: 20_000 }, (_, id): Row => [id, "Oslo", null]),

@@ -2,7 +2,7 @@
  * A 32-bit digest of the entries of a slice. It detects faults, not deliberate collisions.
  *
  * Rows are hashed by their values and summed, so the result does not depend on chunks, dictionaries, the
- * order of rows or the bytes below nulls (RC-2).
+ * order of rows or the bytes underlying nulls (RC-2).
  */
 import { chunksOf, type Identity, identityReader } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
@@ -10,7 +10,7 @@ import { decodeRows } from "../shard/rows-change.ts";
 import { aboutRows, RowError, type ShardValue } from "../shard/shard-value.ts";
 import type { SliceEntry } from "./slice.ts";
 
-/** Work is counted in units of about one cell, which takes some 0.1 µs. */
+/** Work is counted in units of about one cell, which takes about 0.1 µs. */
 const WORK_PER_SLICE = 20_000;
 const WORK_PER_KEY = 10;
 const WORK_PER_DECODING = 500;
@@ -35,8 +35,8 @@ export class SliceDigest {
   }
 
   /**
-   * @param isByRows whether to decode every value. Otherwise a value that was never changed by key counts
-   *   with the hash of its bytes, which is known already.
+   * @param isByRows whether to decode every value. Otherwise a value that was never changed by key
+   * contributes the already known hash of its bytes.
    */
   async of(entries: readonly SliceEntry[], isByRows: boolean): Promise<number> {
     let digest = 0;
@@ -95,7 +95,7 @@ export class SliceDigest {
   }
 }
 
-/** The rows of a value other than a table are not kept, so that a comparison takes no lasting memory. */
+/** The rows of a value other than a table are not cached, so that a comparison retains no memory. */
 function* batchesOf(value: ShardValue): Generator<RecordBatch> {
   if (value.isTable) yield* chunksOf(value.decode());
   else for (const chunk of value.chunks()) yield* chunksOf(aboutRows(() => decodeRows(chunk)));

@@ -22,7 +22,7 @@ const REQUEST: ShardTransaction = {
 const HERE: CommitResult = { kind: "committed", value: { timestamp: at(5), ignored: [] } };
 const ELSEWHERE: CommitResult = { kind: "committed", value: { timestamp: at(7), ignored: [] } };
 
-/** @param certify what the replica of shard 3, which leads, does; undefined: it does not lead */
+/** @param certify the behaviour of shard 3's replica as leader; undefined if it is not the leader */
 function setUp(certify: (() => Promise<ShardStatus> | undefined) | undefined) {
   const runtime = new ManualRuntime();
   const commits = new CommitsHere(
@@ -39,25 +39,25 @@ function setUp(certify: (() => Promise<ShardStatus> | undefined) | undefined) {
   return world;
 }
 
-test("what the shard here has decided is told, without a coordinator", async () => {
+test("the local shard's decision is reported without a coordinator", async () => {
   const world = setUp(async () => HERE);
   await world.runtime.pass(10_000);
   expect(world).toMatchObject({ coordinators: 0, results: [HERE] });
 });
 
 test.each<readonly [string, (() => Promise<ShardStatus> | undefined) | undefined]>([
-  ["the shard is led elsewhere", undefined],
+  ["the shard's leader is on another node", undefined],
   ["a timestamp is too far ahead", () => undefined],
   ["it refuses", async () => ({ kind: "refused", reason: { kind: "timestamp-limit" } })],
   ["it knows nothing", async () => ({ kind: "unknown" })],
   ["it cannot tell", async () => Promise.reject(new Error("the leader has changed"))],
-])("a coordinator takes over where %s", async (_, certify) => {
+])("a coordinator takes over when %s", async (_, certify) => {
   const world = setUp(certify);
   await world.runtime.pass(0);
   expect(world).toMatchObject({ coordinators: 1, results: [ELSEWHERE] });
 });
 
-test("a coordinator takes over where nothing comes in time, and what comes later is not told", async () => {
+test("a coordinator takes over after a timeout, and a late outcome is not reported", async () => {
   let decide = (_: ShardStatus): void => {};
   const world = setUp(() => new Promise((resolve) => (decide = resolve)));
   await world.runtime.pass(249);

@@ -1,8 +1,8 @@
 /**
  * Commits a transaction without a coordinator if this node leads its only shard. The shard certifies and
- * decides it in one entry, and the result of applying the entry is the outcome (TP-8). If the shard is led
- * elsewhere, or no outcome comes in time, a coordinator takes over under the same id. The transaction is
- * certified once (TX-1).
+ * decides it in one entry, and the result of applying the entry is the outcome (TP-8). If the shard has its
+ * leader on another node, or no outcome arrives in time, a coordinator takes over under the same id. The
+ * transaction is certified once (TX-1).
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
@@ -12,7 +12,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { Deadlines } from "../time/deadlines.ts";
 
-/** The replica of a shard on this node, if it leads. */
+/** The replica of a shard on this node, if it is the leader. */
 export type LedHere = (shard: number) => Pick<ShardReplica, "certify"> | undefined;
 
 export class CommitsHere {

@@ -1,9 +1,9 @@
 /**
- * Coordination: a commit over the shards that take part in it, by two-phase commit.
+ * Coordination: commits a transaction across its participating shards with two-phase commit.
  *
- * This file runs the coordinators of `@khonsu/2pc`: it sends their requests, hands them the answers and gives
- * them ticks. `participants.ts` finds the replica that answers for a shard. `commits-here.ts` commits without
- * a coordinator where this node leads the only shard of the transaction.
+ * This file runs the coordinators of `@khonsu/2pc`: it sends their requests, delivers the responses and feeds
+ * them ticks. `participants.ts` finds the replica that serves a shard. `commits-here.ts` commits without a
+ * coordinator when this node leads the only shard of the transaction.
  */
 
 import {
@@ -27,15 +27,15 @@ type Effects = readonly CoordinatorEffect<ShardTransaction, Commitment, Refusal>
 export interface CoordinatorDriverOptions extends ParticipantsOptions {
   readonly ledHere: LedHere & ParticipantsOptions["ledHere"];
   readonly runtime: Runtime;
-  /** How long a tick is, in milliseconds. Default 10. */
+  /** The length of a tick, in milliseconds. Default 10. */
   readonly tickMs?: number;
   /** Default: that of `@khonsu/2pc`, with 25 for `retryTicks`. */
   readonly pace?: Partial<PaceOptions>;
 }
 
 /**
- * The time until a coordinator repeats a request. The router already asks other replicas if one does not
- * answer, so only lost messages need a repetition. Repeating a request that is merely slow would double the
+ * The time until a coordinator resends a request. The router already tries other replicas if one does not
+ * respond, so only lost messages need resending. Resending a request that is merely slow would double the
  * work of a busy cluster.
  */
 const RETRY_TICKS = 25;
@@ -47,7 +47,7 @@ export class CoordinatorDriver implements CommitCoordinator {
   readonly #tickMs: number;
   readonly #commitsHere: CommitsHere;
   readonly #participants: Participants;
-  /** The tick of each coordinator at work. */
+  /** The tick function of each active coordinator. */
   readonly #ticks = new Set<() => void>();
   readonly #timer: EarliestTimer;
 
@@ -62,9 +62,9 @@ export class CoordinatorDriver implements CommitCoordinator {
   }
 
   /**
-   * Commits a transaction, and resolves with the decision of its home, or `inDoubt`.
+   * Commits a transaction, and resolves with the decision of its home shard, or `inDoubt`.
    *
-   * @param requests by participant, home included
+   * @param requests by participant, including home
    */
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult> {
     const coordinate = () => this.#run(id, [...requests.keys()], requests, "transaction");
@@ -99,7 +99,7 @@ export class CoordinatorDriver implements CommitCoordinator {
           if (effect.kind === "report") resolve(effect.result);
           else {
             const { request, to } = effect;
-            // If there is no answer, the coordinator repeats the request at a later tick.
+            // If there is no response, the coordinator resends the request at a later tick.
             this.#participants.ask(to, request, isAgain, (status) =>
               carryOut(coordinator.answered(to, status), false),
             );

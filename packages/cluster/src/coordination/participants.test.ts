@@ -1,4 +1,4 @@
-/** Tests to which replica a coordinator's request goes: first to the leader, then through the router. */
+/** Tests which replica receives a coordinator's request: first the leader, then one chosen by the router. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
@@ -13,7 +13,7 @@ const vote = (timestamp: number): ShardStatus => {
 const [HERE, LEADER, ROUTED] = [vote(1), vote(2), vote(3)];
 
 interface World {
-  /** What the replica here does, if it leads. */
+  /** The behaviour of the local replica, if it is the leader. */
   readonly here?: () => Promise<ShardStatus | undefined>;
   readonly leader?: number;
   readonly answer?: () => Promise<ShardResponse>;
@@ -22,7 +22,7 @@ interface World {
 
 const TOLD: ShardResponse = { kind: "status", status: LEADER, clock: 0 as CommitTimestamp };
 
-/** What is told of one question, and who was asked. */
+/** The statuses reported for one request, and which replicas were called. */
 async function ask({ answer, here, leader, route }: World, isAgain = false) {
   const asked: string[] = [];
   const told: ShardStatus[] = [];
@@ -43,17 +43,17 @@ async function ask({ answer, here, leader, route }: World, isAgain = false) {
 
 const here = async () => HERE;
 
-test("the replica here is asked if it leads, else the node that is known to lead, else the router", async () => {
+test("a request goes to the local replica if it leads, otherwise to the known leader, otherwise to the router", async () => {
   expect(await ask({ here, leader: 2 })).toEqual({ asked: ["here"], told: [HERE] });
   expect(await ask({ leader: 2 })).toEqual({ asked: ["node 2"], told: [LEADER] });
   expect(await ask({})).toEqual({ asked: ["router"], told: [ROUTED] });
 });
 
-test("what is asked again goes by the router: the first may never be answered", async () => {
+test("a resent request goes through the router, since the first may never get a response", async () => {
   expect(await ask({ here, leader: 2 }, true)).toEqual({ asked: ["router"], told: [ROUTED] });
 });
 
-test("what fails, or is answered with anything but a status, goes by the router as well, and is told once", async () => {
+test("a request that fails or gets no status also goes through the router, and is reported once", async () => {
   const fails = async () => Promise.reject(new Error("it leads no more"));
   const unavailable = async (): Promise<ShardResponse> => ({ kind: "unavailable", message: "not here" });
   const routed = { told: [ROUTED] };
@@ -66,7 +66,7 @@ test("what fails, or is answered with anything but a status, goes by the router 
   });
 });
 
-test("where nobody answers, nothing is told", async () => {
+test("nothing is reported if no replica responds", async () => {
   const fails = async () => Promise.reject(new Error("nobody is there"));
   expect(await ask({ here: fails, route: fails })).toEqual({ asked: ["here", "router"], told: [] });
 });

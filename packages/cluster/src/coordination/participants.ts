@@ -1,7 +1,7 @@
 /**
  * Sends a coordinator's requests to the shards of a transaction. The first request goes directly to the
- * leader, on this node or another. If that fails, or if the coordinator repeats the request, the router looks
- * for a replica that answers. A shard may receive a request twice (TX-1).
+ * leader, on this node or another. If that fails, or if the coordinator resends the request, the router looks
+ * for a replica that responds. A shard may receive a request twice (TX-1).
  */
 
 import { ClusterError } from "../errors.ts";
@@ -13,7 +13,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 
 export interface ParticipantsOptions {
   readonly router: Pick<Router, "askParticipant">;
-  /** The replica of a shard on this node, if it leads. */
+  /** The replica of a shard on this node, if it is the leader. */
   readonly ledHere: (shard: number) => Pick<ShardReplica, "participate"> | undefined;
   /** The node that leads a shard, if this node knows it. It may be out of date. */
   readonly leaderOf: (shard: number) => number | undefined;
@@ -21,8 +21,8 @@ export interface ParticipantsOptions {
 }
 
 /**
- * The answer for a request whose timestamps are too far ahead of the shard's. Nothing was recorded, and
- * another leader may admit the same request, so the coordinator has home abort the transaction.
+ * The response to a request whose timestamps are too far ahead of the shard's. Nothing was recorded, and
+ * another leader may admit the same request, so the coordinator makes home abort the transaction.
  */
 const TOO_FAR_AHEAD: ShardStatus = { kind: "refused", reason: { kind: "timestamp-limit" } };
 
@@ -35,7 +35,7 @@ export class Participants {
 
   /**
    * @param isAgain whether the request was sent before
-   * @param onStatus receives the answer, once; it is never called if there is none
+   * @param onStatus receives the response, once; it is never called if there is none
    */
   ask(
     shard: number,

@@ -1,4 +1,4 @@
-/** Applies random commands to the directory, and checks its rules after each one (PL-3, PL-5, PL-7). */
+/** Applies random commands to the directory, and checks its invariants after each one (PL-3, PL-5, PL-7). */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -17,7 +17,7 @@ const intentions = fc.array(intention, { minLength: 1, maxLength: 40 });
 const starts = [bootstrapped(1, 2), bootstrapped(3, 4), bootstrapped(5, 4), bootstrapped(4, 4, 2)];
 const start = fc.constantFrom(...starts);
 
-/** Applies commands that are all done. */
+/** Applies commands that must all succeed. */
 function after(state: DirectoryState, ...commands: DirectoryCommand[]): DirectoryState {
   let current = state;
   for (const command of commands) {
@@ -34,8 +34,8 @@ function refusalOf(state: DirectoryState | undefined, command: DirectoryCommand)
   return outcome.kind === "refused" ? outcome.refusal.code : "done";
 }
 
-describe("whatever is asked of the directory", () => {
-  test("PL-3: versions rise by one with each change, and bytes bring the same state", () => {
+describe("for any sequence of directory commands", () => {
+  test("PL-3: each change increments the version, and the state round-trips through its encoding", () => {
     fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { before, command, after: state, outcome } of history(from, list)) {
@@ -52,7 +52,7 @@ describe("whatever is asked of the directory", () => {
     );
   });
 
-  test("PL-5: a group that has a sound majority keeps it, before, during and after a move", () => {
+  test("PL-5: a group with an intact majority keeps it before, during and after a move", () => {
     fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { before, after: state } of history(from, list)) {
@@ -66,7 +66,7 @@ describe("whatever is asked of the directory", () => {
     );
   });
 
-  test("PL-7: an identity is given once, and never comes back", () => {
+  test("PL-7: a replica identity is assigned once and never reused", () => {
     fc.assert(
       fc.property(start, intentions, (from, list) => {
         const gone = new Set<string>();
@@ -90,7 +90,7 @@ describe("whatever is asked of the directory", () => {
     );
   });
 
-  test("what is done is done: asking again changes nothing or is refused", () => {
+  test("repeating an applied command changes nothing or is rejected", () => {
     const repeatable = new Set(["admit", "update", "remove", "retire", "setReplicas"]);
     fc.assert(
       fc.property(start, intentions, (from, list) => {
@@ -105,7 +105,7 @@ describe("whatever is asked of the directory", () => {
     );
   });
 
-  test("no member is gone that has a replica", () => {
+  test("a member with a replica is never gone", () => {
     fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { after: state } of history(from, list)) {
@@ -122,20 +122,20 @@ describe("whatever is asked of the directory", () => {
 describe("the directory", () => {
   const three = bootstrapped(3, 4);
 
-  test("is founded once", () => {
+  test("is bootstrapped once", () => {
     expect(refusalOf(undefined, { kind: "remove", node: 1 })).toBe("KHONSU_NOT_FOUNDED");
     const { state } = applyCommand(undefined, { kind: "found", state: three });
     expect(state).toEqual(three);
     expect(after(three, { kind: "found", state: bootstrapped(5, 9) })).toBe(three);
   });
 
-  test("keeps its own log on an odd number of nodes, shards on as many as asked for", () => {
+  test("keeps its own log on an odd number of nodes, and shards on the requested number", () => {
     expect(bootstrapped(4, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(3);
     expect(bootstrapped(7, 4).groups.get(DIRECTORY_GROUP)!.replicas).toHaveLength(5);
     expect(bootstrapped(2, 4).groups.get(0)!.replicas).toHaveLength(2);
   });
 
-  test("admits a node with another disk under a higher incarnation, and counts its replicas as lost", () => {
+  test("admits a node with a different disk under a higher incarnation, and counts its replicas as lost", () => {
     const wiped = after(three, { kind: "admit", admission: admissionOf(3, 2) });
     expect(wiped.members.get(3)).toMatchObject({ incarnation: 2, state: "active" });
     const [first, , third] = wiped.groups.get(0)!.replicas;
@@ -161,7 +161,7 @@ describe("the directory", () => {
     ).toBeGreaterThan(1);
   });
 
-  test("PL-5: does not admit an empty disk while the replica goes that would be needed in its place", () => {
+  test("PL-5: does not admit an empty disk while the replica needed in its place is being removed", () => {
     const gone = { node: 3, incarnation: 1 };
     const leaving = after(
       bootstrapped(3, 1),
@@ -174,7 +174,7 @@ describe("the directory", () => {
     );
   });
 
-  test("a member that is leaving keeps leaving with an empty disk", () => {
+  test("a leaving member that returns with an empty disk is still leaving", () => {
     const leaving = after(
       three,
       { kind: "admit", admission: admissionOf(4) },
@@ -195,7 +195,7 @@ describe("the directory", () => {
     expect(refusalOf(moving, { kind: "admit", admission: admissionOf(1, 2) })).toBe("KHONSU_MAJORITY_LOST");
   });
 
-  test("a member is not gone while a replica is on its way to it", () => {
+  test("a member is not gone while a replica is moving to it", () => {
     const coming = after(
       three,
       { kind: "admit", admission: admissionOf(4) },
@@ -205,7 +205,7 @@ describe("the directory", () => {
     expect(refusalOf(coming, { kind: "retire", node: 4 })).toBe("KHONSU_MOVE_REFUSED");
   });
 
-  test("lets nobody leave without whom shards would have too few replicas", () => {
+  test("rejects a removal that would leave shards with too few replicas", () => {
     expect(refusalOf(three, { kind: "remove", node: 1 })).toBe("KHONSU_TOO_FEW_MEMBERS");
     expect(refusalOf(three, { kind: "remove", node: 9 })).toBe("KHONSU_MEMBER_UNKNOWN");
     const smaller = after(three, { kind: "setReplicas", replicas: 2 }, { kind: "remove", node: 1 });
@@ -214,7 +214,7 @@ describe("the directory", () => {
     expect(refusalOf(smaller, { kind: "remove", node: 2 })).toBe("KHONSU_TOO_FEW_MEMBERS");
   });
 
-  test("refuses moves that do not fit", () => {
+  test("rejects moves that do not match the group", () => {
     const four = after(three, { kind: "admit", admission: admissionOf(4) });
     const here = { node: 1, incarnation: 1 };
     const begin = (
@@ -244,7 +244,7 @@ describe("the directory", () => {
     expect(moved.groups.get(0)!.replicas.map(({ node }) => node)).toEqual([2, 3, 4]);
   });
 
-  test("gives up a replica whose node lost its disk before it came", () => {
+  test("abandons a new replica whose node lost its disk before it joined", () => {
     const four = after(three, { kind: "admit", admission: admissionOf(4) });
     const moving = after(four, { kind: "beginMove", group: 0, add: 4, remove: { node: 1, incarnation: 1 } });
     const wiped = after(moving, { kind: "admit", admission: admissionOf(4, 2) });
@@ -255,7 +255,7 @@ describe("the directory", () => {
     expect(ended.groups.get(0)!.replicas).toEqual(three.groups.get(0)!.replicas);
   });
 
-  test("refuses values out of range", () => {
+  test("rejects values out of range", () => {
     const admission = admissionOf(4);
     for (const wrong of [
       { node: 0 },
@@ -273,7 +273,7 @@ describe("the directory", () => {
       expect(refusalOf(three, { kind: "setReplicas", replicas })).toBe("KHONSU_INVALID_OPTION");
   });
 
-  test("a member that is gone comes back only with an empty disk", () => {
+  test("a member that is gone can rejoin only with an empty disk", () => {
     const smaller = after(
       bootstrapped(1, 1),
       { kind: "admit", admission: admissionOf(2) },
@@ -287,7 +287,7 @@ describe("the directory", () => {
     );
   });
 
-  test("makes commands of bytes that were damaged into one error", () => {
+  test("reports all corrupt command bytes with the same error", () => {
     const bytes = encodeDirectoryCommand(
       commandFor(three, { kind: "beginMove", node: 1, group: 0, which: 0, hasAdd: true, hasRemove: true }),
     );

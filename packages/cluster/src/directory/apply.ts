@@ -1,6 +1,6 @@
 /**
  * Applies a command to the state of the directory. The result depends on nothing else, so that all replicas
- * agree (PL-3). A change that would leave a group without a majority is refused (PL-5). Repeating a command
+ * agree (PL-3). A change that would leave a group without a majority is rejected (PL-5). Repeating a command
  * changes nothing.
  */
 import { type Change, Refused } from "./change.ts";
@@ -17,7 +17,7 @@ import { beginMove, cancelMove, endMove } from "./rebalance/move-changes.ts";
 import type { DirectoryState } from "./state.ts";
 
 export interface Applied {
-  /** Undefined before the cluster is founded. */
+  /** Undefined before the cluster is bootstrapped. */
   readonly state: DirectoryState | undefined;
   readonly outcome: DirectoryOutcome;
 }
@@ -25,7 +25,7 @@ export interface Applied {
 export function applyCommand(state: DirectoryState | undefined, command: DirectoryCommand): Applied {
   if (state === undefined) {
     if (command.kind === "found") return done(command.state);
-    return refused(state, new Refused("KHONSU_NOT_FOUNDED", "The cluster is not founded yet"));
+    return refused(state, new Refused("KHONSU_NOT_FOUNDED", "The cluster is not bootstrapped yet"));
   }
   const changed = change(state, command);
   if (changed instanceof Refused) return refused(state, changed);

@@ -1,6 +1,6 @@
 /**
  * The options of a node in a cluster whose members may change: its identity, and its interfaces to the
- * outside.
+ * outside world.
  */
 
 import type { StalledMigration } from "../migration/migration-progress.ts";
@@ -14,21 +14,22 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
     readonly node: number;
     /** Host and port at which the other nodes reach it. */
     readonly address: string;
-    /** Nodes of one zone may fail together. Default: the node is a zone of its own. */
+    /** Nodes of one zone may fail together. Default: the node is its own zone. */
     readonly zone?: string | undefined;
-    /** The share of replicas of this node, relative to the others: above 0, at most 1000. Default 1. */
+    /** This node's share of the replicas, relative to the others: above 0, at most 1000. Default 1. */
     readonly weight?: number | undefined;
   };
   /**
-   * All founders including this node, the same list on each. Undefined if the node joins an existing cluster.
+   * All bootstrap members including this node; the list must be the same on each. Undefined if the node joins
+   * an existing cluster.
    */
   readonly founders?: readonly number[] | undefined;
   /** Other nodes that may be members. This node asks them to admit it. */
   readonly seeds: readonly number[];
-  /** Used by founders, and the same on each. */
+  /** Used by bootstrap members, and must be the same on each. */
   readonly layout?: ClusterLayout | undefined;
   readonly store: RecordStore;
-  /** Sends bytes to `memberAsked` of another node and resolves with its answer. */
+  /** Sends bytes to `memberAsked` of another node and resolves with its response. */
   readonly askNode: (node: number, request: Uint8Array) => Promise<Uint8Array>;
   /**
    * Receives the addresses of all members whenever they change. Addresses from the configuration stay valid.
@@ -38,31 +39,34 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly onCluster?: ((clusterId: string, incarnation: number) => void) | undefined;
   /**
    * Closes the replica of a group on this node, if it is open, and deletes its data. Resolves once that is
-   * durable. `isEnded` tells that the group has ended on all nodes.
+   * durable. `isEnded` means that the group has been dissolved on all nodes.
    */
   readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
-  /** Receives the error if a replica cannot be opened or deleted. The node tries again. */
+  /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;
-  /** The most bytes of values in one log entry of a key migration. Default 256 KiB. */
+  /** The maximum bytes of values in one log entry of a key migration. Default 256 KiB. */
   readonly pieceBytes?: number | undefined;
-  /** Receives the error if keys cannot be moved to another shard. The node tries again. */
+  /** Receives the error if keys cannot be moved to another shard. The node retries. */
   readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
-  /** Called every ten seconds while a key migration from a shard led here makes no progress. */
+  /** Called every ten seconds while a key migration from a shard that this node leads makes no progress. */
   readonly onMigrationStalled?: ((migration: StalledMigration) => void) | undefined;
   /**
-   * A shard with more bytes than this is divided, unless the directory has a limit. Default: no shard is
-   * divided or merged by itself.
+   * A shard with more bytes than this is split, unless the directory sets its own limit. Default: shards are
+   * not split or merged automatically.
    */
   readonly shardBytesMax?: number | undefined;
-  /** The time without a shift before one begins by itself, in milliseconds. Default: ten minutes. */
+  /**
+   * The cooldown after a key migration before another one starts automatically, in milliseconds. Default: ten
+   * minutes.
+   */
   readonly restMs?: number | undefined;
   /** The milliseconds of CPU time that the process has used. Default: no shard counts as busy. */
   readonly processorMs?: (() => number) | undefined;
-  /** How long another node may take to answer, in milliseconds. Default 2,000. */
+  /** The response timeout for other nodes, in milliseconds. Default 2,000. */
   readonly answerMs?: number | undefined;
-  /** The time between two questions for news to other nodes, in milliseconds. Default 200. */
+  /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
-  /** The most groups that change their replicas at a time. Default 4. */
+  /** The maximum number of groups that change their replicas at a time. Default 4. */
   readonly movesMax?: number | undefined;
   /** The time between two rounds of the mover, in milliseconds. Default 100. */
   readonly roundMs?: number | undefined;

@@ -1,7 +1,7 @@
 /**
- * A node of a cluster whose members may change. It puts together the node's record, the directory, its
- * replicas and the mover, which works while this node leads the directory. Clock, network and disk come in
- * through interfaces, so that a test can control them.
+ * A node of a cluster whose members may change. It combines the node's record, the directory, its replicas
+ * and the mover, which runs while this node leads the directory. Clock, network and disk are injected through
+ * interfaces, so that a test can control them.
  */
 
 import { ClusterError } from "../errors.ts";
@@ -50,8 +50,8 @@ export class ClusterMember {
   #isClosed = false;
 
   /**
-   * Reads the identity of this node from its record. The node takes part after `join`, but may answer
-   * questions of other nodes before.
+   * Reads the identity of this node from its record. The node becomes active with `join`, but may serve other
+   * nodes' requests before that.
    *
    * @throws ClusterError `KHONSU_IDENTITY_CORRUPT`, `KHONSU_IDENTITY_MISMATCH`
    */
@@ -106,14 +106,15 @@ export class ClusterMember {
    *
    * @param address host and port at which the other nodes reach this one, for a caller that knows them only
    *   once it listens. Default: as in the options
-   * @throws ClusterError as `enrol`; `KHONSU_MEMBER_RETIRED` if the node has left the cluster
+   * @throws ClusterError as thrown by `enrol`; `KHONSU_MEMBER_RETIRED` if the node has left the cluster
    */
   async join(address = this.#self.address): Promise<void> {
     this.#self = { ...this.#self, address };
     const { movesMax, onCluster, retention, roundMs, runtime, seeds } = this.#options;
     this.directory.listen((state) => this.#onState(state));
     const isNew = this.record.current.cluster === undefined;
-    // A founder that restarts does not use the founding state, because it may have left the cluster since.
+    // A restarting bootstrap member does not use the bootstrap state, because it may have left the cluster
+    // since.
     const enrolled = isNew ? await this.#enrol() : undefined;
     const { clusterId, incarnation } = this.record.current.cluster!;
     onCluster?.(clusterId, incarnation);
@@ -155,11 +156,11 @@ export class ClusterMember {
   }
 
   /**
-   * Begins to divide or to merge shards, gives that up, or sets when it happens by itself. A shift takes its
-   * time; the directory's state tells how far it is.
+   * Starts or cancels a shard split or merge, or configures when they happen automatically. A key migration
+   * takes time; the directory's state shows its progress.
    *
-   * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if a member does not answer, or runs a
-   *   version that does not know the change
+   * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if a member does not respond, or runs a
+   * version that does not support the change
    */
   async changeShards(change: ShardChange): Promise<void> {
     const { state } = this.directory;
@@ -174,7 +175,10 @@ export class ClusterMember {
     await this.directory.change(command);
   }
 
-  /** Size and load of the replicas on this node, and what is due for the shards that it leads. */
+  /**
+   * The size and load of the replicas on this node, and the splits or merges that are due for the shards that
+   * it leads.
+   */
   get growth(): GrowthReport {
     return this.#growth.report();
   }
@@ -184,14 +188,14 @@ export class ClusterMember {
     return this.#migrationRunner?.stalled;
   }
 
-  /** Whether this node has left the cluster. It has no replicas any more and may be stopped for good. */
+  /** Whether this node has left the cluster. It no longer has replicas and may be stopped permanently. */
   get isRetired(): boolean {
     const member = this.directory.state?.members.get(this.#self.node);
     return member?.state === "gone" && member.nonce === this.#self.nonce;
   }
 
   /**
-   * Answers a question that another node has sent with `askNode`.
+   * Serves a request that another node has sent with `askNode`.
    *
    * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`
    */
@@ -205,7 +209,8 @@ export class ClusterMember {
   }
 
   /**
-   * Hands the leadership of every group to another replica before a planned stop, and accepts none any more.
+   * Transfers the leadership of every group to another replica before a planned stop, and stops accepting
+   * leadership.
    */
   handOver(): Promise<void> {
     this.#isStopping = true;
@@ -218,7 +223,7 @@ export class ClusterMember {
     });
   }
 
-  /** Stops taking part, as a crash would. The caller closes the logs that it opened. */
+  /** Stops the node, as a crash would. The caller closes the logs that it opened. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.directory.close();
@@ -232,7 +237,7 @@ export class ClusterMember {
   }
 
   readonly #onMigrationProblem = (shard: number, error: unknown): void => {
-    // Another node or an operator has changed the shards first. The next round goes by that.
+    // Another node or an operator has changed the shards first. The next round uses the new state.
     if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
     this.#options.onShiftProblem?.(shard, error);
   };

@@ -1,4 +1,4 @@
-/** Tests the encoding of questions and answers about membership, with damaged bytes too. */
+/** Tests the encoding of membership requests and responses, including corrupt bytes. */
 
 import { toJson } from "@bufbuild/protobuf";
 import fc from "fast-check";
@@ -131,7 +131,7 @@ const response: fc.Arbitrary<DirectoryResponse> = fc.oneof(
   }),
 );
 
-test("questions and replies come back as they were", () => {
+test("requests and responses round-trip", () => {
   fc.assert(
     fc.property(request, (each) => {
       expect(decodeRequest(encodeRequest(each))).toEqual(each);
@@ -144,7 +144,7 @@ test("questions and replies come back as they were", () => {
   );
 });
 
-test("damaged and random bytes give one error, or something that can be asked", () => {
+test("corrupt and random bytes give the one malformed error or a valid request", () => {
   const malformed = expect.objectContaining({ code: "KHONSU_DIRECTORY_MALFORMED" });
   const holds = (bytes: Uint8Array) => {
     for (const decode of [decodeRequest, decodeResponse]) {
@@ -172,7 +172,7 @@ test("damaged and random bytes give one error, or something that can be asked", 
   expect(() => decodeRequest(new Uint8Array())).toThrow(malformed);
 });
 
-test("requests and responses have the bytes of the generated code", () => {
+test("requests and responses are encoded exactly like the generated code", () => {
   const property = fc.property(request, response, (sent, received) => {
     expect(encodeRequest(sent)).toEqual(generated.encodeRequest(sent));
     expect(encodeResponse(received)).toEqual(generated.encodeResponse(received));
@@ -189,7 +189,7 @@ test.each([-1, 2.5, 2 ** 32, Number.NaN])(
   },
 );
 
-test("the bootstrap state in a node record has the JSON of the generated code", () => {
+test("the bootstrap state in a node record has the same JSON as the generated code", () => {
   const members = [admissionOf(1), { ...admissionOf(2), zone: "b", weight: 0.5 }, admissionOf(3)];
   for (const delimiter of [undefined, "/"]) {
     const state = bootstrapState("cluster", members, { shardCount: 3, delimiter });

@@ -2,10 +2,10 @@
 import type { Span } from "../ports/key-layout.ts";
 import type { DirectoryState, GroupMove, GrowthPolicy, ReplicaIdentity } from "./state.ts";
 
-/** A node that asks to become a member, or reports its current address. @internal */
+/** A node that requests membership, or reports its current address. @internal */
 export interface Admission {
   readonly node: number;
-  /** Identifies the disk. A node with an emptied disk has another nonce. */
+  /** Identifies the disk. A node with a wiped disk has a different nonce. */
   readonly nonce: string;
   readonly address: string;
   readonly zone: string | undefined;
@@ -14,9 +14,12 @@ export interface Admission {
 
 /** @internal */
 export type DirectoryCommand =
-  /** Founds the cluster in the state on which its founders have agreed. Later ones have no effect. */
+  /**
+   * Bootstraps the cluster with the state that its bootstrap members agreed on. Later such commands have no
+   * effect.
+   */
   | { readonly kind: "found"; readonly state: DirectoryState }
-  /** Makes a node a member. If its disk was emptied, the node gets a higher incarnation. */
+  /** Makes a node a member. If its disk was wiped, the node gets a higher incarnation. */
   | { readonly kind: "admit"; readonly admission: Admission }
   | {
       readonly kind: "update";
@@ -24,23 +27,23 @@ export type DirectoryCommand =
       readonly address?: string | undefined;
       readonly weight?: number | undefined;
     }
-  /** Makes a member leave. Its replicas move away first. */
+  /** Starts removing a member. Its replicas move away first. */
   | { readonly kind: "remove"; readonly node: number }
-  /** Begins to change the replicas of a group. A new replica on node `add` gets its incarnation here. */
+  /** Starts changing the replicas of a group. A new replica on node `add` gets its incarnation here. */
   | {
       readonly kind: "beginMove";
       readonly group: number;
       readonly add: number | undefined;
       readonly remove: ReplicaIdentity | undefined;
     }
-  /** Records that the group has made the move. */
+  /** Records that the group has completed the move. */
   | { readonly kind: "endMove"; readonly group: number; readonly move: GroupMove }
   /** Cancels a move: the new replica is removed, and the old one stays. */
   | { readonly kind: "cancelMove"; readonly group: number; readonly add: ReplicaIdentity }
-  /** Records that a leaving member has no replica any more and has left. */
+  /** Records that a leaving member no longer has replicas and has left. */
   | { readonly kind: "retire"; readonly node: number }
   | { readonly kind: "setReplicas"; readonly replicas: number }
-  /** Begins to shift keys from one shard to another, or to a new one with replicas on `founders`. */
+  /** Starts migrating keys from one shard to another, or to a new one with replicas on `founders`. */
   | {
       readonly kind: "beginShift";
       readonly giver: number;
@@ -49,27 +52,29 @@ export type DirectoryCommand =
       readonly founders: readonly number[];
     }
   | { readonly kind: "cancelShift"; readonly shift: number }
-  /** Records that the target shard owns the keys, or that the shift was given up. */
+  /** Records that the target shard owns the keys, or that the migration was cancelled. */
   | { readonly kind: "endShift"; readonly shift: number; readonly isDone: boolean }
-  /** Ends the group of a shard that had no keys and no unfinished transactions in `edition`. */
+  /**
+   * Dissolves the group of a shard that had no keys and no unfinished transactions in the epoch `edition`.
+   */
   | {
       readonly kind: "removeShard";
       readonly shard: number;
       readonly edition: number;
       readonly idFloor: number;
     }
-  /** Undefined values stay as they are. */
+  /** Undefined values are left unchanged. */
   | ({ readonly kind: "setGrowth" } & GrowthPolicy);
 
-/** Why a change was refused. A refused change has no effect. */
+/** Why a change was rejected. A rejected change has no effect. */
 export type DirectoryRefusalCode =
   /** The node cannot make the change, or does not know whether it was made. Retryable. */
   | "KHONSU_UNAVAILABLE"
-  /** The cluster is not founded yet. Retryable. */
+  /** The cluster is not bootstrapped yet. Retryable. */
   | "KHONSU_NOT_FOUNDED"
   /** There is no member with this number. */
   | "KHONSU_MEMBER_UNKNOWN"
-  /** The member has left. A node with an empty disk may use its number again. */
+  /** The member has left. A node with an empty disk may reuse its number. */
   | "KHONSU_MEMBER_RETIRED"
   /** Another running node has this number. */
   | "KHONSU_NODE_ID_TAKEN"
@@ -78,11 +83,11 @@ export type DirectoryRefusalCode =
    * replicas.
    */
   | "KHONSU_TOO_FEW_MEMBERS"
-  /** A group would lose its majority of sound replicas. */
+  /** A group would lose its majority of intact replicas. */
   | "KHONSU_MAJORITY_LOST"
-  /** The move does not fit the group: another is in progress, or it was made already. */
+  /** The move does not match the group: another move is in progress, or this one is already complete. */
   | "KHONSU_MOVE_REFUSED"
-  /** The keys cannot be shifted so: another shift is in progress, or the shard does not have them. */
+  /** The keys cannot be migrated: another migration is in progress, or the shard does not own them. */
   | "KHONSU_SHIFT_REFUSED"
   /** A value is out of range. */
   | "KHONSU_INVALID_OPTION";
@@ -96,6 +101,6 @@ export interface DirectoryRefusal {
 
 /** @internal */
 export type DirectoryOutcome =
-  /** The change was made, now or before. */
+  /** The change was made, by this command or earlier. */
   | { readonly kind: "done"; readonly version: number }
   | { readonly kind: "refused"; readonly refusal: DirectoryRefusal };

@@ -1,6 +1,7 @@
 /**
  * The placement of a cluster whose members may change. The directory says which nodes have replicas of a
- * shard, and which shard has a key. Of a shift the shards tell earlier.
+ * shard, and which shard owns a key. The shards themselves report a key migration sooner than the directory
+ * does.
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";
@@ -17,7 +18,7 @@ export class DirectoryPlacement implements Placement {
   readonly #nodes = new Map<number, { readonly record: GroupRecord; readonly nodes: readonly number[] }>();
   #counted: { readonly state: DirectoryState; readonly count: number } | undefined;
   #keys: KeyMap | undefined = undefined;
-  /** The shifts of the directory that `#keys` has. */
+  /** The directory's migrations that `#keys` includes. */
   #learned: DirectoryState["shifts"];
 
   /** @param directory there are no shards until it has a state */
@@ -25,7 +26,7 @@ export class DirectoryPlacement implements Placement {
     this.#directory = directory;
   }
 
-  /** One more than the highest number that a shard has had. */
+  /** One more than the highest shard number ever used. */
   get shardCount(): number {
     const { state } = this.#directory;
     if (state === undefined) return 0;
@@ -42,12 +43,12 @@ export class DirectoryPlacement implements Placement {
   }
 
   learn(layout: KeyLayout): void {
-    // A replica may know of shifts before this node knows the directory.
+    // A replica may know of key migrations before this node knows the directory.
     const known = this.#directory.state === undefined ? this.#keys : this.keys;
     if (known === undefined || isNewer(layout, known)) this.#keys = new KeyMap(layout);
   }
 
-  /** Replicas that are coming or leaving are last, because they may be able to answer as well. */
+  /** Joining and leaving replicas are listed last, because they may be able to respond too. */
   replicasOf(shard: number): readonly number[] {
     const record = this.#directory.state?.groups.get(shard);
     if (record === undefined) return [];

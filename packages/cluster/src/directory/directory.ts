@@ -1,7 +1,7 @@
 /**
  * The directory as one node knows it: its newest state, and a way to change it. Nodes with a replica of its
- * log learn of changes from the log. All nodes also ask each other regularly, so that news reaches nodes
- * without a replica, and those that a change has just deprived of theirs. An older state never replaces a
+ * log learn of changes from the log. All nodes also poll each other regularly, so that changes reach nodes
+ * without a replica, including those whose replica a change has just removed. An older state never replaces a
  * newer one (PL-4).
  */
 
@@ -15,7 +15,7 @@ import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./com
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
-/** Asks another node. Rejects if the node cannot be reached or does not answer in time. @internal */
+/** Calls another node. Rejects if the node cannot be reached or does not respond in time. @internal */
 export type CallNode = (node: number, request: DirectoryRequest) => Promise<DirectoryResponse>;
 
 /** @internal */
@@ -23,13 +23,13 @@ export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
   readonly ask: CallNode;
-  /** The time between two questions for news to other nodes, in milliseconds. Default 200. */
+  /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** How long the node tries to make a change, in milliseconds. Default 10,000. */
   readonly changeMs?: number | undefined;
 }
 
-/** How many times longer a node waits between two questions while it follows the log of the directory. */
+/** The factor by which the polling interval grows while a node follows the directory's log. */
 const TOLD_FACTOR = 5;
 
 /** @internal */
@@ -47,12 +47,12 @@ export class Directory {
     this.#schedulePoll();
   }
 
-  /** The newest state that this node knows; undefined until the first. */
+  /** The newest state that this node knows; undefined until it has one. */
   get state(): DirectoryState | undefined {
     return this.#state;
   }
 
-  /** Whether the replica of the directory's log on this node leads. */
+  /** Whether the replica of the directory's log on this node is the leader. */
   get isLeader(): boolean {
     return this.#consensus?.status().isLeader ?? false;
   }
@@ -68,7 +68,7 @@ export class Directory {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Takes a state from any source if it is newer. */
+  /** Adopts a state from any source if it is newer. */
   learn(state: DirectoryState): void {
     const before = this.#state;
     if (before !== undefined && before.clusterId !== state.clusterId) return;
@@ -77,16 +77,16 @@ export class Directory {
     for (const listener of this.#listeners) listener(state);
   }
 
-  /** Sets the replica of the directory's log on this node; undefined if it has none any more. */
+  /** Sets the replica of the directory's log on this node; undefined if it no longer has one. */
   host(consensus: Consensus | undefined): void {
     this.#consensus = consensus;
   }
 
   /**
-   * Makes a change through the nodes that keep the directory. A change may be asked for again.
+   * Makes a change through the nodes that host the directory. A change can safely be retried.
    *
    * @throws ClusterError with the code of the refusal; `KHONSU_UNAVAILABLE` if the outcome was not known in
-   *   time, so that the change may still be made
+   * time, in which case the change may still be made
    */
   async change(command: DirectoryCommand): Promise<void> {
     const { runtime, changeMs = 10_000 } = this.#options;
@@ -108,7 +108,7 @@ export class Directory {
   }
 
   /**
-   * Tries once, through the log on this node, or through each node that keeps the directory. Resolves with
+   * Tries once, through the log on this node, or through each node that hosts the directory. Resolves with
    * undefined if the command was decided and its outcome is not known.
    */
   async propose(command: DirectoryCommand): Promise<DirectoryOutcome | undefined> {
@@ -116,7 +116,7 @@ export class Directory {
       try {
         return await this.proposeHere(command);
       } catch {
-        // The replica was removed or reaches no majority. Another may succeed.
+        // The replica was removed or cannot reach a quorum. Another may succeed.
       }
     }
     let last: unknown;
@@ -134,21 +134,21 @@ export class Directory {
   }
 
   /**
-   * Tries once through the log on this node, for another node. It asks no further node: if all logs failed,
-   * nodes would otherwise ask each other in circles, with more questions each time.
+   * Tries once through the log on this node, on behalf of another node. It does not forward the request: if
+   * all logs failed, nodes would otherwise call each other in circles, with more requests each time.
    */
   async proposeHere(command: DirectoryCommand): Promise<DirectoryOutcome | undefined> {
-    if (this.#consensus === undefined) throw unavailable(new Error("its log is not here"));
+    if (this.#consensus === undefined) throw unavailable(new Error("its log is not on this node"));
     const encoded = encodeDirectoryCommand(command);
     return (await this.#consensus.propose(encoded)) as DirectoryOutcome | undefined;
   }
 
-  /** The nodes that keep the directory, as far as this node knows. */
+  /** The nodes that host the directory, as far as this node knows. */
   keepers(): readonly number[] {
     return this.#state?.groups.get(DIRECTORY_GROUP)?.replicas.map(({ node }) => node) ?? [];
   }
 
-  /** Stops asking other nodes. */
+  /** Stops polling other nodes. */
   close(): void {
     this.#isClosed = true;
     this.#timer.close();
@@ -156,15 +156,15 @@ export class Directory {
 
   #schedulePoll(): void {
     const { runtime, pollMs = 200 } = this.#options;
-    // A node that follows the log of the directory hears of changes at once. It only asks in case that it was
-    // removed from the group and is not told.
+    // A node that follows the directory's log learns of changes immediately. It polls only in case it was
+    // removed from the group without being told.
     const isReported = this.#consensus?.status().leader !== undefined;
     this.#timer.set(jittered(runtime, 2 * (isReported ? TOLD_FACTOR * pollMs : pollMs)), () => {
       this.#poll().finally(() => this.#schedulePoll());
     });
   }
 
-  /** Asks one node for news. Half of the questions go to nodes that keep the directory. */
+  /** Polls one node for changes. Half of the requests go to nodes that host the directory. */
   async #poll(): Promise<void> {
     const { runtime, self, ask } = this.#options;
     const state = this.#state;
@@ -179,7 +179,7 @@ export class Directory {
       const response = await ask(node, { kind: "fetch", after: state.version });
       if (response.kind === "state") this.learn(response.state);
     } catch {
-      // The next round asks another node.
+      // The next round polls another node.
     }
   }
 }

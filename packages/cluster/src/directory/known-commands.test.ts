@@ -1,4 +1,4 @@
-/** Tests that no command reaches the directory's log while a member would stop at it. */
+/** Tests that no command reaches the directory's log while a member does not support it. */
 import { expect, test } from "vitest";
 import { bootstrapped, done, migrated } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";

@@ -1,6 +1,6 @@
 /**
- * A node stops at the first entry of the directory's log that it does not know. So all members are asked
- * before the first command of a newer kind. Afterwards no older version can take part any more.
+ * A node stops at the first entry of the directory's log that it does not know. All members are therefore
+ * checked before the first command of a newer kind. Afterwards older versions can no longer take part.
  */
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
@@ -17,10 +17,10 @@ interface NodeCaller {
   readonly isClosed: () => boolean;
 }
 
-/** How long to wait for a node that does not answer, in milliseconds. It may be starting again. */
+/** How long to wait for a node that does not respond, in milliseconds. It may be restarting. */
 const STARTING_MS = 8000;
 
-/** @throws ClusterError `KHONSU_UNAVAILABLE` if a member does not answer, or does not know the command */
+/** @throws ClusterError `KHONSU_UNAVAILABLE` if a member does not respond, or does not support the command */
 export async function ensureKnown(
   command: DirectoryCommand,
   state: DirectoryState,
@@ -31,7 +31,9 @@ export async function ensureKnown(
   await Promise.all(activeMembers(state).map(({ node }) => requestWithRetries(node, request, asker)));
 }
 
-/** A question that versions without the command refuse; undefined if the log has such commands already. */
+/**
+ * A request that versions without the command reject; undefined if the log already contains such commands.
+ */
 function requestFor({ kind }: DirectoryCommand, state: DirectoryState): DirectoryRequest | undefined {
   const { last, removed } = migrationsOf(state);
   if (removed.length > 0 || state.growth !== undefined) return undefined;
@@ -51,7 +53,7 @@ async function requestWithRetries(
       return;
     } catch (cause) {
       if (runtime.now() >= deadline || isClosed()) {
-        const message = `Node ${node} does not answer, or runs an older version that cannot change shards so`;
+        const message = `Node ${node} does not answer, or runs an older version that does not support this change of shards`;
         throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
       }
       await pause(runtime, jittered(runtime, 500));

@@ -14,13 +14,13 @@ const state = bootstrapState(
   {},
 );
 
-test("a cluster founded without a layout has the default number of shards and replicas", () => {
+test("a cluster bootstrapped without a layout has the default number of shards and replicas", () => {
   expect(state).toMatchObject({ shardCount: SHARDS_DEFAULT, replicas: REPLICAS_DEFAULT });
   const fixed = new ShardMapPlacement({ shardCount: 1, nodes: nodes.map((id) => ({ id })) });
   expect(fixed.replicasOf(0)).toHaveLength(REPLICAS_DEFAULT);
 });
 
-test("the directory and the map of keys keep to the same limits", () => {
+test("the directory and the key map enforce the same limits", () => {
   const outcomeOf = (replicas: number) => applyCommand(state, { kind: "setReplicas", replicas }).outcome.kind;
   expect([REPLICAS_MAX, REPLICAS_MAX + 1].map(outcomeOf)).toEqual(["done", "refused"]);
   expect(new KeyMap({ shardCount: SHARDS_MAX }).shardCount).toBe(SHARDS_MAX);

@@ -1,16 +1,16 @@
 /**
- * The settings that are given when a cluster is founded, such as the number of shards, with their limits and
- * defaults.
+ * The settings that are fixed when a cluster is bootstrapped, such as the number of shards, with their limits
+ * and defaults.
  */
 
 export interface ClusterLayout {
-  /** How many shards the cluster begins with. From 1 to 16384. Default 1. */
+  /** The initial number of shards. From 1 to 16384. Default 1. */
   readonly shardCount?: number | undefined;
   /** The character that ends the placement prefix, for the life of the cluster. Default: none. */
   readonly delimiter?: string | undefined;
   /**
-   * How many replicas each shard gets, as far as there are nodes. From 1 to 32. Default 3. It can be changed
-   * later.
+   * How many replicas each shard gets, limited by the number of nodes. From 1 to 32. Default 3. It can be
+   * changed later.
    */
   readonly replicas?: number | undefined;
 }

@@ -1,8 +1,7 @@
 /**
- * Changes the directory when keys shift from one shard to another: the beginning, the cancellation and the
- * end of a shift, and the removal of a shard that is left without keys. One shift is in progress at a time.
- * Its steps are in the logs of the two shards, and the map of keys here follows them
- * (docs/internals/spec/key-migration.md).
+ * Directory changes for key migrations: the start, cancellation and end of a migration, and the removal of a
+ * shard that is left without keys. One migration is in progress at a time. Its steps are in the logs of the
+ * two shards, and the key map here follows them (docs/internals/spec/key-migration.md).
  */
 
 import { LOCK_SHARD } from "../locks/advisory-lock-client.ts";
@@ -31,23 +30,26 @@ export function migrationsOf({ shifts = NO_MIGRATIONS }: Pick<DirectoryState, "s
   return shifts;
 }
 
-/** The shards by number, those without keys included. @internal */
+/** The shards by number, including those without keys. @internal */
 export function shardsOf({ groups }: Pick<DirectoryState, "groups">): readonly number[] {
   return [...groups.keys()].filter((group) => group !== DIRECTORY_GROUP).sort((a, b) => a - b);
 }
 
-/** One more than the highest number that a shard has had. */
+/** One more than the highest shard number ever used. */
 export function shardsEverIn(state: DirectoryState): number {
   return Math.max(...shardsOf(state), migrationsOf(state).removed.at(-1)?.shard ?? 0) + 1;
 }
 
-/** The map of keys after the shifts that are complete. */
+/** The key map after all completed migrations. */
 export function keysOf(state: DirectoryState): KeyMap {
   const { delimiter, shardCount } = state;
   return new KeyMap({ shardCount, delimiter, shifts: migrationsOf(state).done });
 }
 
-/** The shards that have no keys and are to get none, except the one that gives turns. @internal */
+/**
+ * The shards that have no keys and are not about to receive any, except the one that grants advisory locks.
+ * @internal
+ */
 export function spareShards(state: DirectoryState): readonly number[] {
   const needed = new Set([LOCK_SHARD, migrationsOf(state).underWay?.taker, ...keysOf(state).shards]);
   return shardsOf(state).filter((shard) => !needed.has(shard));
@@ -55,7 +57,7 @@ export function spareShards(state: DirectoryState): readonly number[] {
 
 /**
  * @param taker undefined: a new shard
- * @param founders the nodes that found the new shard
+ * @param founders the nodes that bootstrap the new shard
  */
 export function beginMigration(
   state: DirectoryState,
@@ -66,16 +68,16 @@ export function beginMigration(
 ): Change {
   const migrations = migrationsOf(state);
   const latest = migrations.underWay ?? migrations.done.at(-1);
-  // A node proposes a command again if it has not heard the outcome.
+  // A node proposes a command again if it has not learned the outcome.
   if (latest !== undefined && !migrations.isCancelled && isSame(latest, giver, target, spans)) return state;
   if (migrations.underWay !== undefined) {
     return misfit(
-      `shift ${migrations.underWay.number} is in progress, from shard ${migrations.underWay.giver}`,
+      `key migration ${migrations.underWay.number} is in progress, from shard ${migrations.underWay.giver}`,
     );
   }
   const owners = keysOf(state).ownersOf(spans);
   const isOwned = owners.size === 1 && owners.has(giver);
-  if (!isOwned) return misfit(`shard ${giver} does not have these keys`);
+  if (!isOwned) return misfit(`shard ${giver} does not own these keys`);
   const to = target ?? shardsEverIn(state);
   const migration: KeyMigration = { number: migrations.last + 1, giver, taker: to, spans };
   const next = {
@@ -86,9 +88,7 @@ export function beginMigration(
     const isPossible = target !== giver && shardsOf(state).includes(target);
     return isPossible ? next : misfit(`shard ${target} cannot take them`);
   }
-  return to < SHARDS_MAX
-    ? withShard(next, to, founders)
-    : misfit(`all ${SHARDS_MAX} numbers of shards are used`);
+  return to < SHARDS_MAX ? withShard(next, to, founders) : misfit(`all ${SHARDS_MAX} shard numbers are used`);
 }
 
 function isSame(
@@ -105,19 +105,19 @@ function isSame(
   );
 }
 
-/** The shift is given up unless the source shard has given the keys already. */
+/** The migration is cancelled unless the source shard has already handed over the keys. */
 export function cancelMigration(state: DirectoryState, number: number): Change {
   const migrations = migrationsOf(state);
-  if (migrations.underWay?.number !== number) return misfit(`shift ${number} is not in progress`);
+  if (migrations.underWay?.number !== number) return misfit(`key migration ${number} is not in progress`);
   return migrations.isCancelled ? state : { ...state, shifts: { ...migrations, isCancelled: true } };
 }
 
-/** @param isDone whether the target shard owns the keys. Otherwise the source shard has them as before. */
+/** @param isDone whether the target shard owns the keys. Otherwise the source shard still owns them. */
 export function endMigration(state: DirectoryState, number: number, isDone: boolean): Change {
   const migrations = migrationsOf(state);
   const { done, last, underWay } = migrations;
   if (underWay?.number !== number) {
-    return number <= last ? state : misfit(`shift ${number} is not in progress`);
+    return number <= last ? state : misfit(`key migration ${number} is not in progress`);
   }
   return {
     ...state,
@@ -130,7 +130,10 @@ export function endMigration(state: DirectoryState, number: number, isDone: bool
   };
 }
 
-/** SH-15: a shard that has had keys again since `epoch` may have commits above `idFloor`, so it stays. */
+/**
+ * SH-15: a shard that has had keys again since `epoch` may have commits above `idFloor`, so it is not
+ * removed.
+ */
 export function removeShard(state: DirectoryState, shard: number, epoch: number, idFloor: number): Change {
   const migrations = migrationsOf(state);
   if (migrations.removed.some((each) => each.shard === shard)) return state;
@@ -145,16 +148,17 @@ export function removeShard(state: DirectoryState, shard: number, epoch: number,
 export function setGrowth(state: DirectoryState, policy: GrowthPolicy): Change {
   const before = state.growth ?? {};
   const { bytesMax = before.bytesMax, isAutomatic = before.isAutomatic } = policy;
-  if (bytesMax === 0) return new Refused("KHONSU_INVALID_OPTION", "The limit of a shard is above 0 bytes");
+  if (bytesMax === 0)
+    return new Refused("KHONSU_INVALID_OPTION", "The size limit of a shard must be above 0 bytes");
   if (bytesMax === before.bytesMax && isAutomatic === before.isAutomatic) return state;
   return { ...state, growth: { isAutomatic, bytesMax } };
 }
 
-/** Adds a shard whose founders begin with an empty disk. Each gets an incarnation of its own (PL-7). */
+/** Adds a shard whose initial replicas start with an empty disk. Each gets its own incarnation (PL-7). */
 function withShard(state: DirectoryState, group: number, nodes: readonly number[]): Change {
   const isActive = (node: number) => state.members.get(node)?.state === "active";
   if (nodes.length === 0 || new Set(nodes).size < nodes.length || !nodes.every(isActive)) {
-    return misfit("the nodes for the new shard are no active members");
+    return misfit("the nodes for the new shard are not active members");
   }
   const founders = [...nodes]
     .sort((a, b) => a - b)

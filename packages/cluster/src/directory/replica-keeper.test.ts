@@ -22,7 +22,7 @@ function after(state: DirectoryState, ...commands: DirectoryCommand[]): Director
   return commands.reduce((before, command) => applyCommand(before, command).state!, state);
 }
 
-/** The keeper of node 1, which founded `state`; what it does is noted in order. */
+/** The keeper of node 1, which bootstrapped `state`. Its actions are recorded in order. */
 async function keeperOf(state: DirectoryState, { failing = new Set<string>() } = {}) {
   const runtime = new ManualRuntime();
   const did: string[] = [];
@@ -103,18 +103,18 @@ const moved = after(
 );
 const back = after(moved, { kind: "beginMove", group: 0, add: 1, remove: { node: 4, incarnation: 3 } });
 
-test("PL-9, PL-10: founds once, deletes what has left before it forgets it, and records what is to come before it opens it", async () => {
+test("PL-9, PL-10: bootstraps once, deletes a removed replica before forgetting it, and records a new one before opening it", async () => {
   const { did, learn } = await keeperOf(bootstrapped(3, 1));
   const directory = `${DIRECTORY_GROUP}#1`;
   expect(did).toEqual(["open 0#1 found", `open ${directory} found`, `save 0#1,${directory}`]);
   expect(await learn(four)).toEqual([]);
   expect(await learn(moved)).toEqual(["drop 0", `save ${directory}`]);
   expect(await learn(back)).toEqual([`save ${directory},0#4?`, "open 0#4 join", `save ${directory},0#4`]);
-  // Older news changes nothing.
+  // An older state changes nothing.
   expect(await learn(moved)).toEqual([]);
 });
 
-test("a deletion that fails is told of and tried again, and nothing is forgotten before it is done", async () => {
+test("a failed deletion is reported and retried, and the replica stays recorded until it succeeds", async () => {
   const { learn, problems, record, failing } = await keeperOf(bootstrapped(3, 1));
   failing.add("drop 0");
   await learn(moved);
@@ -126,7 +126,7 @@ test("a deletion that fails is told of and tried again, and nothing is forgotten
   expect(again.at(-2)).toBe("open 0#4 join");
 });
 
-test("PL-9: a node that was admitted again with an empty disk does not open replicas of its earlier disk", async () => {
+test("PL-9: a node that was readmitted with an empty disk does not open replicas of its earlier disk", async () => {
   const { learn, record } = await keeperOf(bootstrapped(3, 1));
   await learn(moved);
   const cluster = { clusterId: "cluster", incarnation: 5 };
@@ -134,7 +134,7 @@ test("PL-9: a node that was admitted again with an empty disk does not open repl
   expect(await learn(back)).toEqual([]);
 });
 
-test("PL-9: a founder whose record lacks its first replicas does not open them with an empty disk", async () => {
+test("PL-9: a bootstrap member whose record lacks its first replicas does not open them with an empty disk", async () => {
   const { learn, record } = await keeperOf(bootstrapped(3, 1));
   await record.change((current) => ({ ...current, replicas: [] }));
   expect(await learn(four)).toEqual([]);

@@ -1,11 +1,11 @@
 /**
  * Opens and closes the replicas of a node, following the directory and the node's record.
  *
- * PL-9: a replica is recorded before it is opened. It is opened with an empty disk once in its life. Later
- * its data must exist, or the replica is given up.
+ * PL-9: a replica is recorded before it is opened. It is opened with an empty disk only once. Later its data
+ * must exist, or the replica is abandoned.
  *
- * PL-10: the data of a replica is deleted only if a state of the directory that knows its incarnation does
- * not list it any more. Its group has removed it by then, or has ended.
+ * PL-10: the data of a replica is deleted only if a state of the directory that knows its incarnation no
+ * longer lists it. Its group has removed it by then, or has been dissolved.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -35,7 +35,7 @@ export interface ReplicaKeeperOptions {
   /** Opens the replica of the directory's log. */
   readonly openConsensus: OpenConsensus;
   readonly dropConsensus: ClusterMemberOptions["dropConsensus"];
-  /** Receives the error if a replica cannot be opened or deleted. The node tries again. */
+  /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem: (group: number, error: unknown) => void;
 }
 
@@ -75,7 +75,7 @@ export class ReplicaKeeper {
     await this.#working;
   }
 
-  /** Runs one pass at a time. Changes that come during a pass cause another. */
+  /** Runs one pass at a time. Changes that arrive during a pass trigger another. */
   #reconcile(): Promise<void> {
     this.#isStale = true;
     this.#working ??= this.#run().finally(() => {
@@ -91,13 +91,13 @@ export class ReplicaKeeper {
         await this.#follow(this.#options.directory.state);
         await this.#openAll();
       } catch (error) {
-        // The record could not be saved, or data could not be deleted. The node tries again later.
+        // The record could not be saved, or data could not be deleted. The node retries later.
         this.#options.onProblem(DIRECTORY_GROUP, error);
       }
     }
   }
 
-  /** Schedules another pass, for what failed or has to wait for the directory. */
+  /** Schedules another pass, for work that failed or has to wait for the directory. */
   #scheduleAgain(): void {
     const { runtime } = this.#options;
     this.#timer.set(jittered(runtime, AGAIN_MS), () => {
@@ -106,7 +106,7 @@ export class ReplicaKeeper {
     });
   }
 
-  /** Updates the record: removes replicas that are gone, and adds those that are to come. */
+  /** Updates the record: removes replicas that are gone, and adds newly assigned ones. */
   async #follow(state: DirectoryState | undefined): Promise<void> {
     const { record } = this.#options;
     if (state === undefined || state.version <= record.current.version) return;
@@ -117,8 +117,8 @@ export class ReplicaKeeper {
     for (const { group } of record.current.replicas.filter(isGone))
       await this.#drop(group, !state.groups.has(group));
     const kept = record.current.replicas.filter((replica) => !isGone(replica));
-    // A founder's record has its first replicas from the beginning. If it lacks them, its disk was emptied,
-    // and they are not opened again.
+    // A bootstrap member's record has its first replicas from the start. If it lacks them, its disk was
+    // wiped, and they are not reopened.
     const added = [...listed]
       .filter(([group]) => !kept.some((replica) => replica.group === group))
       .filter(([, incarnation]) => incarnation > FIRST_INCARNATION)
@@ -137,7 +137,7 @@ export class ReplicaKeeper {
     await record.change((current) => ({ ...current, replicas: [...kept, ...added], version: state.version }));
   }
 
-  /** The incarnations of this node's replicas by group, without those of an earlier disk. */
+  /** The incarnations of this node's replicas by group, excluding those of an earlier disk. */
   #listed(state: DirectoryState): Map<number, number> {
     const { self, record } = this.#options;
     const first = record.current.cluster?.incarnation ?? Number.POSITIVE_INFINITY;
@@ -188,7 +188,7 @@ export class ReplicaKeeper {
     }
   }
 
-  /** Undefined while a node that has started again does not know the other founders. */
+  /** Undefined while a restarted node does not know the other bootstrap members. */
   #startOf({ group, isFounder, isOpened }: OpenedReplica): StartMode | undefined {
     if (isOpened) return { kind: "restart" };
     if (!isFounder) return { kind: "join" };
@@ -208,7 +208,10 @@ export class ReplicaKeeper {
     if (founding !== undefined) void this.#found(founding, log);
   }
 
-  /** Proposes the first entry of the directory's log. Every founder does so, and the first entry counts. */
+  /**
+   * Proposes the first entry of the directory's log. Every bootstrap member does so, and the first such entry
+   * takes effect.
+   */
   async #found(state: DirectoryState, log: DirectoryLog): Promise<void> {
     const { directory, runtime } = this.#options;
     while (log === this.#log && log.state === undefined && !this.#isClosed) {
@@ -217,7 +220,7 @@ export class ReplicaKeeper {
     }
   }
 
-  /** Has a replica without data removed from its group. Another one replaces it. */
+  /** Requests that a replica without data be removed from its group. Another one replaces it. */
   #giveUp(group: number, self: ReplicaIdentity): void {
     const { directory } = this.#options;
     directory.propose({ kind: "beginMove", group, add: undefined, remove: self }).catch(() => {});

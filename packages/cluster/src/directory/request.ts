@@ -10,7 +10,7 @@ export interface GroupChange {
   readonly replica: ReplicaIdentity;
 }
 
-/** The configuration of a group, as the answering replica knows it. @internal */
+/** The configuration of a group, as the responding replica knows it. @internal */
 export interface GroupView {
   readonly isLeader: boolean;
   readonly voters: readonly ReplicaIdentity[];
@@ -23,15 +23,15 @@ export interface GroupView {
 export type DirectoryRequest =
   /** Asks a node for its identity. */
   | { readonly kind: "hello"; readonly node: number; readonly nonce: string }
-  /** Asks for admission to the cluster. */
+  /** Requests admission to the cluster. */
   | { readonly kind: "join"; readonly admission: Admission }
-  /** Asks for the state of the directory if it is newer than version `after`. */
+  /** Requests the state of the directory if it is newer than version `after`. */
   | { readonly kind: "fetch"; readonly after: number }
   | { readonly kind: "change"; readonly command: DirectoryCommand }
   | { readonly kind: "inspect"; readonly group: number }
-  /** Asks whether the node can take part in shifts of keys. An older version refuses the question. */
+  /** Asks whether the node can take part in key migrations. An older version rejects the request. */
   | { readonly kind: "knowsShifts" }
-  /** Asks for size and load of the node's replicas. A node that answers knows all commands about shards. */
+  /** Requests the size and load of the node's replicas. A node that responds supports all shard commands. */
   | { readonly kind: "usage" }
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
@@ -43,7 +43,7 @@ export type DirectoryResponse =
       readonly self: Admission;
       /** Undefined if the node belongs to no cluster. */
       readonly clusterId: string | undefined;
-      /** The founding state, for a founder that does not have it yet. */
+      /** The bootstrap state, for a bootstrap member that does not have it yet. */
       readonly founding: DirectoryState | undefined;
     }
   | { readonly kind: "state"; readonly state: DirectoryState }

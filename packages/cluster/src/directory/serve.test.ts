@@ -1,4 +1,4 @@
-/** Tests how a node answers questions of other nodes about membership (PL-8, PL-9). */
+/** Tests how a node serves other nodes' membership requests (PL-8, PL-9). */
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
@@ -13,7 +13,7 @@ const unreachable: CallNode = async () => {
   throw new Error("unreachable");
 };
 
-/** Node 1 of three, which decides by itself what the directory is to be. */
+/** Node 1 of three, which decides directory changes locally. */
 async function nodeOne(
   ask: CallNode = unreachable,
   state = bootstrapped(3, 2),
@@ -48,7 +48,7 @@ async function nodeOne(
 
 const codeOf = (reply: DirectoryResponse) => (reply.kind === "refused" ? reply.refusal.code : reply.kind);
 
-test("PL-9: an empty disk under the number of a member that is alive is refused, and admitted once it is not", async () => {
+test("PL-9: an empty disk with the number of a live member is rejected, and admitted once that member is down", async () => {
   const alive: CallNode = async () => ({
     kind: "greeting",
     self: admissionOf(3),
@@ -68,7 +68,7 @@ test("PL-9: an empty disk under the number of a member that is alive is refused,
   );
 });
 
-test("PL-8: the founding is given to a founder on the disk that was counted on, and to nobody else", async () => {
+test("PL-8: the bootstrap state is given only to a bootstrap member that has its original disk", async () => {
   const context = await nodeOne();
   const founding = async (node: number, nonce: string) => {
     const reply = await serveRequest(context, { kind: "hello", node, nonce }, node);
@@ -79,7 +79,7 @@ test("PL-8: the founding is given to a founder on the disk that was counted on, 
   expect(await founding(9, "disk-9-1")).toEqual(["cluster", undefined]);
 });
 
-test("who is asked for a change and cannot make it asks nobody in turn", async () => {
+test("a node that cannot make a requested change does not forward it", async () => {
   const asked: number[] = [];
   const context = await nodeOne(async (node) => {
     asked.push(node);
@@ -95,7 +95,7 @@ test("who is asked for a change and cannot make it asks nobody in turn", async (
   expect(asked).toEqual([]);
 });
 
-test("what cannot be done here is refused, and can be asked of another", async () => {
+test("a request that this node cannot serve is rejected, and can be retried at another", async () => {
   const context = await nodeOne();
   for (const request of [
     { kind: "inspect", group: 0 } as const,

@@ -1,4 +1,4 @@
-/** Answers the questions of other nodes about membership. An invalid question never makes it reject. */
+/** Serves other nodes' membership requests. An invalid request never causes a rejected promise. */
 
 import { ClusterError } from "../errors.ts";
 import type { NodeUsage } from "../migration/growth/usage.ts";
@@ -38,7 +38,7 @@ export async function serveRequest(
       return attempt(async () => {
         const outcome = await context.directory.proposeHere(request.command);
         return outcome === undefined
-          ? unavailable("what came of the change is not known")
+          ? unavailable("the outcome of the change is not known")
           : { kind: "outcome", outcome };
       });
     case "inspect":
@@ -53,9 +53,9 @@ export async function serveRequest(
 }
 
 /**
- * A founder that was away when the cluster began gets the founding state if it still has the disk that the
- * state names. It has not voted yet, so it may begin. If it was removed meanwhile, its groups ignore it, and
- * the directory tells it so.
+ * A bootstrap member that was down when the cluster started gets the bootstrap state if it still has the disk
+ * that the state names. It has not voted yet, so it may start. If it was removed meanwhile, its groups ignore
+ * it, and it learns of its removal from the directory.
  */
 function greeting({ self, record }: ServeContext, from: number, nonce: string): DirectoryResponse {
   const { cluster, founding } = record.durable;

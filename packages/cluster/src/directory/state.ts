@@ -1,10 +1,10 @@
 /**
  * The state of the directory: the members of a cluster, and the replicas of each group. States are immutable,
- * and a change makes a new one with the next version. docs/internals/spec/placement.md lists the rules (PL-3
- * to PL-7).
+ * and a change creates a new one with the next version. docs/internals/spec/placement.md lists the invariants
+ * (PL-3 to PL-7).
  *
- * One counter gives each member and each replica its incarnation. A replica with a lower incarnation than its
- * member was on a disk that was emptied since. It is lost and does not count.
+ * A single counter assigns the incarnations of members and replicas. A replica with a lower incarnation than
+ * its member was on a disk that has since been wiped. It is lost and does not count.
  */
 import type { KeyMigration, RemovedShard } from "../ports/key-layout.ts";
 
@@ -12,12 +12,12 @@ import type { KeyMigration, RemovedShard } from "../ports/key-layout.ts";
 export const DIRECTORY_GROUP = 2 ** 20;
 
 /**
- * Identifies a replica for its whole life. A replica that has left its group never returns; its node gets a
- * new incarnation.
+ * Identifies a replica permanently. A replica that has left its group never returns; its node gets a new
+ * incarnation.
  */
 export interface ReplicaIdentity {
   readonly node: number;
-  /** From 1. */
+  /** Starts at 1. */
   readonly incarnation: number;
 }
 
@@ -25,9 +25,9 @@ export interface ReplicaIdentity {
 export type MemberState =
   /** The member may have replicas. */
   | "active"
-  /** The member is to leave, and its replicas move away. */
+  /** The member is leaving, and its replicas are being moved away. */
   | "leaving"
-  /** The member has left. A node with an empty disk may use its number again. */
+  /** The member has left. A node with an empty disk may reuse its number. */
   | "gone";
 
 /** @internal */
@@ -36,7 +36,7 @@ export interface Member {
   readonly node: number;
   /** The host and port for other nodes. */
   readonly address: string;
-  /** Nodes of one zone may fail together. Undefined: the node is a zone of its own. */
+  /** Nodes of one zone may fail together. Undefined: the node is its own zone. */
   readonly zone: string | undefined;
   /** The share of replicas, relative to other members: above 0, at most 1000. */
   readonly weight: number;
@@ -46,7 +46,7 @@ export interface Member {
   readonly state: MemberState;
 }
 
-/** A change of a group's replicas that is in progress: one comes, one goes, or both. @internal */
+/** A change of a group's replicas that is in progress: one is added, one is removed, or both. @internal */
 export interface GroupMove {
   readonly add: ReplicaIdentity | undefined;
   readonly remove: ReplicaIdentity | undefined;
@@ -55,49 +55,51 @@ export interface GroupMove {
 /** @internal */
 export interface GroupRecord {
   readonly group: number;
-  /** Rising by node, one for each node. These are the members of the group, apart from a move in progress. */
+  /**
+   * Sorted by node, at most one per node. These are the members of the group, apart from a move in progress.
+   */
   readonly replicas: readonly ReplicaIdentity[];
   readonly move: GroupMove | undefined;
-  /** The first voters of a shard that was added since the foundation. */
+  /** The initial voters of a shard that was added after bootstrap. */
   readonly founders?: readonly ReplicaIdentity[] | undefined;
 }
 
-/** Shifts of keys between shards. @internal */
+/** Key migrations between shards. @internal */
 export interface MigrationRecord {
-  /** The highest number given so far. */
+  /** The highest number assigned so far. */
   readonly last: number;
-  /** Those that are complete, rising by number. */
+  /** The completed migrations, sorted by number. */
   readonly done: readonly KeyMigration[];
   readonly underWay: KeyMigration | undefined;
-  /** Whether the shift in progress is to be given up if it can be. */
+  /** Whether the migration in progress should be cancelled if that is still possible. */
   readonly isCancelled: boolean;
-  /** Rising by shard. */
+  /** Sorted by shard. */
   readonly removed: readonly RemovedShard[];
 }
 
-/** When shards are divided and merged by themselves. Undefined values: as the nodes are configured. */
+/** When shards are split and merged automatically. Undefined values use the nodes' configuration. */
 export interface GrowthPolicy {
-  /** True also lets a cluster merge to fewer shards than it was founded with. */
+  /** True also lets a cluster merge to fewer shards than it was bootstrapped with. */
   readonly isAutomatic?: boolean | undefined;
-  /** A shard with more bytes than this is divided. */
+  /** A shard with more bytes than this is split. */
   readonly bytesMax?: number | undefined;
 }
 
 /** @internal */
 export interface DirectoryState {
-  /** The number of changes since the cluster was founded. */
+  /** The number of changes since the cluster was bootstrapped. */
   readonly version: number;
   readonly clusterId: string;
-  /** The number of shards at the foundation. */
+  /** The number of shards at bootstrap. */
   readonly shardCount: number;
   readonly delimiter: string | undefined;
-  /** The wanted number of replicas of a group, as far as there are members. */
+  /** The target number of replicas per group, limited by the number of members. */
   readonly replicas: number;
-  /** The highest incarnation given so far. */
+  /** The highest incarnation assigned so far. */
   readonly lastIncarnation: number;
   readonly members: ReadonlyMap<number, Member>;
   readonly groups: ReadonlyMap<number, GroupRecord>;
-  /** Undefined before the first shift. */
+  /** Undefined before the first key migration. */
   readonly shifts?: MigrationRecord | undefined;
   /** Undefined until an operator sets it. */
   readonly growth?: GrowthPolicy | undefined;
@@ -119,13 +121,16 @@ export function hasReplica(replicas: readonly ReplicaIdentity[], replica: Replic
   return replicas.some((each) => sameReplica(each, replica));
 }
 
-/** Whether the replica's node is a member and still has the same disk, as far as the directory knows. */
+/**
+ * Whether the replica is intact: its node is a member and still has the same disk, as far as the directory
+ * knows.
+ */
 export function isSound({ members }: DirectoryState, { node, incarnation }: ReplicaIdentity): boolean {
   const member = members.get(node);
   return member !== undefined && member.state !== "gone" && incarnation >= member.incarnation;
 }
 
-/** Whether more than half of `replicas` are sound. */
+/** Whether more than half of `replicas` are intact. */
 export function hasSoundMajority(state: DirectoryState, replicas: readonly ReplicaIdentity[]): boolean {
   return replicas.filter((replica) => isSound(state, replica)).length * 2 > replicas.length;
 }
@@ -138,7 +143,7 @@ export function afterMove({ replicas, move }: GroupRecord): readonly ReplicaIden
   return add === undefined ? stay : [...stay, add].sort((a, b) => a.node - b.node);
 }
 
-/** Every replica that the directory knows, including those that are coming or leaving. */
+/** Every replica that the directory knows, including those that are joining or leaving. */
 export function replicasIn({ replicas, move }: GroupRecord): readonly ReplicaIdentity[] {
   const moving = [move?.add, move?.remove].filter((replica) => replica !== undefined);
   return [...replicas, ...moving.filter((replica) => !hasReplica(replicas, replica))];
@@ -148,7 +153,7 @@ export function activeMembers({ members }: DirectoryState): readonly Member[] {
   return [...members.values()].filter(({ state }) => state === "active");
 }
 
-/** A map of `items` in the order of their numbers. */
+/** A map of `items` ordered by number. */
 export function byNumber<T>(items: Iterable<T>, numberOf: (item: T) => number): ReadonlyMap<number, T> {
   const sorted = [...items].sort((a, b) => numberOf(a) - numberOf(b));
   return new Map(sorted.map((item) => [numberOf(item), item]));

@@ -1,8 +1,8 @@
 /**
- * The turn of one call of `transact`. After a conflict it asks for a turn at all keys that its last attempt
- * touched, and runs the body again when it has the turn. One leader gives the turns for all shards, so that a
- * transaction never holds one turn while it waits for another. If it gets no turn, the next attempt begins
- * all the same (TX-33).
+ * The advisory lock of one `transact` call. After a conflict it requests a lock on all keys that its last
+ * attempt touched, and reruns the body once the lock is granted. One leader grants the locks for all shards,
+ * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
+ * attempt starts anyway (TX-33).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
@@ -10,17 +10,17 @@ import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, type Footprint } from "./advisory-locks.ts";
 
-/** The longest key, in UTF-16 code units. */
+/** The maximum key length, in UTF-16 code units. */
 const KEY_LENGTH_MAX = 4096;
 
-/** The leader of this shard gives the turns for the keys of all shards. */
+/** The leader of this shard grants the advisory locks for the keys of all shards. */
 export const LOCK_SHARD = 0;
 
 export class AdvisoryLockClient {
   readonly #host: SessionHost;
   readonly #token: number;
   readonly #since: CommitTimestamp;
-  /** The turn that the transaction has or waits for. */
+  /** The lock that the transaction holds or waits for. */
   #request: AdvisoryLockRequest | undefined = undefined;
 
   constructor(host: SessionHost) {
@@ -29,7 +29,7 @@ export class AdvisoryLockClient {
     this.#since = host.clock.next();
   }
 
-  /** Resolves with whether the transaction got its turn. Never rejects. */
+  /** Resolves with whether the transaction got the lock. Never rejects. */
   async take(footprint: Footprint): Promise<boolean> {
     const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
     const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
@@ -41,7 +41,7 @@ export class AdvisoryLockClient {
     return this.#ask(this.#request);
   }
 
-  /** Gives the turn back. */
+  /** Releases the lock. */
   end(): void {
     if (this.#request === undefined) return;
     this.#host.turnBoard.remove(this.#request);
@@ -74,7 +74,7 @@ export function footprintOf({ isolation, reads, writes }: ClusterState): Footpri
   return { written, read };
 }
 
-/** What stands for a row in a turn: a key that no transaction uses otherwise. */
+/** The name of a row in a lock request: a key that no transaction uses otherwise. */
 function nameOf(table: string, row: KeyValue | null): string {
   const name = `${table}\u0000${row}`;
   return name.length <= KEY_LENGTH_MAX ? name : table;

@@ -1,8 +1,8 @@
-/** Tests which keys conflict with the turns of other transactions. */
+/** Tests which keys conflict with other transactions' advisory locks. */
 import { expect, test } from "vitest";
 import { AdvisoryLockTable } from "./advisory-lock-table.ts";
 
-test("a key that is written meets all who touch it, one that is read those who write it", () => {
+test("a written key conflicts with all access to it, and a read key only with writes", () => {
   const board = new AdvisoryLockTable();
   board.add({ written: ["w"], read: ["r"] });
   expect(board.meets({ written: ["w"], read: [] })).toBe(true);
@@ -11,7 +11,7 @@ test("a key that is written meets all who touch it, one that is read those who w
   expect(board.meets({ written: ["other"], read: ["r"] })).toBe(false);
 });
 
-test("who leaves takes along what it added, and nothing else", () => {
+test("removing a transaction removes only its own keys", () => {
   const board = new AdvisoryLockTable();
   const one = { written: ["k"], read: ["r"] };
   board.add(one);

@@ -1,7 +1,7 @@
 /**
- * The keys at which transactions of one client, or of one node, have a turn or wait for one. A transaction
- * without a turn that is about to commit such a key conflicts with those that wait for it, so it asks for a
- * turn first.
+ * The keys on which the transactions of one client or node hold or await an advisory lock. A transaction
+ * without a lock that is about to commit such a key would conflict with the waiting ones, so it requests a
+ * lock first.
  */
 import type { Footprint } from "./advisory-locks.ts";
 
@@ -26,13 +26,13 @@ export class AdvisoryLockTable {
     return this.#written.size === 0 && this.#read.size === 0;
   }
 
-  /** How many transactions have a turn at the key, or wait for one. */
+  /** How many transactions hold or await a lock on the key. */
   wanted(key: string): number {
     if (this.isEmpty) return 0;
     return (this.#written.get(key) ?? 0) + (this.#read.get(key) ?? 0);
   }
 
-  /** Whether a commit of these keys would conflict with a transaction on the board. */
+  /** Whether a commit of these keys would conflict with a transaction in the table. */
   meets({ written, read }: Footprint): boolean {
     const isClaimed = (key: string) => this.#written.has(key);
     return read.some(isClaimed) || written.some((key) => isClaimed(key) || this.#read.has(key));

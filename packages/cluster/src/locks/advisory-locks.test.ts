@@ -1,4 +1,4 @@
-/** Tests who gets a turn at a key, in which order, and when a turn ends. */
+/** Tests which transactions get an advisory lock, in which order, and when a lock is released. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -13,7 +13,7 @@ const wanting = (
   { since = token, read = [] as readonly string[] } = {},
 ): AdvisoryLockRequest => ({ token, since: since as CommitTimestamp, written, read });
 
-/** Turns, and what became of each who asked: "granted", "denied", or nothing yet. */
+/** Advisory locks, and the result of each request: "granted", "denied", or none yet. */
 function setUp(limits: Partial<AdvisoryLockLimits> = {}) {
   const runtime = new ManualRuntime();
   const turns = new AdvisoryLocks(runtime, { ...LIMITS, ...limits });
@@ -31,7 +31,7 @@ const granted = (responses: ReadonlyMap<number, string>): number[] =>
   [...responses].filter(([, response]) => response === "granted").map(([token]) => token);
 
 describe("a turn", () => {
-  test("comes at once where nobody is in the way", async () => {
+  test("is granted immediately without contention", async () => {
     const { answers, take, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["b"]));
@@ -39,7 +39,7 @@ describe("a turn", () => {
     expect(granted(answers)).toEqual([1, 2]);
   });
 
-  test("is one at a key that is written, and passes on when it ends", async () => {
+  test("is exclusive on a written key, and passes to the next waiter on release", async () => {
     const { answers, take, turns, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, [], { read: ["a"] }));
@@ -54,7 +54,7 @@ describe("a turn", () => {
     expect(granted(answers)).toEqual([1, 2, 3]);
   });
 
-  test("is shared by those who only read", async () => {
+  test("is shared among readers", async () => {
     const { answers, take, settled } = setUp();
     take(wanting(1, [], { read: ["a"] }));
     take(wanting(2, [], { read: ["a", "b"] }));
@@ -62,7 +62,7 @@ describe("a turn", () => {
     expect(granted(answers)).toEqual([1, 2]);
   });
 
-  test("goes to the oldest, whenever it came", async () => {
+  test("goes to the oldest transaction, regardless of arrival order", async () => {
     const { answers, take, turns, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"], { since: 20 }));
@@ -72,7 +72,7 @@ describe("a turn", () => {
     expect(granted(answers)).toEqual([1, 3]);
   });
 
-  test("of one who is not heard of ends with its lease", async () => {
+  test("of a silent holder expires with its lease", async () => {
     const { answers, runtime, take, turns } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"]));
@@ -83,7 +83,7 @@ describe("a turn", () => {
     expect(turns.counters).toEqual({ granted: 2, expired: 1, denied: 0 });
   });
 
-  test("that is asked for again is another one: what was held before is free", async () => {
+  test("that is requested again replaces the earlier one, which is released", async () => {
     const { answers, take, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"]));
@@ -94,7 +94,7 @@ describe("a turn", () => {
 });
 
 describe("who waits", () => {
-  test("is overtaken while others hold some of its keys, and not for longer", async () => {
+  test("can be overtaken while others hold some of its keys, but only for a limited time", async () => {
     const { answers, runtime, take, turns } = setUp({ leaseMs: 1000 });
     take(wanting(1, ["a"]));
     take(wanting(2, ["a", "b"]));
@@ -110,7 +110,7 @@ describe("who waits", () => {
     expect(granted(answers)).toEqual([1, 3, 2]);
   });
 
-  test("is told in the end that no turn comes", async () => {
+  test("is eventually denied the lock", async () => {
     const { answers, runtime, take, turns } = setUp({ leaseMs: 1000 });
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"]));
@@ -119,14 +119,14 @@ describe("who waits", () => {
     expect([turns.waiting, turns.held]).toEqual([0, 1]);
   });
 
-  test("is told at once where all places are taken", async () => {
+  test("is denied immediately if the queue is full", async () => {
     const { answers, take, settled } = setUp({ placesMax: 2 });
     for (const token of [1, 2, 3]) take(wanting(token, ["a"]));
     await settled();
     expect(answers.get(3)).toBe("denied");
   });
 
-  test("and gives up leaves its place", async () => {
+  test("and gives up leaves the queue", async () => {
     const { answers, take, turns, settled } = setUp();
     for (const token of [1, 2, 3]) take(wanting(token, ["a"]));
     turns.end(2);
@@ -140,8 +140,8 @@ describe("who waits", () => {
   });
 });
 
-// TX-33, in any order of events: what the head of turns.ts promises.
-test("turns exclude one another, are bounded, and everybody is answered in time", async () => {
+// TX-33: the guarantees at the top of advisory-locks.ts hold for any order of events.
+test("advisory locks are mutually exclusive and bounded, and every request gets a timely response", async () => {
   const key = fc.constantFrom("a", "b", "c", "d");
   const some = fc.uniqueArray(key, { maxLength: 3 });
   const token = fc.integer({ min: 1, max: 12 });

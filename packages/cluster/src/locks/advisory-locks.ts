@@ -1,23 +1,25 @@
 /**
- * Turns at contended keys. After a conflict, a transaction asks for a turn at all keys that it is likely to
- * touch. While it has the turn, other transactions that asked for one of these keys wait, so that it commits
- * instead of conflicting again. Transactions that only read a key share it. The leader that gives the turns
- * keeps the queue in memory.
+ * Advisory locks on contended keys. After a conflict, a transaction requests a lock on all keys that it is
+ * likely to touch. While it holds the lock, other transactions that requested one of these keys wait, so that
+ * it commits instead of conflicting again. Transactions that only read a key share it. The leader that grants
+ * the locks keeps the queue in memory.
  *
- * A turn is a hint (TX-33). It delays transactions that ask for one and changes nothing else: shards certify
- * every transaction alike, and no log holds a turn. When the leader is lost, its turns are lost too.
+ * An advisory lock is a hint (TX-33). It delays transactions that request one and has no other effect: shards
+ * certify every transaction in the same way, and locks are not logged. When the leader is lost, its locks are
+ * lost too.
  *
- * - Two transactions hold a turn at one key only if both read it, or if the lease of the first has expired.
- * - The oldest transaction comes first. A younger one may overtake it for a limited time while the older
- *   waits for others.
- * - Every request is answered in time. The answer is no turn if the transaction has waited too long or the
+ * - Two transactions hold a lock on the same key only if both read it, or if the lease of the first has
+ *   expired.
+ * - The oldest transaction goes first. A younger one may overtake it for a limited time while the older waits
+ *   for others.
+ * - Every request gets a timely response. The lock is denied if the transaction has waited too long or the
  *   queue is full.
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { Deadlines } from "../time/deadlines.ts";
 
-/** What a transaction touches. */
+/** The keys that a transaction touches. */
 export interface Footprint {
   /** Keys that it writes. */
   readonly written: readonly string[];
@@ -26,24 +28,24 @@ export interface Footprint {
 }
 
 export interface AdvisoryLockRequest extends Footprint {
-  /** Identifies the turn; drawn at random. */
+  /** A random number that identifies the lock. */
   readonly token: number;
-  /** When the transaction first met a conflict. The smaller, the older the transaction. */
+  /** When the transaction first met a conflict. A smaller value means an older transaction. */
   readonly since: CommitTimestamp;
 }
 
-/** The most keys of one request. @internal */
+/** The maximum number of keys in one request. @internal */
 export const ADVISORY_LOCK_KEYS_MAX = 64;
 
 /** @internal */
 export interface AdvisoryLockLimits {
-  /** How long a turn lasts if its holder sends nothing, in milliseconds. Default 250. */
+  /** How long a lock lasts if its holder sends nothing, in milliseconds. Default 250. */
   readonly leaseMs: number;
-  /** How long a transaction waits for a turn, in milliseconds. Default 1,000. */
+  /** How long a transaction waits for a lock, in milliseconds. Default 1,000. */
   readonly waitMs: number;
   /** After this time no younger transaction overtakes one that waits, in milliseconds. Default 250. */
   readonly overtakenMs: number;
-  /** How many transactions may wait for a turn or have one. Default 512. */
+  /** How many transactions may await or hold a lock. Default 512. */
   readonly placesMax: number;
 }
 
@@ -57,9 +59,9 @@ export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
 /** Since the replica was opened. @internal */
 export interface AdvisoryLockCounters {
   granted: number;
-  /** Turns that ended because their lease expired. */
+  /** Locks that were released because their lease expired. */
   expired: number;
-  /** Requests that were answered without a turn. */
+  /** Requests that were denied. */
   denied: number;
 }
 
@@ -68,7 +70,7 @@ type Deadline = ReturnType<Deadlines["add"]>;
 interface WaitingRequest {
   readonly request: AdvisoryLockRequest;
   readonly deadline: Deadline;
-  /** Until then younger transactions may overtake, by the clock of the runtime. */
+  /** Younger transactions may overtake until this time, by the runtime's clock. */
   readonly overtakenUntil: number;
   readonly answer: (isGranted: boolean) => void;
 }
@@ -102,14 +104,14 @@ export class AdvisoryLocks {
     return this.#waiting.length;
   }
 
-  /** How many turns are held. */
+  /** How many locks are held. */
   get held(): number {
     return this.#holding.size;
   }
 
   /**
-   * Resolves with whether the transaction got its turn; never rejects. It ends what the same token held or
-   * waited for before.
+   * Resolves with whether the transaction got the lock; never rejects. It replaces any earlier lock or
+   * request with the same token.
    */
   take(request: AdvisoryLockRequest): Promise<boolean> {
     this.#forget(request.token);
@@ -120,7 +122,7 @@ export class AdvisoryLocks {
     });
   }
 
-  /** Ends the turn: the transaction has committed, or has given up. */
+  /** Releases the lock: the transaction has committed, or has given up. */
   end(token: number): void {
     if (this.#forget(token)) this.#grant();
   }
@@ -142,7 +144,7 @@ export class AdvisoryLocks {
     respond(false);
   }
 
-  /** @returns whether there was anything to forget */
+  /** @returns whether there was anything to remove */
   #forget(token: number): boolean {
     const holding = this.#holding.get(token);
     if (holding !== undefined) this.#leases.cancel(holding.lease);
@@ -156,8 +158,8 @@ export class AdvisoryLocks {
   }
 
   /**
-   * Gives a turn to each transaction whose keys are free, unless an older one has waited long enough to block
-   * them.
+   * Grants a lock to each transaction whose keys are free, unless an older one has waited long enough to
+   * block them.
    */
   #grant(): void {
     if (this.#waiting.length === 0) return;
@@ -186,7 +188,7 @@ export class AdvisoryLocks {
   }
 }
 
-/** Keys that are taken. */
+/** The keys that are locked. */
 class Claims {
   readonly #written = new Set<string>();
   readonly #read = new Set<string>();

@@ -1,7 +1,7 @@
 /**
  * Tests that keys move between shards while transactions, scans and watches continue: nothing is lost,
- * doubled or torn (docs/internals/spec/key-migration.md). One node has all shards, time is virtual, and each
- * seed gives another run.
+ * duplicated or torn (docs/internals/spec/key-migration.md). One node has all shards, time is virtual, and
+ * each seed gives a different run.
  */
 
 import type { KeyRange } from "@khonsu/core/isolation";
@@ -34,12 +34,13 @@ async function transfer(world: World, session: ClusterSession, isSerializable: b
   );
 }
 
-/** Sets or deletes a key that nobody else writes. Resolves with whether the key is there afterwards. */
+/** Sets or deletes a key that no other client writes. Resolves with whether the key exists afterwards. */
 async function visit(session: ClusterSession, key: string, isThere: boolean, world: World): Promise<boolean> {
   const stays = world.random() < 0.5;
   await session.transact(async (tx) => {
     const found = (await tx.read(key)) !== undefined;
-    if (found !== isThere) throw new Error(`${key} is ${found ? "there" : "gone"}, although nobody did that`);
+    if (found !== isThere)
+      throw new Error(`${key} is ${found ? "there" : "gone"}, although no transaction caused that`);
     if (stays) tx.write(key, tableFromArrays({ amount: [1] }));
     else tx.delete(key);
   });
@@ -57,7 +58,7 @@ async function total(session: ClusterSession): Promise<readonly [number, number]
   });
 }
 
-describe("keys move between shards while everything continues", () => {
+describe("keys move between shards while transactions, scans and watches continue", () => {
   const seeds = Array.from({ length: howMany(4, 200) }, (_, index) => index + 1);
   test.each(seeds)("seed %i", async (seed) => {
     const world = new World(seed);
@@ -121,7 +122,7 @@ describe("keys move between shards while everything continues", () => {
       expect(await total(session)).toEqual([ACCOUNTS.length, START * ACCOUNTS.length]);
       expect(world.shifts.length).toBeGreaterThan(1);
       expect(commits).toBeGreaterThan(20);
-      // The watch has told of the newest value of each account.
+      // The watch has reported the newest value of each account.
       await world.pause(12_000);
       const newest = new Map<string, readonly [number, number]>();
       for (const [name, amount] of seen) {
@@ -134,7 +135,7 @@ describe("keys move between shards while everything continues", () => {
       }
       ending.abort();
       await watching;
-      // Each shard has its own keys alone, once the others are removed.
+      // Each shard holds only its own keys once the migrated ones are removed.
       const keys = world.placement.keys;
       const everything: KeyRange = { low: "", high: undefined, isHighIncluded: false };
       for (let shard = 0; shard < SHARDS; shard++) {
@@ -169,7 +170,7 @@ function withGuest(steps: (world: World, session: ClusterSession) => Promise<voi
   });
 }
 
-test("SH-5: a replica that lags behind what the target shard has sends nothing", () =>
+test("SH-5: a replica that lags behind the target shard's position sends nothing", () =>
   withGuest(async (world) => {
     const target = world.node.replicaOf(1)!;
     const upTo = (world.node.replicaOf(0)!.log.machine.clock + 1) as never;
@@ -179,7 +180,7 @@ test("SH-5: a replica that lags behind what the target shard has sends nothing",
     expect(target.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
   }));
 
-test("SH-7: a copier notices that the late piece of another has taken the place of its own", () =>
+test("SH-7: a copier detects that another copier's late piece has replaced its own", () =>
   withGuest(async (world, session) => {
     const target = world.node.replicaOf(1)!;
     const migration = target.shift.bind(target);
@@ -193,7 +194,7 @@ test("SH-7: a copier notices that the late piece of another has taken the place 
     expect(await session.transact((tx) => amountOf(tx, "guest"))).toBe(1);
   }));
 
-test("SH-11: a copier that has not heard of the cancellation gives nothing", () =>
+test("SH-11: a copier that is unaware of the cancellation hands over nothing", () =>
   withGuest(async (world) => {
     const source = world.node.replicaOf(0)!;
     await source.shift({ kind: "withdraw", shift: 1, round: 2 ** 32 - 1 });
@@ -209,19 +210,19 @@ test("a step that no replica could decode is not proposed", () =>
     expect(propose).not.toHaveBeenCalled();
   }));
 
-test("a shift ends although the target shard needs longer for its digest than a question may take", () =>
+test("a migration completes although the target shard's digest takes longer than the request timeout", () =>
   withGuest(async (world, session) => {
     await session.transact((tx) => {
       for (let index = 0; index < 3000; index++) tx.delete(`key-${index}`);
     });
     const { schedule } = world.runtime;
-    // Each turn of a digest takes as long as one over millions of keys would take in all.
+    // Each slice of the digest takes as long as a whole digest over millions of keys would.
     world.runtime.schedule = (milliseconds, run) => schedule(milliseconds === 0 ? 4000 : milliseconds, run);
     for (const shard of [0, 1]) world.node.replicaOf(shard)!.raiseFloors = async () => {};
     expect(await world.copy(layout, () => false)).toBe(true);
   }));
 
-test("SH-12: a target shard that has given keys on has no digest for a late copier", () =>
+test("SH-12: a target shard that has passed keys on has no digest for a late copier", () =>
   withGuest(async (world) => {
     await world.copy(layout, () => false);
     const next = { ...layout.shifts[0]!, number: 2, giver: 1, taker: 2 };
@@ -234,7 +235,7 @@ test("SH-12: a target shard that has given keys on has no digest for a late copi
     expect(response).toMatchObject({ kind: "shifting", digest: undefined });
   }));
 
-test("a shift ends although clients write faster than one piece after the other is copied", () =>
+test("a migration completes although clients write faster than pieces can be copied one at a time", () =>
   withGuest(async (world) => {
     const large = tableFromArrays({ bytes: new Uint8Array(100_000) });
     let isOver = false;
@@ -272,7 +273,7 @@ test("keys are not closed while a transaction is in doubt", () =>
     expect(await copying).toBe(true);
   }));
 
-test("a lost question for the digest is asked again", () =>
+test("a lost digest request is retried", () =>
   withGuest(async (world) => {
     const target = world.node.replicaOf(1)!;
     const serve = target.serve.bind(target);
@@ -289,7 +290,7 @@ test("SH-12: the source shard keeps keys that the target shard has lost", () =>
     const target = world.node.replicaOf(1)!;
     const migration = target.shift.bind(target);
     target.shift = (command) => {
-      // The memory of the target shard is damaged.
+      // The memory of the target shard is corrupted.
       if (command.kind === "take") target.log.machine.versions.newest("guest")!.value = undefined;
       return migration(command);
     };
@@ -298,7 +299,7 @@ test("SH-12: the source shard keeps keys that the target shard has lost", () =>
     expect(world.node.replicaOf(0)!.log.machine.versions.newest("guest")?.value).toBeDefined();
   }));
 
-test("SH-13: an old snapshot with a lease outlasts a slow shift", () =>
+test("SH-13: an old snapshot with a lease outlasts a slow migration", () =>
   withGuest(async (world, session) => {
     const source = world.node.replicaOf(0)!;
     const reader = session.begin({ isolation: "repeatable-read" });
@@ -320,7 +321,7 @@ test("SH-8: the version of an `ensure` moves too, and conflicts at the target sh
     await expect(writer.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
   }));
 
-test("SH-1: a read of one shard needs no validation after a shift", () =>
+test("SH-1: a read of one shard needs no validation after a migration", () =>
   withGuest(async (world) => {
     await world.move(0, 1);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
@@ -335,7 +336,7 @@ test("SH-1: a read of one shard needs no validation after a shift", () =>
     expect(response).toMatchObject({ kind: "read", isNewest: true });
   }));
 
-test("SH-9: a first read that waits for the keys reads at the clock that comes with them", () =>
+test("SH-9: a first read that waits for the keys reads at the clock that arrives with them", () =>
   withGuest(async (world) => {
     world.restores = 0;
     // As if the new shard were on another node, whose clocks it would follow.
@@ -348,7 +349,7 @@ test("SH-9: a first read that waits for the keys reads at the clock that comes w
     expect(await response).toMatchObject({ kind: "read", entries: [{ key: "guest" }] });
   }));
 
-test("SH-1: a watch that is behind hears the commits of the source shard from the target shard", () =>
+test("SH-1: a lagging watch receives the source shard's commits from the target shard", () =>
   withGuest(async (world, session) => {
     const watch = session.watch({});
     await watch.started;
@@ -360,14 +361,14 @@ test("SH-1: a watch that is behind hears the commits of the source shard from th
     expect((await next).value?.changes[0]?.batch?.getChild("amount")?.get(0)).toBe(2);
   }));
 
-test("SH-6: a key that was deleted long before the copying goes on stays deleted", async () => {
+test("SH-6: a key that was deleted long before copying resumes stays deleted", async () => {
   const world = new World(1);
   const isHere = await world.until(async () => {
     await world.open();
     const session = world.node.session();
     await session.transact((tx) => {
       tx.write("guest", tableFromArrays({ amount: [1] }));
-      // The first pass is not short, so the keys are not given after it.
+      // The first pass is not short, so the keys are not handed over after it.
       for (let index = 0; index < 4; index++) {
         tx.write(`large/${index}`, tableFromArrays({ text: ["x".repeat(200_000)] }));
       }
@@ -376,7 +377,7 @@ test("SH-6: a key that was deleted long before the copying goes on stays deleted
     await world.copy(layout, () => (machine.shifting.state.coming?.upTo ?? 0) > 0, 30);
     expect(machine.versions.newest("guest")).toBeDefined();
     await session.transact((tx) => tx.delete("guest"));
-    // The copier's lease of its snapshot ends, and the deletion is purged.
+    // The copier's snapshot lease expires, and the deletion is purged.
     await world.pause(30_000);
     await world.copy(layout, () => false);
     world.placement.learn(layout);
@@ -385,7 +386,7 @@ test("SH-6: a key that was deleted long before the copying goes on stays deleted
   expect(isHere).toBe(false);
 });
 
-test("a shift ends also where each entry takes long, while its keys are written", async () => {
+test("a migration completes even if each entry is slow and its keys are being written", async () => {
   const world = new World(1, 60);
   let isOver = false;
   await world.until(async () => {

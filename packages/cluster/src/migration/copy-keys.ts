@@ -1,10 +1,10 @@
 /**
- * Takes a shift from where it stands to its end, at the leader of the source shard. Every step follows from
- * the states of the two shards alone, so that another leader can continue, and a step that comes twice
+ * Drives a key migration from its current state to completion, on the leader of the source shard. Every step
+ * follows from the states of the two shards alone, so that another leader can resume, and a repeated step
  * changes nothing.
  *
- * The keys are copied in passes while both shards serve. Each pass sends what was committed since the one
- * before. Once a pass is short, the source shard closes the keys, gives them, and sends the rest. Then the
+ * The keys are copied in passes while both shards serve. Each pass sends the commits since the previous one.
+ * Once a pass is short, the source shard closes the keys, hands them over, and sends the rest. Then the
  * target shard serves them.
  */
 
@@ -29,47 +29,47 @@ import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPiec
 import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
-  /** The replica of the source shard on this node, which leads. */
+  /** The replica of the source shard on this node, which is the leader. */
   readonly giver: ShardReplica;
-  /** The layout after the shift, which is its last one. */
+  /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly shards: Pick<ShardAccess, "ask">;
   readonly runtime: Runtime;
-  /** Whether to stop, because this replica does not lead any more or the shift is cancelled. */
+  /** Whether to stop, because this replica is no longer the leader or the migration is cancelled. */
   readonly isOver: () => boolean;
   readonly onProgress?: ((step: MigrationStep) => void) | undefined;
-  /** The pause after each piece while clients write little, in milliseconds. Default 30. */
+  /** The pause after each piece under light write load, in milliseconds. Default 30. */
   readonly pieceMs?: number;
-  /** The most bytes of values in one entry of the target shard's log. Default 256 KiB. */
+  /** The maximum bytes of values in one entry of the target shard's log. Default 256 KiB. */
   readonly pieceBytes?: number | undefined;
 }
 
-/** The keys are given once a pass is as short as this, in milliseconds. */
+/** The keys are handed over once a pass is as short as this, in milliseconds. */
 const SHORT_PASS_MS = 50;
 /**
- * Or once it has no more pieces than this. Where entries take long, as in a log beyond a network, no pass is
- * short. One piece has the versions, and one tells where the pass ends.
+ * Or once a pass has no more pieces than this. If entries are slow, as with a log across a network, no pass
+ * is short. One piece carries the versions, and one marks the end of the pass.
  */
 const FEW_PIECES = 2;
-/** How long prepared transactions may keep the keys from being given, in milliseconds. */
+/** How long prepared transactions may delay the handover, in milliseconds. */
 const CLOSING_MS = 2000;
-/** How long a pass waits for them while the keys are still open, in milliseconds. It is within a lease. */
-const IN_DOUBT_MS = 10_000;
-/** The pause after an attempt to give the keys that was withdrawn, in milliseconds. */
-const WITHDRAWN_MS = 1000;
 /**
- * How long one question for the target shard's digest may take, in milliseconds, and how often it is asked.
+ * How long a pass waits for them while the keys are still open, in milliseconds. It is shorter than a lease.
  */
+const IN_DOUBT_MS = 10_000;
+/** The pause after a withdrawn handover attempt, in milliseconds. */
+const WITHDRAWN_MS = 1000;
+/** The timeout of one request for the target shard's digest, in milliseconds, and the number of attempts. */
 const DIGEST_MS = 10_000;
 const DIGEST_REQUESTS = 6;
 
 type MigrationResponse = Extract<ShardResponse, { kind: "shifting" }>;
 
 /**
- * Resolves with whether the target shard owns the keys, and both shards had the same. Rejects if a shard does
- * not answer; the next call continues.
+ * Resolves with whether the target shard owns the keys, and both shards had the same data. Rejects if a shard
+ * does not respond; the next call resumes.
  *
- * @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the shards do not have the same. Then the source shard
+ * @throws ClusterError `KHONSU_INVARIANT_VIOLATED` if the shards have different data. The source shard then
  * keeps the keys.
  */
 export async function copyKeys(options: CopyOptions): Promise<boolean> {
@@ -93,12 +93,12 @@ class Copy {
     this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
-  /** The source shard's log may tell of a cancellation before the directory on this node does. */
+  /** The source shard's log may show a cancellation before the directory on this node does. */
   get isGivenUp(): boolean {
     return this.#options.giver.log.machine.shifting.isWithdrawn(this.#migration.number, LAST_ROUND);
   }
 
-  /** Makes one pass. Resolves with whether the shift is done. */
+  /** Runs one pass. Resolves with whether the migration is done. */
   async advance(): Promise<boolean> {
     const { giver, runtime } = this.#options;
     const { number } = this.#migration;
@@ -133,8 +133,7 @@ class Copy {
    * Sends the versions since the last pass.
    *
    * @returns the position of the target shard afterwards, and how many pieces were sent now; undefined if
-   * somebody
-   *   else has sent something meanwhile
+   * another copier has sent something meanwhile
    */
   async #pass(
     { coming }: ShardMigrationState,
@@ -144,13 +143,13 @@ class Copy {
     const { machine } = giver.log;
     const { number } = this.#migration;
     const known = coming !== undefined && migrationOf(coming).number === number ? coming : undefined;
-    // SH-6: a deletion below the floor is purged and would not be sent.
+    // SH-6: a deletion below the GC threshold is purged and would not be sent.
     const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.floor;
     const after = isContinued ? known.upTo : undefined;
     const attempt = isContinued ? known.attempt : (known?.attempt ?? 0) + 1;
-    // SH-4: a commit that is decided late may still come above the watermark, but not below it.
+    // SH-4: a commit that is decided late may still land above the watermark, but not below it.
     const upTo = isGiven ? machine.clock : machine.watermark;
-    // SH-5: this replica has not applied what another has sent.
+    // SH-5: this replica has not applied the commits that another copier has sent.
     if (after !== undefined && upTo < after) {
       await pause(runtime, 10);
       return undefined;
@@ -179,19 +178,19 @@ class Copy {
     for (const versions of this.#versionsAfter(after, upTo)) {
       for (const piece of await this.#piecesOf(versions)) {
         if (this.#options.isOver() || !(await send(piece, false))) return undefined;
-        // SH-21: while the keys cannot be given, clients may write enough for any number of passes.
+        // SH-21: while the keys cannot be handed over, clients may write enough for any number of passes.
         const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
         if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
           this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
         if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
       }
     }
-    // SH-6: a floor that was proposed before the lease may have come meanwhile.
+    // SH-6: a GC threshold that was proposed before the lease may have been applied meanwhile.
     if (after !== undefined && after < machine.versions.floor) return undefined;
     return (await send({ versions: [] }, true)) ? { attempt, pieces, now: pieces - before } : undefined;
   }
 
-  /** TX-42. While older nodes are members, a large chunk travels whole, and may exceed their limit. */
+  /** TX-42. While older nodes are members, a large chunk is sent in one piece, and may exceed their limit. */
   async #piecesOf(versions: readonly ReceivedVersion[]): Promise<readonly Piece[]> {
     const isLarge = isOversized(versions, this.#pieceBytes);
     if (isLarge && !(await this.#target.takesFragments())) return [{ versions }];
@@ -223,7 +222,7 @@ class Copy {
     for (const version of versions) if (this.#isWanted(version.key)) yield version;
   }
 
-  /** SH-11: the source shard's log decides whether the keys are given or the attempt is withdrawn. */
+  /** SH-11: the source shard's log decides whether the keys are handed over or the attempt is withdrawn. */
   async #give(): Promise<void> {
     if (this.isGivenUp) return;
     const { giver, layout, runtime } = this.#options;
@@ -241,7 +240,10 @@ class Copy {
     if (!isGiven()) await pause(runtime, WITHDRAWN_MS);
   }
 
-  /** SH-17: the position of a watch that has all commits of this shard is then above the target's floor. */
+  /**
+   * SH-17: the position of a watch that has all commits of this shard is then above the target's GC
+   * threshold.
+   */
   async #catchUpWithTarget(): Promise<void> {
     const { giver, shards } = this.#options;
     const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
@@ -250,19 +252,19 @@ class Copy {
     if (response.kind === "read") await giver.comeTo(response.at);
   }
 
-  /** SH-12: the source shard forgets the keys once both shards are seen to have the same. */
+  /** SH-12: the source shard deletes the keys once both shards are verified to have the same data. */
   async #finish(): Promise<boolean> {
     const { giver, runtime } = this.#options;
     const { number, taker } = this.#migration;
     const { machine } = giver.log;
-    // The `forget` of a former leader may come at any time.
+    // The `forget` of a former leader may arrive at any time.
     const isKept = () => machine.shifting.state.given.includes(number);
     if (isKept()) {
-      // The target shard comes first, because its floor rises.
+      // The target shard goes first, because its GC threshold keeps rising.
       const digest = await this.#digestOfTarget();
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
       if (digest !== undefined && digest !== mine && isKept()) {
-        const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of shift ${number}`;
+        const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of migration ${number}`;
         throw new ClusterError("KHONSU_INVARIANT_VIOLATED", message, { detail: { invariant: "SH-12" } });
       }
       await giver.shift({ kind: "forget", shift: number });
@@ -288,7 +290,7 @@ class Copy {
   async #callTarget(request: Extract<ShardRequest, { kind: "shift" }>, timeoutMs?: number) {
     const response = await this.#options.shards.ask(this.#migration.taker, request, timeoutMs);
     if (response.kind !== "shifting")
-      throw new Error(`Invariant: a step of a shift is answered, not ${response.kind}`);
+      throw new Error(`Invariant: unexpected response ${response.kind} to a migration step`);
     return response;
   }
 }

@@ -1,14 +1,14 @@
-/** A digest of keys as of one time, to compare what two shards have of them. */
+/** A digest of keys as of one timestamp, for comparing the copies in two shards. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { xxHash32 } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 
-/** So many keys are looked at in one turn of the event loop. */
+/** The number of keys processed per event loop turn. */
 const KEYS_PER_SLICE = 1000;
 
 /**
- * Digests the keys for which `isWanted` is true as of `at`, which must not be below the floor. Whether the
- * keys are the shard's own does not matter.
+ * Digests the keys for which `isWanted` is true as of `at`, which must not be below the GC threshold. The
+ * shard need not own the keys.
  *
  * @returns the sum of the hashes of these keys with their versions and values
  */

@@ -1,9 +1,9 @@
 /**
- * Shifts: keys that move from one shard, the source shard, to another, the target shard, while both serve
+ * Key migration: keys move from a source shard to a target shard while both keep serving
  * (docs/internals/spec/key-migration.md).
  *
- * `copy-keys.ts` takes the steps of a shift at the leader of the source shard. `pieces.ts` makes the versions
- * that it sends. `digest.ts` and `received-digest.ts` compare what both shards have afterwards. The state
- * machine of the shard keeps the rules (`shard/shard-migration.ts`).
+ * `copy-keys.ts` runs the steps of a migration on the leader of the source shard. `pieces.ts` batches the
+ * versions that it sends. `digest.ts` and `received-digest.ts` compare the data of both shards afterwards.
+ * The state machine of the shard enforces the invariants (`shard/shard-migration.ts`).
  */
 export { type CopyOptions, copyKeys } from "./copy-keys.ts";

@@ -1,4 +1,4 @@
-/** Notices a key migration that makes no progress, at the leader of its source shard (SH-21). */
+/** Detects a key migration that makes no progress, at the leader of its source shard (SH-21). */
 
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
@@ -25,7 +25,7 @@ export interface StalledMigration {
   readonly cause: string | undefined;
 }
 
-/** Longer than a pass waits for prepared transactions, and than an election. */
+/** Longer than a pass waits for prepared transactions, and longer than an election. */
 export const STALLED_MS = 20_000;
 
 export class MigrationProgress {
@@ -33,7 +33,7 @@ export class MigrationProgress {
   readonly #runtime: Pick<Runtime, "now">;
   #since: number;
   #cause: string | undefined;
-  /** The furthest piece of each stage. A repeated pass is no progress until it gets further. */
+  /** The furthest piece of each stage. A repeated pass does not count as progress until it gets further. */
   readonly #reached = new Map<MigrationStage, MigrationStep>();
 
   constructor(migration: KeyMigration, runtime: Pick<Runtime, "now">) {

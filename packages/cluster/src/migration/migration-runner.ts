@@ -1,6 +1,6 @@
 /**
- * Carries out the shift that the directory names. The node that leads the source shard does it, so that a new
- * leader continues where the old one stopped. Every node runs this.
+ * Runs the key migration that the directory names. The leader of the source shard does this, so a new leader
+ * resumes where the old one stopped. Every node runs this code.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -18,13 +18,13 @@ export interface MigrationRunnerOptions {
   readonly directory: Directory;
   readonly node: ClusterNode;
   readonly runtime: Runtime;
-  /** Receives the error of a step that failed. The next round tries it again. */
+  /** Receives the error of a failed step. The next round retries it. */
   readonly onProblem: (shard: number, error: unknown) => void;
-  /** Called again and again while the migration makes no progress. */
+  /** Called repeatedly while the migration makes no progress. */
   readonly onStalled?: ((migration: StalledMigration) => void) | undefined;
   /** The time between two rounds, in milliseconds. */
   readonly roundMs: number;
-  /** The most bytes of values in one log entry. Default 256 KiB. */
+  /** The maximum bytes of values in one log entry. Default 256 KiB. */
   readonly pieceBytes?: number | undefined;
 }
 
@@ -51,7 +51,7 @@ export class MigrationRunner {
     this.#stallTimer.close();
   }
 
-  /** The migration that this node carries out, if it makes no progress. */
+  /** The migration that this node runs, if it makes no progress. */
   get stalled(): StalledMigration | undefined {
     const progress = this.#progress;
     if (progress === undefined || progress.shift.number !== this.#inProgress()?.number) return undefined;
@@ -78,7 +78,8 @@ export class MigrationRunner {
   }
 
   /**
-   * Begins the next round if a shift is in progress. Otherwise the next change of the directory begins it.
+   * Begins the next round if a migration is in progress. Otherwise the next change of the directory begins
+   * it.
    */
   #look(): void {
     const { roundMs, runtime } = this.#options;
@@ -99,7 +100,7 @@ export class MigrationRunner {
       await this.#advance(migration);
     } catch (error) {
       this.#progress?.fail(error);
-      // Another leader may have ended the shift meanwhile, and its target shard may be removed.
+      // Another leader may have ended the migration meanwhile, and its target shard may be removed.
       const isOpen = !this.#isClosed && this.#inProgress()?.number === migration.number;
       if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.giver, error);
     }
@@ -136,7 +137,7 @@ export class MigrationRunner {
     } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
   }
 
-  /** SH-11: the source shard's log says whether the cancellation came in time. */
+  /** SH-11: the source shard's log determines whether the cancellation arrived in time. */
   async #withdraw({ giver, number, taker }: KeyMigration, isGiven: () => boolean): Promise<void> {
     const { directory, node } = this.#options;
     if (migrationsOf(directory.state!).underWay?.number !== number) return;

@@ -1,4 +1,4 @@
-/** Versions of keys in pieces that fit into log entries (TX-42). */
+/** Splits key versions into pieces that fit into log entries (TX-42). */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
@@ -6,10 +6,12 @@ import type { ShardValue } from "../shard/shard-value.ts";
 
 /** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
 export const PIECE_BYTES = 256 * 1024;
-/** At least the encoded bytes of a version without its key and chunks, and of a chunk without its bytes. */
+/**
+ * Upper bounds on the encoded size of a version without its key and chunks, and of a chunk without its bytes.
+ */
 const VERSION_BYTES = 64;
 const CHUNK_BYTES = 8;
-/** The most bytes that a UTF-16 unit of a key takes. */
+/** The maximum bytes that a UTF-16 code unit of a key takes. */
 const KEY_UNIT_BYTES = 3;
 
 /** The data of one `receive` entry. */
@@ -21,8 +23,8 @@ export type Piece = Pick<
 /**
  * The versions in lists of at most `bytesMax`. A larger chunk is alone in its list.
  *
- * @param versions those of one key in order
- * @param after all versions up to here were sent before; undefined: none was
+ * @param versions the versions of each key are in order
+ * @param after all versions up to here were sent before; undefined if none was
  */
 export function* toPieces(
   versions: Iterable<Version<ShardValue>>,

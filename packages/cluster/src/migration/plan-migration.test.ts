@@ -1,4 +1,4 @@
-/** Tests which keys a division or a merge shifts, and what the directory refuses. */
+/** Tests which keys a split or merge migrates, and which requests the directory rejects. */
 
 import { describe, expect, test } from "vitest";
 import { bootstrapped, done, migrated } from "../../test/directory-arbitraries.ts";
@@ -10,7 +10,7 @@ import { planMigration } from "./plan-migration.ts";
 const END = 2 ** 32;
 
 describe("dividing", () => {
-  test("gives the upper half of the hashes to a new shard, on nodes of its own", () => {
+  test("moves the upper half of the hashes to a new shard on separate nodes", () => {
     const state = done(bootstrapped(5, 1), planMigration(bootstrapped(5, 1), { kind: "split", shard: 0 })!);
     expect(migrationsOf(state).underWay).toEqual({
       number: 1,
@@ -40,7 +40,7 @@ describe("dividing", () => {
     expect(sizes).toEqual(Array(4).fill(END / 4));
   });
 
-  test("happens once, however often and late it is asked for", () => {
+  test("happens once, however often and late it is requested", () => {
     const change = { kind: "split", shard: 0, edition: 0 } as const;
     const command = planMigration(bootstrapped(3, 1), change)!;
     const begun = done(bootstrapped(3, 1), command);
@@ -51,7 +51,7 @@ describe("dividing", () => {
     expect(() => planMigration(begun, { ...change, edition: 1 })).toThrow(/does not know yet/);
   });
 
-  test("refuses a shard without keys, and a second shift at a time", () => {
+  test("rejects a shard without keys, and a second concurrent migration", () => {
     const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 });
     expect(() => planMigration(merged, { kind: "split", shard: 0 })).toThrow(/Shard 0 .* has no keys/);
     const begun = done(merged, planMigration(merged, { kind: "split", shard: 1 })!);
@@ -63,7 +63,7 @@ describe("dividing", () => {
   });
 });
 
-test("merging a shard without keys, or cancelling nothing, is nothing to do", () => {
+test("merging a shard without keys, or cancelling without a migration, is a no-op", () => {
   const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 });
   expect(planMigration(merged, { kind: "merge", shard: 0, into: 1 })).toBeUndefined();
   expect(planMigration(merged, { kind: "cancel" })).toBeUndefined();
@@ -74,7 +74,7 @@ describe("SH-15: removing", () => {
   const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 2 ** 52 } as const;
   const split = { kind: "split", shard: 0 } as const;
 
-  test("ends the group, and its number is not used again", () => {
+  test("dissolves the group, and its number is not reused", () => {
     const state = decodeState(encodeState(done(merged, removal)));
     expect(shardsOf(state)).toEqual([0]);
     expect(done(state, { ...removal, idFloor: 1 })).toBe(state);
@@ -88,18 +88,18 @@ describe("SH-15: removing", () => {
     ["is to get keys", done(merged, planMigration(merged, split)!), {}],
     ["has had keys again", migrated(migrated(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
     ["gives turns", migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 }), { shard: 0 }],
-  ])("is refused for a shard that %s", (_, state, other) => {
+  ])("is rejected for a shard that %s", (_, state, other) => {
     expect(() => done(state, { ...removal, ...other })).toThrow(/cannot be removed/);
   });
 });
 
-test("a setting of growth leaves the other one as it is", () => {
+test("changing one growth setting leaves the other unchanged", () => {
   const off = done(bootstrapped(3, 1), { kind: "setGrowth", isAutomatic: false });
   const limited = decodeState(encodeState(done(off, { kind: "setGrowth", bytesMax: 2 ** 33 })));
   expect(limited.growth).toEqual({ isAutomatic: false, bytesMax: 2 ** 33 });
 });
 
-test("a stored state with a removed shard and settings of growth is read", () => {
+test("a stored state with a removed shard and growth settings can be read", () => {
   const stored =
     "CAUSB2NsdXN0ZXIYAigDMAE6JwgBEgxob3N0LTE6NTAwNTEhAAAAAAAA8D8oATIIZGlzay0xLTE4AUIGEgQIARABQgoIgIBAEgQIARABShwIARISCAEQASIMCICAgIAIEICAgIAQKgQIARBNUggIABCAgICAIA==";
   expect(decodeState(Buffer.from(stored, "base64"))).toMatchObject({

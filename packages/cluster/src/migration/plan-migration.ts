@@ -1,4 +1,4 @@
-/** Chooses which keys to shift when a shard is divided, and the nodes of a new shard. */
+/** Chooses which keys to migrate when a shard is split, and the nodes of a new shard. */
 import { HashRing, placeShards } from "@khonsu/hash-ring";
 import type { DirectoryCommand } from "../directory/command.ts";
 import { keysOf, migrationsOf, shardsOf } from "../directory/migration-changes.ts";
@@ -7,22 +7,22 @@ import { ClusterError } from "../errors.ts";
 import type { Span } from "../ports/key-layout.ts";
 
 export type ShardChange =
-  /** Gives keys of a shard to a shard without keys, or to a new one. */
+  /** Moves keys of a shard to a shard without keys, or to a new one. */
   | {
       readonly kind: "split";
       readonly shard: number;
-      /** The hashes to give. Default: the uppermost of `parts` equal parts. */
+      /** The hashes to move. Default: the uppermost of `parts` equal parts. */
       readonly spans?: readonly Span[];
       /** Default 2. */
       readonly parts?: number | undefined;
-      /** The edition of the shard that is meant, so that a repeated request does not divide it again. */
+      /** The expected shard epoch, so that a repeated request does not split the shard again. */
       readonly edition?: number | undefined;
     }
-  /** Gives all keys of a shard to another one. */
+  /** Moves all keys of a shard to another one. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
-  /** Gives up the shift that is in progress. */
+  /** Cancels the migration in progress. */
   | { readonly kind: "cancel" }
-  /** Sets when shards are divided and merged by themselves. */
+  /** Sets when shards are split and merged automatically. */
   | ({ readonly kind: "setGrowth" } & GrowthPolicy);
 
 /** @returns the command for the directory; undefined if there is nothing to do */
@@ -46,7 +46,7 @@ export function planMigration(state: DirectoryState, change: ShardChange): Direc
     throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
   }
   if (spans.length === 0) {
-    throw new ClusterError("KHONSU_SHIFT_REFUSED", `Shard ${change.shard} cannot be divided: it has no keys`);
+    throw new ClusterError("KHONSU_SHIFT_REFUSED", `Shard ${change.shard} cannot be split: it has no keys`);
   }
   const taker = shardsOf(state).find((shard) => !keys.shards.includes(shard));
   const founders = taker === undefined ? nodesForOneMore(state) : [];
@@ -71,7 +71,7 @@ function upperPart(spans: readonly Span[], parts: number): Span[] {
   return upper;
 }
 
-/** Where the ring puts a further shard while all others stay. */
+/** The nodes on which the ring places an additional shard while all others stay in place. */
 function nodesForOneMore(state: DirectoryState): readonly number[] {
   const members = activeMembers(state);
   const ring = new HashRing(

@@ -1,7 +1,7 @@
 /**
- * The target shard's digest of the keys of a shift, as they came (SH-12). With millions of keys it takes
- * longer than a question may. So a replica makes it once, and a question that is asked again waits for the
- * same one.
+ * The target shard's digest of a migration's keys as they arrived (SH-12). With millions of keys it takes
+ * longer than the request timeout, so a replica computes it once, and a retried request waits for the same
+ * computation.
  */
 import type { Runtime } from "@khonsu/core";
 import { KeyMap } from "../placement/key-map.ts";
@@ -18,7 +18,7 @@ export class TakenDigest {
     this.#runtime = runtime;
   }
 
-  /** Resolves with undefined if the versions of that time are purged, or after a later shift. */
+  /** Resolves with undefined if the versions of that time are purged, or after a later migration. */
   async of(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
     const { edition } = machine.shifting;
     if (edition < shift) throw new Error(`Shift ${shift} is not known here`);

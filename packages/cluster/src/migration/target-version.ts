@@ -1,4 +1,4 @@
-/** Gives the target shard of a key migration the feature version that the keys need (TX-38). */
+/** Raises the target shard of a key migration to the feature version that the keys need (TX-38). */
 import type { ShardRequest } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/transaction.ts";
@@ -17,12 +17,13 @@ export class TargetVersion {
   }
 
   /**
-   * Raises the target to the version of the source shard. All nodes know that version, so none has to be
-   * reachable but a majority of the target. Rejects if the target cannot read the source's chunks afterwards.
+   * Raises the target to the version of the source shard. All nodes know that version, so only a majority of
+   * the target has to be reachable. Rejects if the target cannot read the source's chunks afterwards.
    */
   async inherit(version: number): Promise<void> {
     if (version <= this.#known) return;
-    // Nodes that know no more than rows read their chunks at any version, and switch when a client asks.
+    // Nodes whose highest feature is rows read their chunks at any version, and switch when a client requests
+    // it.
     if (version === ROWS_VERSION && this.#requested >= version) return;
     await this.#request(version);
     if (version > ROWS_VERSION && this.#known < version) {
@@ -30,7 +31,7 @@ export class TargetVersion {
     }
   }
 
-  /** Whether the target takes a chunk in fragments. It switches if all nodes know them. */
+  /** Whether the target accepts a chunk in fragments. It switches if all nodes support them. */
   async takesFragments(): Promise<boolean> {
     if (this.#known < WIDENING_VERSION) await this.#request(this.#known);
     return this.#known >= WIDENING_VERSION;
@@ -39,7 +40,7 @@ export class TargetVersion {
   async #request(atLeast: number): Promise<void> {
     this.#requested = Math.max(this.#requested, atLeast);
     const isAnswered = await this.#ask({ kind: "rules", isOfNode: false, atLeast });
-    // Earlier releases refuse `atLeast`.
+    // Earlier releases reject `atLeast`.
     if (!isAnswered && atLeast === ROWS_VERSION) await this.#ask({ kind: "rules", isOfNode: false });
   }
 

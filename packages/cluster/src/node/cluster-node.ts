@@ -46,8 +46,8 @@ export interface ClusterNodeOptions {
   /** The default of `timeoutMs` is `retention.snapshotMs`. */
   readonly uploads?: Partial<UploadLimits>;
   /**
-   * The highest feature version that the node knows. Default: the highest of this code. Tests of
-   * upgrades set a lower one.
+   * The highest feature version that the node knows. Default: the highest of this code. Upgrade tests set a
+   * lower one.
    */
   readonly rules?: number;
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
@@ -63,8 +63,8 @@ interface Hosted {
 
 /**
  * The number of ticks between two searches for unfinished transactions, and for versions to purge. Each
- * search goes through all transactions in progress, which an idle node should not do hundreds of times a
- * second. Without any, the next search is later.
+ * search scans all transactions in progress, which an idle node should not do hundreds of times per second.
+ * If there are none, the next search is delayed further.
  */
 const LOOK_TICKS = 10;
 const IDLE_LOOK_TICKS = 25;
@@ -116,7 +116,8 @@ export class ClusterNode {
   }
 
   /**
-   * Starts a node of a cluster with a fixed placement, and opens its replicas as founders of their groups.
+   * Starts a node of a cluster with a fixed placement, and opens its replicas as bootstrap members of their
+   * groups.
    */
   static async open(options: ClusterNodeOptions): Promise<ClusterNode> {
     const node = ClusterNode.start(options);
@@ -133,7 +134,7 @@ export class ClusterNode {
     return node;
   }
 
-  /** Starts a node without replicas. The directory tells which to open and close. */
+  /** Starts a node without replicas. The directory determines which to open and close. */
   static start(options: ClusterNodeOptions): ClusterNode {
     const node = new ClusterNode(options);
     node.#scheduleRecovery();
@@ -142,7 +143,7 @@ export class ClusterNode {
     return node;
   }
 
-  /** Answers a request of another node, or of a client through it, to a shard on this node. */
+  /** Serves a request from another node, or from a client through that node, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
     const { placement, rules = LATEST_VERSION } = this.#options;
     const isUnknown =
@@ -151,7 +152,7 @@ export class ClusterNode {
         (rules === ROWS_VERSION && (request.edition ?? request.atLeast ?? request.isPassive) !== undefined));
     if (isUnknown) {
       return Promise.reject(
-        new ClusterError("KHONSU_REQUEST_MALFORMED", "This version knows no such question"),
+        new ClusterError("KHONSU_REQUEST_MALFORMED", "This version does not support the request"),
       );
     }
     if (request.kind === "rules" && request.isOfNode)
@@ -165,7 +166,7 @@ export class ClusterNode {
     return Promise.resolve({ kind: "unavailable", message });
   }
 
-  /** A session for a client. Each of its transactions sees what the earlier ones saw. */
+  /** A session for a client. Each of its transactions sees everything that the earlier ones saw. */
   session(): ClusterSession {
     const { runtime } = this.#options;
     return new ClusterSession({
@@ -242,7 +243,7 @@ export class ClusterNode {
   /** Keys of a shard have moved. */
   #onLayout(shard: number, layout: KeyLayout): void {
     this.#options.placement.learn?.(layout);
-    // SH-13: clients may hold leases of snapshots that only the source shard knows, as after an election.
+    // SH-13: clients may hold snapshot leases that only the source shard knows, as after an election.
     const hosted = this.#hosted.get(shard);
     if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);
   }

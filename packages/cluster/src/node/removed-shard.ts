@@ -1,4 +1,4 @@
-/** SH-16: what any node answers in the place of a shard that was removed. */
+/** SH-16: the responses that any node gives on behalf of a removed shard. */
 import type { TransactionId } from "@khonsu/2pc";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
@@ -24,8 +24,8 @@ export function responseOfRemovedShard(
 }
 
 /**
- * A later id has never committed and never will. Its client has an old map of keys. It needs a refusal to
- * commit at the new owner, because `expired` would leave the outcome unknown.
+ * A later id has never committed and never will. Its client has an old key map. It needs a refusal to commit
+ * at the new owner, because `expired` would leave the outcome unknown.
  */
 function statusAt({ idFloor, shard }: RemovedShard, { birth }: TransactionId): ShardStatus {
   if (birth <= idFloor) return { kind: "expired" };

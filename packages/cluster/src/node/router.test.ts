@@ -1,4 +1,4 @@
-/** Tests in which order the router asks the replicas of a shard. */
+/** Tests in which order the router tries the replicas of a shard. */
 import { type CommitTimestamp, systemRuntime } from "@khonsu/core";
 import { expect, test } from "vitest";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
@@ -7,7 +7,7 @@ import { Router } from "./router.ts";
 const REQUEST: ShardRequest = { kind: "identities", keys: [] };
 const RESPONSE: ShardResponse = { kind: "identities", identities: [] };
 
-/** A router on node 1 of three, each with a replica of shard 0; keeps who was asked. */
+/** A router on node 1 of three, each with a replica of shard 0; records which nodes were called. */
 function routerOn({
   leader = undefined as number | undefined,
   down = new Set<number>(),
@@ -41,7 +41,7 @@ function routerOn({
   return { ...world, router, world };
 }
 
-test("the leader is asked, where it is known; else this node; else whoever answered last", async () => {
+test("the known leader is tried first, otherwise this node, otherwise the node that responded last", async () => {
   const { asked, router, world, down } = routerOn({ leader: 3 });
   await router.ask(0, REQUEST);
   world.leader = undefined;
@@ -54,13 +54,13 @@ test("the leader is asked, where it is known; else this node; else whoever answe
   expect(asked).toEqual([2]);
 });
 
-test("without any hint this node comes first", async () => {
+test("without any hint this node is tried first", async () => {
   const { asked, router } = routerOn();
   await router.ask(0, REQUEST);
   expect(asked).toEqual([1]);
 });
 
-test("a leader that did not answer does not come first for a while, unless another leads", async () => {
+test("an unresponsive leader is not tried first for a while, unless the leader changes", async () => {
   const { asked, router, world, down } = routerOn({ leader: 3, down: new Set([3]) });
   await router.ask(0, REQUEST);
   await router.ask(0, REQUEST);
@@ -76,7 +76,7 @@ test("a leader that did not answer does not come first for a while, unless anoth
   expect(asked).toEqual([3]);
 });
 
-test("a leader that is silent is waited for until another leads, and no longer", async () => {
+test("the router waits for a silent leader only until the leader changes", async () => {
   const { asked, router, world, silent } = routerOn({ leader: 3, silent: new Set([3]) });
   const response = router.ask(0, REQUEST, 600_000);
   world.leader = 2;
@@ -87,7 +87,7 @@ test("a leader that is silent is waited for until another leads, and no longer",
   expect(asked).toEqual([2]);
 });
 
-test("a snapshot that this node has applied is read here, whoever leads; anything newer is not", async () => {
+test("a snapshot that this node has applied is read locally regardless of the leader, but a newer one is not", async () => {
   const { asked, router, world } = routerOn({ leader: 3 });
   const at = (timestamp: number) => timestamp as CommitTimestamp;
   const read = (kind: "exact" | "at-least" | "newest", timestamp: number, isFresh = false): ShardRequest => ({

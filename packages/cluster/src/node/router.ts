@@ -1,6 +1,6 @@
 /**
- * Finds a replica that can answer for a shard. It asks the leader first if it is known, then the replica that
- * answered last, then the others, and repeats this until the time is up.
+ * Finds a replica that can serve a request for a shard. It tries the leader first if it is known, then the
+ * replica that responded last, then the others, and repeats this until the timeout.
  */
 
 import type { TransactionId } from "@khonsu/2pc";
@@ -19,7 +19,7 @@ export interface RouterOptions {
   readonly placement: Placement;
   readonly transport: Transport;
   readonly runtime: Runtime;
-  /** The node of this router, if it has replicas itself. It is asked first. */
+  /** The node of this router, if it has replicas itself. It is tried first. */
   readonly self?: number | undefined;
   /** The node that leads a shard, if this node knows it. It may be out of date. Default: never known. */
   readonly leaderOf?: (shard: number) => number | undefined;
@@ -27,32 +27,29 @@ export interface RouterOptions {
    * The clock of the replica on this node, if there is one. It can serve reads at any snapshot up to there.
    */
   readonly clockOf?: (shard: number) => CommitTimestamp | undefined;
-  /** Called when a shard has refused a timestamp as too far ahead. */
+  /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
-  /** How long one node may take to answer, in milliseconds. Default 2,000. */
+  /** The timeout for one node, in milliseconds. Default 2,000. */
   readonly askMs?: number;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
   readonly totalMs?: number;
 }
 
-/**
- * The time between two checks of open questions, in milliseconds: is the node still the leader, and is there
- * time left?
- */
+/** The interval at which pending requests are checked for a leader change or a timeout, in milliseconds. */
 const LEADER_POLL_MS = 50;
-/** How long one node may take to say how far it can be read, in milliseconds. */
+/** The timeout for one node to report its safe timestamp, in milliseconds. */
 const REACH_MS = 1000;
-/** The longest pause after the first round without an answer, and the longest of all, in milliseconds. */
+/** The maximum delay after the first round without a response, and the overall maximum, in milliseconds. */
 const PAUSE_MIN_MS = 10;
 const PAUSE_MAX_MS = 200;
 
-/** A question that the node has not answered yet. */
+/** A request to which the node has not responded yet. */
 interface PendingCall {
   readonly node: number;
   readonly shard: number;
-  /** Whether the node was asked because it led. */
+  /** Whether the node was chosen because it was the leader. */
   readonly isLeader: boolean;
-  /** By the clock of the runtime. Later with each part of the answer. */
+  /** The deadline, by the runtime's clock. Each part of the response extends it. */
   until: number;
   readonly resolve: (response: ShardResponse) => void;
 }
@@ -62,11 +59,11 @@ export class Router implements ShardAccess {
   readonly #options: RouterOptions;
   readonly #askMs: number;
   readonly #totalMs: number;
-  /** The node that answered last, by shard. */
+  /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
   readonly #open = new Set<PendingCall>();
   readonly #timer: EarliestTimer;
-  /** A leader that did not answer. It is not asked first before `until`, by the clock of the runtime. */
+  /** A leader that did not respond. It is not tried first before `until`, by the runtime's clock. */
   readonly #avoided = new Map<number, { readonly node: number; readonly until: number }>();
 
   constructor(options: RouterOptions) {
@@ -81,19 +78,19 @@ export class Router implements ShardAccess {
   }
 
   /**
-   * Asks a shard.
+   * Sends a request to a shard.
    *
-   * @param timeoutMs how long one question may take, in milliseconds. Default: `askMs`
+   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: `askMs`
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
   async ask(shard: number, request: ShardRequest, timeoutMs = this.#askMs): Promise<ServedResponse> {
     const { runtime } = this.#options;
-    // A question for the reach is asked when others may be gone, and one for the rules while others may not
-    // know it. Both go to each replica once.
+    // The safe timestamp is requested when other nodes may be down, and the feature version when they may not
+    // support the request. Both go to each replica only once.
     const isOnce = request.kind === "reach" || request.kind === "rules";
     const askMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
     const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, timeoutMs);
-    /** Why the nodes have not answered, by node. */
+    /** Why the nodes have not responded, by node. */
     const reasons = new Map<number, string>();
     for (let round = 0; ; round++) {
       for (const node of this.#candidates(shard, request)) {
@@ -117,7 +114,7 @@ export class Router implements ShardAccess {
     }
   }
 
-  /** Asks a participant of a transaction. */
+  /** Sends a request to a participant of a transaction. */
   async askParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
     const response = await this.ask(shard, { kind: "commit", request });
     if (response.kind !== "status")
@@ -130,8 +127,8 @@ export class Router implements ShardAccess {
   }
 
   /**
-   * Asks one node. If another node becomes the leader meanwhile, the router stops waiting, because the old
-   * leader may have stopped. Every request may be sent again, so a late answer does no harm.
+   * Calls one node. If another node becomes the leader meanwhile, the router stops waiting, because the old
+   * leader may have stopped. Every request may be resent, so a late response is harmless.
    */
   #askNode(node: number, shard: number, request: ShardRequest, timeoutMs: number): Promise<ShardResponse> {
     const { leaderOf, runtime, self, transport } = this.#options;
@@ -150,7 +147,7 @@ export class Router implements ShardAccess {
     });
   }
 
-  /** Stops waiting for nodes whose time is up or that no longer lead. @returns when to check again */
+  /** Stops waiting for nodes that have timed out or that no longer lead. @returns when to check again */
   #giveUp(now: number): number {
     for (const open of this.#open) {
       const why = this.#reasonToGiveUp(open, now);
@@ -161,14 +158,14 @@ export class Router implements ShardAccess {
 
   #reasonToGiveUp({ node, shard, isLeader, until }: PendingCall, now: number): string | undefined {
     const leader = isLeader ? this.#options.leaderOf?.(shard) : undefined;
-    if (leader !== undefined && leader !== node) return `node ${node} leads shard ${shard} no more`;
+    if (leader !== undefined && leader !== node) return `node ${node} no longer leads shard ${shard}`;
     return now >= until ? `node ${node} did not answer in time` : undefined;
   }
 
   #candidates(shard: number, request: ShardRequest): readonly number[] {
     const { placement, self } = this.#options;
     const replicas = placement.replicasOf(shard);
-    // SH-16: every node answers for a shard that was removed.
+    // SH-16: every node responds on behalf of a removed shard.
     if (replicas.length === 0 && self !== undefined && placement.removed?.(shard)) return [self];
     const first = this.#first(shard, replicas, request);
     return first === undefined ? replicas : [first, ...replicas.filter((node) => node !== first)];
@@ -185,8 +182,8 @@ export class Router implements ShardAccess {
   }
 
   /**
-   * Whether the replica on this node can answer alone. A follower can serve a snapshot that it has reached
-   * (TX-18).
+   * Whether the replica on this node can serve the request alone. A follower can serve a snapshot that it has
+   * reached (TX-18).
    */
   #isHere(shard: number, request: ShardRequest): boolean {
     if (request.kind === "reach") return true;

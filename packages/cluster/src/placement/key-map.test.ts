@@ -1,5 +1,5 @@
 /**
- * Tests that a key always has the same shard, and that a scan asks only the shards that may hold its keys
+ * Tests that a key always has the same shard, and that a scan reads only the shards that may hold its keys
  * (PL-1, PL-2).
  */
 import { contains, prefixRange } from "@khonsu/core/isolation";
@@ -12,7 +12,7 @@ import { KeyMap } from "./key-map.ts";
 const key = fc.string({ unit: fc.constantFrom("a", "b", ".", "/", "0", "é", "\u{1f30d}"), maxLength: 6 });
 
 describe("a key map", () => {
-  test("PL-1: keeps a key in one shard, for ever the same", () => {
+  test("PL-1: always maps a key to the same shard", () => {
     const map = new KeyMap({ shardCount: 256 });
     expect(
       ["", "a", "account/alice", "κλειδί", "\u{1f30d}"].map((each) => map.shardOf(each)),
@@ -27,7 +27,7 @@ describe("a key map", () => {
     `);
   });
 
-  test("PL-1: the shard of a key of any length is that of its UTF-8", () => {
+  test("PL-1: the shard of a key of any length is that of its UTF-8 encoding", () => {
     const map = new KeyMap({ shardCount: 256 });
     const bytes = new ShardMap({ shardCount: 256 });
     const ofAnyLength = fc
@@ -40,7 +40,7 @@ describe("a key map", () => {
     );
   });
 
-  test("PL-2: asks one shard for a scan within one placement prefix, and for one key", () => {
+  test("PL-2: reads one shard for a scan within one placement prefix, and for one key", () => {
     const map = new KeyMap({ shardCount: 256, delimiter: "/" });
     const account = map.shardOf("account/alice");
     expect(map.shardOf("account/bob")).toBe(account);
@@ -53,7 +53,7 @@ describe("a key map", () => {
     expect(map.shardsOf({ low: "account/a", high: undefined, isHighIncluded: false })).toHaveLength(256);
   });
 
-  test("PL-2: every key of a range is in a shard that is asked", () => {
+  test("PL-2: every key of a range is in a shard that the scan reads", () => {
     const maps = [
       new KeyMap({ shardCount: 64 }),
       new KeyMap({ shardCount: 64, delimiter: "/" }),
@@ -78,7 +78,7 @@ describe("a key map", () => {
     );
   });
 
-  test("refuses options that are out of range", () => {
+  test("rejects options that are out of range", () => {
     expect(() => new KeyMap({ shardCount: 0 })).toThrow(RangeError);
     for (const delimiter of ["", "//", "é"]) {
       expect(() => new KeyMap({ shardCount: 1, delimiter })).toThrow(/delimiter/);

@@ -1,8 +1,8 @@
 /**
- * Gives each key its shard, in the same way on every node (PL-1). It hashes the
- * UTF-8 of the key with `ShardMap` of `@khonsu/hash-ring`. If the cluster has a delimiter, only the part of
- * the key before it is hashed. Keys with the same prefix are then in one shard, and a scan of the prefix asks
- * that shard alone (PL-2).
+ * Maps each key to a shard, in the same way on every node (PL-1). It hashes the key's UTF-8 encoding with
+ * `ShardMap` of `@khonsu/hash-ring`. If the cluster has a delimiter, only the part of the key before it is
+ * hashed. Keys with the same prefix are then in one shard, and a scan of the prefix reads only that shard
+ * (PL-2).
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
@@ -11,14 +11,14 @@ import type { KeyPlacement } from "../ports/placement.ts";
 import { SpanTable } from "./span-table.ts";
 
 export interface KeyMapOptions {
-  /** How many shards there were at the foundation: an integer from 1 to 16384. */
+  /** The number of shards at bootstrap: an integer from 1 to 16384. */
   readonly shardCount: number;
   /**
    * The character that ends the placement prefix, such as "/": one of U+0000 to U+007F. Default: none, so
    * that whole keys are hashed.
    */
   readonly delimiter?: string | undefined;
-  /** The shifts since the foundation. Default: none. */
+  /** The key migrations since bootstrap. Default: none. */
   readonly shifts?: readonly KeyMigration[] | undefined;
 }
 
@@ -28,7 +28,7 @@ export class KeyMap implements KeyPlacement {
   readonly delimiter: string | undefined;
   readonly shifts: readonly KeyMigration[];
   readonly #map: ShardMap;
-  /** Undefined without shifts. Then `#map` alone knows the shard of a key. */
+  /** Undefined without migrations. Then `#map` alone determines the shard of a key. */
   readonly #table: SpanTable | undefined;
   readonly #all: readonly number[];
   readonly #encoder = new TextEncoder();
@@ -52,7 +52,7 @@ export class KeyMap implements KeyPlacement {
     this.#all = this.#table?.owners() ?? Array.from({ length: shardCount }, (_, shard) => shard);
   }
 
-  /** The map itself. It never changes, so its answers fit together. */
+  /** The map itself. It never changes, so its results are consistent. */
   get keys(): this {
     return this;
   }
@@ -73,7 +73,7 @@ export class KeyMap implements KeyPlacement {
     return this.#map.hashOf(this.#encode(key));
   }
 
-  /** The shards that own keys, rising. */
+  /** The shards that own keys, in ascending order. */
   get shards(): readonly number[] {
     return this.#all;
   }
@@ -86,12 +86,12 @@ export class KeyMap implements KeyPlacement {
     return this.ownersOf(EVERYTHING).get(shard) ?? [];
   }
 
-  /** The owners of all parts of `spans`, with what each owns of them. */
+  /** The owners of all parts of `spans`, with the part that each owns. */
   ownersOf(spans: readonly Span[]): ReadonlyMap<number, readonly Span[]> {
     return (this.#table ?? new SpanTable(this)).ownersOf(spans);
   }
 
-  /** The UTF-8 of a key, to be used at once. */
+  /** The UTF-8 encoding of a key, to be used immediately. */
   #encode(key: string): Uint8Array {
     const scratch = this.#scratch;
     if (3 * key.length > scratch.length) return this.#encoder.encode(key);
@@ -104,8 +104,8 @@ export class KeyMap implements KeyPlacement {
   }
 
   /**
-   * Whether no cut can divide the range: a single key, or keys with one prefix, from "prefix/" to before
-   * "prefix0".
+   * Whether no split can divide the range: a single key, or keys with one prefix, from "prefix/" up to but
+   * excluding "prefix0".
    */
   hasOneHash({ low, high, isHighIncluded }: KeyRange): boolean {
     if (high === low) return true;

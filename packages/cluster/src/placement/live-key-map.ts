@@ -1,4 +1,4 @@
-/** The map of keys as a client knows it. Shards tell of newer layouts. */
+/** The key map as a client knows it. Shards report newer layouts. */
 import type { KeyRange } from "@khonsu/core/isolation";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
@@ -17,7 +17,7 @@ export class LiveKeyMap implements KeyPlacement {
     return this.#keys;
   }
 
-  /** One more than the highest number of a shard so far. */
+  /** One more than the highest shard number so far. */
   get shardCount(): number {
     return shardsEver(this.#keys);
   }
@@ -35,12 +35,12 @@ export class LiveKeyMap implements KeyPlacement {
   }
 }
 
-/** How many numbers shards have had. Shifts may have added some to those of the foundation. */
+/** How many shard numbers have been used. Migrations may have added shards to the initial ones. */
 export function shardsEver({ shardCount, shifts }: Pick<KeyLayout, "shardCount" | "shifts">): number {
   return shifts.reduce((count, { taker }) => Math.max(count, taker + 1), shardCount);
 }
 
-/** Shifts are numbered, and each layout has all before its last one. */
+/** Migrations are numbered, and each layout includes all migrations up to its last one. */
 export function isNewer(layout: Pick<KeyLayout, "shifts">, than: Pick<KeyLayout, "shifts">): boolean {
   return (layout.shifts.at(-1)?.number ?? 0) > (than.shifts.at(-1)?.number ?? 0);
 }

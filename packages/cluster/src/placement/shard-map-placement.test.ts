@@ -4,7 +4,7 @@ import { ShardMapPlacement } from "./shard-map-placement.ts";
 
 const nodes = [1, 2, 3, 4, 5].map((id) => ({ id, zone: `z${id % 3}` }));
 
-test("places every shard on distinct nodes, evenly, whatever the order in which nodes are given", () => {
+test("places every shard on distinct nodes, evenly, regardless of node order", () => {
   const placement = new ShardMapPlacement({ shardCount: 60, nodes });
   const again = new ShardMapPlacement({ shardCount: 60, nodes: [...nodes].reverse() });
   const load = new Map<number, number>();
@@ -14,7 +14,7 @@ test("places every shard on distinct nodes, evenly, whatever the order in which 
     expect(again.replicasOf(shard)).toEqual(replicas);
     for (const node of replicas) load.set(node, (load.get(node) ?? 0) + 1);
   }
-  // Node 3 is a zone of its own, and so is in every shard; the other four share the rest.
+  // Node 3 is its own zone, and so has a replica of every shard; the other four share the rest.
   expect([...load].sort()).toEqual([
     [1, 30],
     [2, 30],
@@ -24,7 +24,7 @@ test("places every shard on distinct nodes, evenly, whatever the order in which 
   ]);
 });
 
-test("has as many replicas as there are nodes where more are asked for", () => {
+test("caps the number of replicas at the number of nodes", () => {
   const placement = new ShardMapPlacement({ shardCount: 4, nodes: nodes.slice(0, 2), replicas: 3 });
   expect([...placement.replicasOf(2)].sort()).toEqual([1, 2]);
 });

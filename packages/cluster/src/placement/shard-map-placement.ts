@@ -8,9 +8,9 @@ import type { Placement } from "../ports/placement.ts";
 import { KeyMap, type KeyMapOptions } from "./key-map.ts";
 
 export interface ShardMapPlacementOptions extends KeyMapOptions {
-  /** At least one; ids are integers from 1. */
+  /** At least one; ids are positive integers. */
   readonly nodes: readonly RingNode[];
-  /** Replicas of each shard, from 1. Default 3. There are never more than nodes. */
+  /** The number of replicas per shard, at least 1. Default 3. It is capped at the number of nodes. */
   readonly replicas?: number | undefined;
 }
 

@@ -1,11 +1,11 @@
-/** Tests which shard owns a key after shifts, against a list of every boundary. */
+/** Tests which shard owns a key after key migrations, against a list of every boundary. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { KeyMigration, Span } from "../ports/key-layout.ts";
 import { KeyMap } from "./key-map.ts";
 import { isWithin, SpanTable } from "./span-table.ts";
 
-/** Boundaries on a coarse grid, so that shifts meet each other's. */
+/** Boundaries on a coarse grid, so that migrations share boundaries. */
 const GRID = 24;
 const ENDS = Array.from({ length: GRID + 1 }, (_, index) => (index * 2 ** 32) / GRID).map(Math.ceil);
 
@@ -20,7 +20,7 @@ const migrations: fc.Arbitrary<KeyMigration[]> = fc
   .array(fc.record({ spans, taker: fc.nat({ max: 5 }) }), { maxLength: 6 })
   .map((items) => items.map((item, index) => ({ ...item, number: index + 1, giver: 9 })));
 
-test("the last shift of a hash decides about its owner, and spans tell the same as single hashes", () => {
+test("the last migration of a hash determines its owner, and spans agree with single hashes", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 5 }), migrations, spans, (shardCount, all, asked) => {
       const table = new SpanTable({ shardCount, shifts: all });
@@ -39,7 +39,7 @@ test("the last shift of a hash decides about its owner, and spans tell the same 
   );
 });
 
-test("a map with a shift gives moved keys to the target shard and leaves the others", () => {
+test("a map with a migration assigns the moved keys to the target shard and leaves the others", () => {
   const migration = { number: 1, giver: 0, taker: 1, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
   const before = new KeyMap({ shardCount: 1 });
   const after = new KeyMap({ shardCount: 1, shifts: [migration] });

@@ -1,9 +1,11 @@
-/** Finds the owner of a hash after shifts (`ports/key-layout.ts`). */
+/** Finds the owner of a hash after key migrations (`ports/key-layout.ts`). */
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
 
 export class SpanTable {
-  /** The first hash of each span, rising, and its owner. A span ends where the next one begins. */
+  /**
+   * The first hash of each span, in ascending order, and its owner. A span ends where the next one begins.
+   */
   #starts: number[] = [];
   #owners: number[] = [];
 
@@ -20,12 +22,12 @@ export class SpanTable {
     return this.#owners[this.#positionOf(hash)]!;
   }
 
-  /** The shards that own anything, rising. */
+  /** The shards that own anything, in ascending order. */
   owners(): number[] {
     return [...new Set(this.#owners)].sort((a, b) => a - b);
   }
 
-  /** The owners of all parts of `spans`, with what each owns of them. */
+  /** The owners of all parts of `spans`, with the part that each owns. */
   ownersOf(spans: readonly Span[]): Map<number, Span[]> {
     const found = new Map<number, Span[]>();
     for (const { from, to } of spans) {

@@ -11,32 +11,36 @@ export interface LogApplication {
   /**
    * Called once for each command, in the same order on every replica.
    *
-   * @returns what `propose` resolves with on this replica
+   * @returns the value with which `propose` resolves on this replica
    */
   apply(index: number, command: Uint8Array): unknown;
   /**
-   * The state after the last applied command, in pieces. The log may take them over time and apply more
+   * The state after the last applied command, in chunks. The log may consume them lazily and apply more
    * commands meanwhile, so that a large state does not block the event loop.
    */
   save(): Iterable<Uint8Array>;
-  /** About how many bytes `save` would give now. A log may leave out a checkpoint that would save little. */
+  /**
+   * An estimate of how many bytes `save` would return now. A log may skip a checkpoint that would save
+   * little.
+   */
   savedBytes?(): number;
   /**
-   * Replaces the state by an image: the joined pieces of `save`. The commands that followed that `save` are
-   * applied next.
+   * Replaces the state with checkpoint data: the concatenated chunks of `save`. The commands that followed
+   * that `save` are applied next.
    */
   restore(checkpointData: Uint8Array): void;
   /**
-   * As `restore`, from pieces that come over time, so that a large image does not block the event loop. They
-   * are cut anywhere, and do not change afterwards. The state changes only after the last piece, so `pieces`
-   * may end with an error if the image is damaged. No command is applied before the promise resolves.
+   * Like `restore`, but from a stream of chunks, so that a large checkpoint does not block the event loop.
+   * Chunk boundaries are arbitrary, and chunks are not modified afterwards. The state changes only after the
+   * last chunk, so `pieces` may end with an error if the data is corrupt. No command is applied before the
+   * promise resolves.
    */
   restoreFrom?(pieces: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 export interface ConsensusStatus {
   readonly isLeader: boolean;
-  /** The node that leads, if this replica knows it. */
+  /** The leader's node, if this replica knows it. */
   readonly leader: number | undefined;
   /** The index of the last command that this replica has applied. */
   readonly applied: number;
@@ -44,9 +48,9 @@ export interface ConsensusStatus {
 
 export interface Consensus {
   /**
-   * Has a command decided and applied, whichever replica leads. Resolves with the result of `apply` on this
-   * replica. Resolves with undefined if the replica got the command in another way, for example in a
-   * checkpoint.
+   * Gets a command decided and applied, regardless of which replica leads. Resolves with the result of
+   * `apply` on this replica. Resolves with undefined if the replica received the command in another way, for
+   * example in a checkpoint.
    *
    * Rejects if the outcome is not known: the command may still be applied later, once. The cluster may
    * propose each of its commands again.
@@ -65,7 +69,7 @@ export interface Consensus {
 /** The replicas of a group. */
 export interface GroupMembership {
   readonly voters: readonly ReplicaIdentity[];
-  /** They apply what is decided, but do not count in a quorum. */
+  /** Learners apply decided commands but do not count towards a quorum. */
   readonly learners: readonly ReplicaIdentity[];
 }
 
@@ -74,20 +78,20 @@ export interface GroupAdmin {
   /** The last decided configuration that this replica knows. */
   membership(): GroupMembership | undefined;
   /**
-   * Adds a learner, makes a learner that has caught up a voter, or removes a replica for good. Only the
-   * leader can do it, and a leader does not remove itself. Resolves once the change is decided. Rejects if it
-   * was refused, or if its outcome is not known.
+   * Adds a learner, promotes a learner that has caught up, or removes a replica permanently. Only the leader
+   * can do it, and a leader does not remove itself. Resolves once the change is decided. Rejects if it was
+   * refused or its outcome is not known.
    */
   changeMembers(kind: "add" | "promote" | "remove", replica: ReplicaIdentity): Promise<void>;
-  /** Hands leadership to `to`. Only the leader can do it. Rejects if `to` does not take over in time. */
+  /** Transfers leadership to `to`. Only the leader can do it. Rejects if `to` does not take over in time. */
   handOver(to: ReplicaIdentity): Promise<void>;
 }
 
-/** How a replica starts. If its disk already holds data, the replica continues from them. */
+/** How a replica starts. If its disk already holds data, the replica resumes from that data. */
 export type StartMode =
   /**
-   * It founds the group together with the other voters. Happens once in the life of a replica, which then may
-   * vote with an empty disk.
+   * It bootstraps the group together with the other voters. This happens only once for a replica, which may
+   * then vote with an empty disk.
    */
   | { readonly kind: "found"; readonly voters: readonly ReplicaIdentity[] }
   /** It joins an existing group with an empty disk, and does not vote before the group admits it. */

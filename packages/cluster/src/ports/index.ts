@@ -3,9 +3,9 @@
  *
  * - `consensus.ts`: the replicated log of a shard. `apps/node` implements it with `@khonsu/paxos`.
  * - `transport.ts`: requests from node to node.
- * - `placement.ts`: which shard has a key, and which nodes have a shard.
- * - `shard-access.ts`: what a session needs of the cluster, on a node or at a remote client.
- * - `messages.ts`: the requests to a shard and its answers.
+ * - `placement.ts`: which shard owns a key, and which nodes host a shard.
+ * - `shard-access.ts`: the operations that a session needs from the cluster, on a node or at a remote client.
+ * - `messages.ts`: the requests to a shard and its responses.
  */
 export type {
   Consensus,

@@ -1,6 +1,6 @@
 /**
- * Which shard owns which keys. At the foundation each shard gets an equal span of the hashes of keys. Shifts
- * then move spans from one shard to another (docs/internals/spec/key-migration.md).
+ * Which shard owns which keys. At bootstrap each shard gets an equal span of key hashes. Key migrations then
+ * move spans from one shard to another (docs/internals/spec/key-migration.md).
  */
 
 /** Hashes from `from` up to, but not including, `to`. The last span ends at 2^32. */
@@ -9,33 +9,33 @@ export interface Span {
   readonly to: number;
 }
 
-/** A move of keys from one shard to another. The directory numbers shifts, from 1. */
+/** A move of keys from one shard to another. The directory numbers migrations starting at 1. */
 export interface KeyMigration {
   readonly number: number;
   readonly giver: number;
   readonly taker: number;
-  /** Rising, at least one. */
+  /** In ascending order; at least one. */
   readonly spans: readonly Span[];
 }
 
-/** What is left of a shard whose group has ended. Its number is not used again. */
+/** The record that remains of a removed shard. Its number is not reused. */
 export interface RemovedShard {
   readonly shard: number;
-  /** No transaction that was born later has committed in it. */
+  /** No transaction with a later start timestamp has committed in it. */
   readonly idFloor: number;
 }
 
 export interface KeyLayout {
-  /** The number of shards at the foundation. */
+  /** The number of shards at bootstrap. */
   readonly shardCount: number;
   readonly delimiter: string | undefined;
-  /** All shifts so far, in order. */
+  /** All migrations so far, in order. */
   readonly shifts: readonly KeyMigration[];
 }
 
 /**
- * The edition of a shard: the number of the last shift that has changed its keys, or 0 without one. Two
- * layouts with the same edition of a shard agree on the keys of that shard.
+ * The epoch of a shard: the number of the last migration that changed its keys, or 0 if there was none. Two
+ * layouts with the same epoch for a shard agree on that shard's keys.
  */
 export function epochIn(migrations: readonly KeyMigration[], shard: number): number {
   return migrations.findLast(({ giver, taker }) => giver === shard || taker === shard)?.number ?? 0;

@@ -1,4 +1,4 @@
-/** The questions to a replica of a shard, and its answers. Every request may be sent again. */
+/** The requests to a shard's replica, and its responses. Every request may be resent. */
 import type { Request } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
@@ -26,8 +26,8 @@ export type ReadTime =
   | { readonly kind: "newest"; readonly timestamp: CommitTimestamp };
 
 /**
- * The edition of the shard in the asker's map of keys (SH-1), or undefined for 0. A read without keys and
- * ranges needs none.
+ * The shard epoch in the requester's key map (SH-1), or undefined for 0. A read without keys and ranges needs
+ * none.
  */
 export type ShardEpoch = number | undefined;
 
@@ -43,45 +43,46 @@ export type ShardRequest =
       readonly edition?: ShardEpoch;
     }
   /**
-   * Asks up to which time the replica can be read without others, so that a read that shows a part of a
-   * commit shows all of it (TX-34). The client asks again with the answers of all shards until none falls.
+   * Requests the safe timestamp, up to which the replica can be read without other replicas, so that a read
+   * that sees part of a commit sees all of it (TX-34). The client repeats the request with the responses of
+   * all shards until none decreases.
    */
   | {
       readonly kind: "reach";
-      /** The replica waits a moment to come to this time. */
+      /** The replica waits briefly to reach this timestamp. */
       readonly since: CommitTimestamp;
-      /** The times at which the shards are read, by shard. Empty in the first question. */
+      /** The timestamps at which the shards are read, by shard. Empty in the first request. */
       readonly cut: readonly CommitTimestamp[];
       readonly edition?: ShardEpoch;
     }
-  /** Asks for the newest versions of keys that a transaction writes and has not read. */
+  /** Requests the newest versions of keys that a transaction writes and has not read. */
   | { readonly kind: "identities"; readonly keys: readonly string[]; readonly edition?: ShardEpoch }
-  /** Asks whether everything that a transaction has read is still the newest, behind a read index. */
+  /** Asks whether everything that a transaction has read is still the newest, after a read index. */
   | { readonly kind: "validate"; readonly validation: Validation }
   /**
-   * Asks for the commits after `after`, or from now on. The answer comes once there are some, or after a
-   * while.
+   * Requests the commits after `after`, or from now on. The response is sent once there are some, or after a
+   * timeout.
    */
   | {
       readonly kind: "changes";
       readonly after: CommitTimestamp | undefined;
       readonly range: KeyRange;
       readonly edition?: ShardEpoch;
-      /** The time from which the watch was told of changes, if it takes changes of single rows. */
+      /** The timestamp from which the watch has received changes, if it accepts row-level changes. */
       readonly toldFrom?: CommitTimestamp | undefined;
-      /** Whether the watch can apply every change of rows. Only from `TABLES_VERSION` on. */
+      /** Whether the watch can apply every row-level change. Only from `TABLES_VERSION` on. */
       readonly knowsTables?: boolean | undefined;
     }
-  /** The answer comes once something that was read has changed, or after a while. */
+  /** The response is sent once something that was read has changed, or after a timeout. */
   | { readonly kind: "awaitChange"; readonly validation: Validation }
   /**
-   * Asks for a turn (TX-33). The answer comes once the turn is granted or denied. A request without keys
-   * gives the turn back.
+   * Requests an advisory lock (TX-33). The response is sent once the lock is granted or denied. A request
+   * without keys releases the lock.
    */
   | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
   /**
-   * Asks for the feature version of the shard, or the highest one that the node itself knows. Nodes
-   * of earlier releases refuse the question.
+   * Requests the feature version of the shard, or the highest one that the node itself knows. Nodes of
+   * earlier releases reject the request.
    */
   | {
       readonly kind: "rules";
@@ -93,20 +94,25 @@ export type ShardRequest =
       /** Whether the shard only reports its version, and does not try to raise it. */
       readonly isPassive?: boolean | undefined;
     }
-  /** A step of an upload, which only the leader takes (docs/internals/spec/uploads.md). */
+  /** A step of an upload, which only the leader handles (docs/internals/spec/uploads.md). */
   | {
       readonly kind: "upload";
       readonly upload: number;
-      /** Each step but "drop" renews the upload. "fetch" returns a piece, for the new shard of its keys. */
+      /**
+       * Every step except "drop" renews the upload. "fetch" returns a piece, for the new shard of its keys.
+       */
       readonly step: "renew" | "add" | "fetch" | "drop";
       readonly piece: number;
       readonly parts: readonly Uint8Array[];
-      /** The size of the complete upload if the client knows it, for an early refusal. Otherwise 0. */
+      /**
+       * The size of the complete upload if the client knows it, so that it can be rejected early. Otherwise
+       * 0.
+       */
       readonly expectedBytes: number;
     }
   /**
-   * A step of a shift of keys, which only nodes ask for. Without a command it asks how far shifts have come,
-   * and may ask for a digest of the keys of a shift.
+   * A step of a key migration, which only nodes send. Without a command it queries the progress of
+   * migrations, and may request a digest of a migration's keys.
    */
   | {
       readonly kind: "shift";
@@ -115,16 +121,16 @@ export type ShardRequest =
     };
 
 /**
- * Asks the target shard for a digest of the keys of its last shift as they came, to compare it with the
- * source shard's.
+ * Asks the target shard for a digest of the keys of its last migration as they arrived, to compare it with
+ * the source shard's.
  */
 export interface DigestRequest {
   readonly shift: number;
 }
 
 /**
- * How long an answer to `changes` or `awaitChange` may take, in milliseconds. It is longer than a shard waits
- * for a change.
+ * How long a response to `changes` or `awaitChange` may take, in milliseconds. It is longer than a shard
+ * waits for a change.
  * @internal
  */
 export const WATCH_TIMEOUT_MS = 15_000;
@@ -132,7 +138,7 @@ export const WATCH_TIMEOUT_MS = 15_000;
 export type ShardResponse =
   | { readonly kind: "status"; readonly status: ShardStatus; readonly clock: CommitTimestamp }
   | (Extract<ReadResult, { kind: "read" }> & {
-      /** Whether the read ran behind a read index and met no prepared transaction (TX-22). */
+      /** Whether the read ran after a read index and met no prepared transaction (TX-22). */
       readonly isNewest: boolean;
     })
   | Extract<ReadResult, { kind: "snapshot-too-old" }>
@@ -140,24 +146,26 @@ export type ShardResponse =
   | {
       readonly kind: "reach";
       readonly upTo: CommitTimestamp;
-      /** How long ago the replica had everything that was committed, in whole milliseconds. */
+      /** How long ago the replica was last known to have all commits, in whole milliseconds. */
       readonly ageMs: number;
-      /** All commits that came from other shards are at or below this (SH-14). Undefined: none came. */
+      /**
+       * All commits that came from other shards are at or below this (SH-14). Undefined if there are none.
+       */
       readonly takenUpTo?: CommitTimestamp | undefined;
     }
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
-  /** `clock` only after `awaitChange`: the reads are current at that time too. */
+  /** `clock` is set only after `awaitChange`: the reads are current at that time too. */
   | { readonly kind: "valid"; readonly clock?: CommitTimestamp | undefined }
   | { readonly kind: "turn"; readonly isGranted: boolean }
-  /** The asker's map of keys is older than the last shift of the shard. Nothing was done. */
+  /** The requester's key map is older than the shard's last migration. The request had no effect. */
   | Moved
   | {
       readonly kind: "shifting";
       readonly edition: number;
       readonly state: ShardMigrationState;
       /**
-       * The digest that was asked for, unless the versions of that time are purged. After a `receive`, the
-       * hash of the last piece that counted, if the replica knows it.
+       * The requested digest, unless the versions of that time are purged. After a `receive`, the hash of the
+       * last piece that took effect, if the replica knows it.
        */
       readonly digest?: number | undefined;
     }
@@ -166,11 +174,11 @@ export type ShardResponse =
       readonly kind: "upload";
       /** The number of pieces that the shard has. */
       readonly pieces: number;
-      /** The largest total size of the parts of a piece. */
+      /** The maximum total size of the parts of a piece. */
       readonly pieceBytesMax: number;
-      /** The leader drops an upload that is not renewed for this time, in milliseconds. */
+      /** The leader drops an upload that is not renewed within this time, in milliseconds. */
       readonly timeoutMs: number;
-      /** Those of the fetched piece; empty if it is missing. */
+      /** The parts of the fetched piece; empty if it is missing. */
       readonly parts: readonly Uint8Array[];
       /** Why the node has no room for the upload. Then no piece was added. */
       readonly refusal?: string | undefined;
@@ -181,5 +189,5 @@ export type ShardResponse =
   | { readonly kind: "unavailable"; readonly message: string }
   | { readonly kind: "clock-skew"; readonly clock: CommitTimestamp };
 
-/** The answers that `ShardAccess` returns. It throws an error for the others. */
+/** The responses that `ShardAccess` returns. It throws an error for the others. */
 export type ServedResponse = Exclude<ShardResponse, { kind: "unavailable" | "clock-skew" }>;

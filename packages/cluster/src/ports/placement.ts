@@ -1,13 +1,13 @@
-/** The interface that tells which shard a key belongs to, and which nodes have replicas of a shard. */
+/** The interface that determines which shard a key belongs to, and which nodes have replicas of a shard. */
 import type { KeyRange } from "@khonsu/core/isolation";
 import type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
 
-/** Tells the shards of keys as of one moment. */
+/** Maps keys to shards as of one moment. */
 export interface KeyTable {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
   readonly shifts: readonly KeyMigration[];
-  /** The shards that own keys, rising. */
+  /** The shards that own keys, in ascending order. */
   readonly shards: readonly number[];
   shardOf(key: string): number;
   shardsOf(range: KeyRange): readonly number[];
@@ -25,13 +25,13 @@ export interface Placement {
    * restricts them.
    */
   shardsOf(range: KeyRange): readonly number[];
-  /** The shards of keys as of now. Undefined: no key ever changes its shard. */
+  /** The current mapping of keys to shards. Undefined: no key ever changes its shard. */
   readonly keys?: KeyTable | undefined;
-  /** Takes the layout that a shard has told, if it is newer. */
+  /** Adopts the layout that a shard has reported, if it is newer. */
   learn?(layout: KeyLayout): void;
   /** The nodes with replicas of `shard`, in order of preference. */
   replicasOf(shard: number): readonly number[];
-  /** What is left of `shard`; undefined unless it was removed. */
+  /** The record that remains of `shard`; undefined unless it was removed. */
   removed?(shard: number): RemovedShard | undefined;
 }
 

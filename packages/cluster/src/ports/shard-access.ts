@@ -1,7 +1,7 @@
 /**
- * What a session needs of the cluster: questions to shards, and a coordinator for commits. On a node these
- * are the `Router` and the `CoordinatorDriver`. A remote client has both over its connections and runs the
- * same sessions.
+ * The operations that a session needs from the cluster: requests to shards, and a coordinator for commits. On
+ * a node these are the `Router` and the `CoordinatorDriver`. A remote client has both over its connections
+ * and runs the same sessions.
  */
 import type { Result, TransactionId } from "@khonsu/2pc";
 import type { Refusal } from "../shard/refusal.ts";
@@ -12,9 +12,9 @@ import type { KeyPlacement } from "./placement.ts";
 export interface ShardAccess {
   readonly placement: KeyPlacement;
   /**
-   * Asks a shard, whichever replica answers.
+   * Sends a request to a shard, which any replica may serve.
    *
-   * @param timeoutMs how long one question may take, in milliseconds. Default: chosen by the implementation
+   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: chosen by the implementation
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
   ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
@@ -24,10 +24,10 @@ export type CommitResult = Result<Commitment, Refusal>;
 
 export interface CommitCoordinator {
   /**
-   * Commits a transaction, and resolves with the decision of its home. Resolves with `inDoubt` if the
+   * Commits a transaction, and resolves with the decision of its home shard. Resolves with `inDoubt` if the
    * decision is not known.
    *
-   * @param requests by participant, home included
+   * @param requests by participant, including home
    */
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult>;
   /** Finishes a transaction that may be in doubt, and resolves with its outcome. */

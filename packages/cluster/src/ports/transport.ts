@@ -1,18 +1,19 @@
 /**
- * The interface through which a node sends a request to a replica on another node, and answers those of
- * others.
+ * The interface through which a node sends a request to a replica on another node, and serves other nodes'
+ * requests.
  */
 import type { ShardRequest, ShardResponse } from "./messages.ts";
 
 export interface Transport {
   /**
-   * Asks a replica of `shard` on `node`. Rejects if the node cannot be reached or does not answer in time.
-   * The node may have carried out the request all the same.
+   * Calls a replica of `shard` on `node`. Rejects if the node cannot be reached or does not respond in time.
+   * The node may still have executed the request.
    *
-   * @param onProgress may be called when a part of a large answer has arrived, so that the caller waits on
+   * @param onProgress may be called when a part of a large response has arrived, so that the caller keeps
+   * waiting
    */
   ask(node: number, shard: number, request: ShardRequest, onProgress?: () => void): Promise<ShardResponse>;
 }
 
-/** Answers the requests of other nodes. Never rejects: a failure is an answer too. */
+/** Serves other nodes' requests. Never rejects: a failure is also a response. */
 export type Serve = (shard: number, request: ShardRequest) => Promise<ShardResponse>;

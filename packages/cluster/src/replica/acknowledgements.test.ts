@@ -21,7 +21,7 @@ function setUp() {
 
 const of = (random: number) => ({ id: { birth: 1, random, home: 0 }, participants: [1, 2] });
 
-test("what comes within a while is one entry, and what comes later another", async () => {
+test("acknowledgements within one interval share an entry, and later ones go into the next", async () => {
   const { runtime, proposed, acknowledgements } = setUp();
   acknowledgements.note(of(1));
   await runtime.pass(150);
@@ -34,7 +34,7 @@ test("what comes within a while is one entry, and what comes later another", asy
   expect(proposed.slice(1)).toEqual([{ kind: "acknowledgements", items: [of(3)] }]);
 });
 
-test("an entry is bounded", async () => {
+test("the size of an entry is bounded", async () => {
   const { runtime, proposed, acknowledgements } = setUp();
   for (let random = 0; random < 1500; random++) acknowledgements.note(of(random));
   await runtime.pass(1000);

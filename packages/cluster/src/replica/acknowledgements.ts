@@ -1,18 +1,16 @@
 /**
  * Collects acknowledgements of participants until they are proposed to the log of their home shard. No client
- * waits for them, so one log entry has many of them. If some are lost, the recovery of the home shard asks
- * the participants again (TX-17).
+ * waits for them, so one log entry can batch many of them. If some are lost, the recovery of the home shard
+ * queries the participants again (TX-17).
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 
-/**
- * How long acknowledgements are collected, in milliseconds. It is short compared to the patience of recovery.
- */
+/** How long acknowledgements are collected, in milliseconds. It is short compared to the recovery timeout. */
 const COLLECT_MS = 200;
-/** The most acknowledgements in one entry. */
+/** The maximum number of acknowledgements in one entry. */
 const ITEMS_MAX = 1000;
 
 interface Acknowledgement {

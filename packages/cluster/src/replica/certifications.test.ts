@@ -42,7 +42,7 @@ const preparing = (birth: number, key = "k"): Certification => ({
   request: writing(key),
 });
 
-/** A shard whose log takes what it is given once `flush` is called. */
+/** A shard whose log applies its proposals when `flush` is called. */
 function setUp() {
   const log = new ShardLog(0, () => {});
   const runtime = new ManualRuntime();
@@ -68,7 +68,7 @@ function setUp() {
   return { certifications, proposed, runtime, apply, flush, abort };
 }
 
-test("what is asked for twice while it is in progress is proposed once", async () => {
+test("a duplicate of a request in progress is proposed once", async () => {
   const { certifications, proposed, runtime, flush } = setUp();
   const both = [certifications.submit(committing(1)), certifications.submit(committing(1))];
   await runtime.pass(0);
@@ -77,7 +77,7 @@ test("what is asked for twice while it is in progress is proposed once", async (
   expect(await Promise.all(both)).toMatchObject([{ kind: "committed" }, { kind: "committed" }]);
 });
 
-test("what waits for a leader is proposed once, however often it is asked for again meanwhile", async () => {
+test("a request that waits for a leader is proposed once, however often it is resent", async () => {
   const { certifications, proposed, runtime } = setUp();
   for (let asked = 0; asked < 8; asked++) {
     void certifications.submit(committing(1));
@@ -86,7 +86,7 @@ test("what waits for a leader is proposed once, however often it is asked for ag
   expect(proposed).toHaveLength(1);
 });
 
-test("what is not answered for long is proposed again when it is asked for again", async () => {
+test("a request that has been pending for long is proposed again when it is resent", async () => {
   const { certifications, proposed, runtime } = setUp();
   void certifications.submit(committing(1));
   await runtime.pass(5100);
@@ -97,7 +97,7 @@ test("what is not answered for long is proposed again when it is asked for again
 
 test.each([
   ["a commit waits for an older holder", committing(2)],
-  ["a commit waits for a younger holder, since nobody waits for it", committing(0)],
+  ["a commit waits for a younger holder, since no transaction can wait for it", committing(0)],
   ["a prepare waits for an older holder", preparing(2)],
 ])("%s and is certified once that is decided", async (_, waiting) => {
   const { certifications, proposed, runtime, apply, flush, abort } = setUp();
@@ -111,7 +111,7 @@ test.each([
   expect((await response).kind).toBe(waiting.kind === "commit" ? "committed" : "prepared");
 });
 
-// TX-7: the bounded wait changes when a transaction is certified and not how.
+// TX-7: the bounded wait changes when a transaction is certified, not how.
 test("a prepare does not wait for a younger holder, which may wait for it elsewhere", async () => {
   const { certifications, apply, flush } = setUp();
   apply(preparing(2));
@@ -120,7 +120,7 @@ test("a prepare does not wait for a younger holder, which may wait for it elsewh
   expect(await response).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
 });
 
-test("whoever has waited long enough is refused as ever", async () => {
+test("a transaction that has waited the maximum time is refused as usual", async () => {
   const { certifications, proposed, runtime, apply, flush } = setUp();
   apply(preparing(1));
   const response = certifications.submit(committing(2));
@@ -130,7 +130,7 @@ test("whoever has waited long enough is refused as ever", async () => {
   expect(await response).toMatchObject({ kind: "aborted", reason: { reason: { kind: "busy" } } });
 });
 
-test("what is known already is not kept waiting", async () => {
+test("a transaction that is already known does not wait", async () => {
   const { certifications, apply, flush } = setUp();
   apply(preparing(1));
   const response = certifications.submit(preparing(1));

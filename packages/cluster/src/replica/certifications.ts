@@ -1,11 +1,11 @@
 /**
  * Proposes transactions to a shard's log, where they are certified. If a request is repeated before its
- * answer is known, it is still proposed only once.
+ * outcome is known, it is still proposed only once.
  *
  * A transaction may need a key that a prepared transaction has locked. It then waits for a short time,
- * because the decision is usually near and a refusal would cost a retry. A transaction on several shards
+ * because the decision is usually imminent and a refusal would cost a retry. A transaction on several shards
  * waits only for older ones, so that two never wait for each other. After that time it is proposed anyway,
- * and certified as usual (TX-7). It waits in the same way for a shift of its keys to be completed.
+ * and certified as usual (TX-7). It waits in the same way for a migration of its keys to complete.
  */
 
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
@@ -24,16 +24,16 @@ export interface CertificationsOptions {
   readonly log: ShardLog;
   readonly consensus: Consensus;
   readonly runtime: Runtime;
-  /** How long a transaction waits for those that hold its keys, in milliseconds. */
+  /** How long a transaction waits for the holders of its keys, in milliseconds. */
   readonly lockMs: number;
   readonly brake?: WriteThrottle;
 }
 
 /**
  * After this time, in milliseconds, a repeated request is proposed again, because the outcome of the first
- * proposal may never be known. It is as long as consensus pursues a proposal (`proposalTimeoutTicks` of
- * Paxos). A shorter time would fill the queues of all replicas with copies of large commits while no replica
- * leads.
+ * proposal may never be known. It equals the time for which consensus retries a proposal
+ * (`proposalTimeoutTicks` of Paxos). A shorter time would fill the queues of all replicas with copies of
+ * large commits while no replica leads.
  */
 const JOINED_MS = 5000;
 
@@ -61,7 +61,7 @@ export class Certifications {
     const entry: PendingCertification = { since: now, status: undefined };
     this.#inProgress.set(id, entry);
     const end = () => {
-      // V8 keeps the former tables of a long-lived map, with their entries, until its next full collection.
+      // V8 keeps the old tables of a long-lived map, with their entries, until its next full collection.
       entry.status = undefined;
       if (this.#inProgress.get(id) === entry) this.#inProgress.delete(id);
       if (this.#inProgress.size === 0) this.#inProgress = new TransactionMap();
@@ -69,7 +69,7 @@ export class Certifications {
     entry.status = proposed.then(
       (applied) => {
         end();
-        // A replica that got the command in another way has its result in the state.
+        // A replica that received the command in another way has its result in the state.
         return (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
       },
       (error) => {

@@ -5,7 +5,7 @@ import { ClockHistory } from "./clock-history.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-test("tells the clock as it was, or earlier, and nothing from before it began", () => {
+test("returns the clock's value at that time or earlier, and nothing from before the history began", () => {
   const history = new ClockHistory(100);
   for (let now = 0; now <= 1000; now += 10) history.note(at(now * 7), now);
   expect(history.ago(0, 1000)).toBe(7000);
@@ -17,7 +17,7 @@ test("tells the clock as it was, or earlier, and nothing from before it began", 
   expect(young.ago(60, 100)).toBe(0);
 });
 
-test("a pause longer than the span leaves the last clock before it", () => {
+test("after a pause longer than the span, the last clock before the pause is kept", () => {
   const history = new ClockHistory(100);
   history.note(at(1), 0);
   history.note(at(2), 10);

@@ -1,6 +1,6 @@
 /**
- * Raises the feature version of a shard once all nodes know a higher one (TX-38). A switch keeps older nodes
- * from returning, so it is made only when a client or a key migration needs it.
+ * Raises the feature version of a shard once all nodes know a higher one (TX-38). A switch prevents older
+ * nodes from rejoining, so it is made only when a client or a key migration needs it.
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
@@ -32,7 +32,7 @@ export class FeatureSwitch {
     this.#options = options;
   }
 
-  /** Switches to the highest version that all nodes know. Never rejects; the log tells the result. */
+  /** Switches to the highest version that all nodes know. Never rejects; the log shows the result. */
   attempt(): Promise<void> {
     if (this.#options.log.machine.rules >= LATEST_VERSION) return Promise.resolve();
     this.#attempt ??= this.#run();

@@ -1,11 +1,11 @@
-/** Counts the work of a replica, and keeps the keys of an even sample of its requests. */
+/** Counts the work of a replica, and keeps the keys of a uniform sample of its requests. */
 import type { KeyRange } from "@khonsu/core/isolation";
 
-/** What a replica was asked since the last time. @internal */
+/** The requests that a replica has received since the last sample. @internal */
 export interface SampledRequest {
   /** Reads that it served and entries that it applied. */
   readonly count: number;
-  /** What some of the requests touch. A key stands as a range of one. */
+  /** The keys that a sample of the requests touches. A single key is represented as a one-key range. */
   readonly sample: readonly (readonly KeyRange[])[];
 }
 
@@ -19,9 +19,9 @@ export interface Touching {
 }
 
 const SAMPLE_MAX = 512;
-/** The most keys that are kept of one request. */
+/** The maximum number of keys kept per request. */
 const KEYS_MAX = 16;
-/** Its multiples are spread evenly between whole numbers, so the sample needs no source of chance. */
+/** Its multiples are spread evenly between integers, so sampling needs no source of randomness. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
 
 /** @internal */
@@ -39,7 +39,7 @@ export class LoadSampler {
     if (place < SAMPLE_MAX) this.#sample[place] = rangesOf(request);
   }
 
-  /** Returns what was noted, and begins again. */
+  /** Returns the recorded sample and starts a new one. */
   take(): SampledRequest {
     const asked = { count: this.#count, sample: this.#sample.filter((ranges) => ranges.length > 0) };
     this.#count = 0;

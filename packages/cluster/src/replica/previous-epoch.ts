@@ -1,7 +1,7 @@
 /**
  * The last commits of a shard before its keys changed. A watch continues at the new owner from its position,
- * which on an idle shard can be below the owner's GC threshold although the watch has missed nothing. So the
- * replica first tells it how far there were no commits (SH-17).
+ * which on an idle shard can be below the owner's GC threshold although the watch has missed nothing. The
+ * replica therefore first reports to it the timestamp up to which there were no commits (SH-17).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { RecentCommits } from "../shard/recent-changes.ts";

@@ -1,4 +1,4 @@
-/** Makes the state of a shard from the pieces of a checkpoint, while they come. */
+/** Builds the state of a shard from the chunks of a checkpoint as they arrive. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ShardStateMachine } from "../shard/state-machine.ts";
 import { Versions } from "../shard/versions.ts";
@@ -9,12 +9,15 @@ export class Restoring {
   readonly #versions = new Versions(0 as CommitTimestamp);
   readonly #reader = new CheckpointReader(FORMAT, (entry) => this.#versions.restore(entry));
 
-  /** Takes the next piece, which must not change afterwards. */
+  /** Accepts the next chunk, which must not change afterwards. */
   push(piece: Uint8Array): void {
     this.#reader.push(piece);
   }
 
-  /** @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint is not whole or of another shard */
+  /**
+   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint is incomplete or belongs to another
+   * shard
+   */
   end(shard: number): ShardStateMachine {
     return new ShardStateMachine(shard, { ...this.#reader.end(), entries: [] }, this.#versions);
   }

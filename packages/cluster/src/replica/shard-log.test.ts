@@ -1,6 +1,6 @@
 /**
  * Tests that a checkpoint has the state of the moment when it began, even if the log applies more commands
- * while its pieces are taken.
+ * while its chunks are consumed.
  */
 import { expect, test } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
@@ -9,7 +9,7 @@ import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 
-test("what is applied while the pieces of an image are taken does not show in it", () => {
+test("commands applied while a checkpoint is being written do not appear in it", () => {
   const driver = new ShardDriver(0);
   const log = new ShardLog(0, () => {});
   let index = 0;
@@ -35,7 +35,7 @@ test("what is applied while the pieces of an image are taken does not show in it
   expect(stateHash(log.machine)).not.toBe(then);
 });
 
-test("from pieces, the state is replaced after the last one, and not at all if the image is damaged", async () => {
+test("a streamed restore replaces the state after the last chunk, and not at all if the checkpoint is corrupt", async () => {
   const driver = new ShardDriver(0);
   for (let i = 0; i < 50; i++) driver.commit({ puts: { [`key/${i}`]: "x".repeat(100 * i) } });
   const source = new ShardLog(0, () => {});
@@ -56,7 +56,7 @@ test("from pieces, the state is replaced after the last one, and not at all if t
   expect(stateHash(log.machine)).toBe(stateHash(driver.machine));
 });
 
-test("nothing is purged while an image is taken, and again once its iteration has ended or is closed", () => {
+test("purging pauses while a checkpoint is being written, and resumes once its iterator ends or is closed", () => {
   const driver = new ShardDriver(0);
   const log = new ShardLog(0, () => {});
   driver.machine = log.machine;

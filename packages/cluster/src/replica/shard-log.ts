@@ -1,6 +1,6 @@
 /**
  * Connects a replicated log to the state machine of a shard: it decodes commands, saves checkpoints, and
- * tells listeners of each change.
+ * notifies listeners of each change.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -16,9 +16,9 @@ import { PreviousEpoch } from "./previous-epoch.ts";
 import { Restoring } from "./restoring.ts";
 import { SharedCommits } from "./shared-commits.ts";
 
-/** The largest piece of a checkpoint. Encoding it takes a millisecond or two of the event loop. */
+/** The maximum size of a checkpoint chunk. Encoding one blocks the event loop for a millisecond or two. */
 const FRAME_BYTES = 64 * 1024;
-/** About the size of the record of a key or an outcome in a checkpoint. */
+/** The approximate size of the record of a key or an outcome in a checkpoint. */
 const RECORD_BYTES = 32;
 
 /** @internal */
@@ -36,9 +36,9 @@ export class ShardLog implements LogApplication {
   #shared = new SharedCommits(BEFORE_ANY);
 
   /**
-   * @param onTimestamp is told after each command how far the log has come: its clock, or the floor of
-   *   outcomes if that is higher. A transaction must be born above both.
-   * @param onLayout is told which shards own which keys after a shift from or to this shard
+   * @param onTimestamp receives the log's progress after each command: its clock, or the id expiry threshold
+   * if that is higher. A transaction's start timestamp must be above both.
+   * @param onLayout receives the key layout after a migration from or to this shard
    */
   constructor(
     shard: number,
@@ -51,22 +51,22 @@ export class ShardLog implements LogApplication {
     this.#machine = new ShardStateMachine(shard);
   }
 
-  /** The applied state. It is another object after a `restore`. */
+  /** The applied state. It is a different object after a `restore`. */
   get machine(): ShardStateMachine {
     return this.#machine;
   }
 
-  /** The applied commits that have a part in other shards. It is another object after a `restore`. */
+  /** The applied commits that have a part in other shards. It is a different object after a `restore`. */
   get shared(): SharedCommits {
     return this.#shared;
   }
 
-  /** All commits that shifts have brought are at or below this. `shared` knows none of them. */
+  /** All commits received through key migrations are at or below this. `shared` knows none of them. */
   get takenUpTo(): CommitTimestamp | undefined {
     return this.#takenUpTo;
   }
 
-  /** The hash of the last `receive` that counted (SH-7); undefined after a `restore`. */
+  /** The hash of the last `receive` that took effect (SH-7); undefined after a `restore`. */
   get lastPiece(): number | undefined {
     return this.#lastPiece;
   }
@@ -82,7 +82,7 @@ export class ShardLog implements LogApplication {
     const decoded = decodeCommand(command);
     const { shifting, versions } = this.#machine;
     const { edition, state: before } = shifting;
-    // Afterwards the commits of the source shard are among them, and a higher floor hides some.
+    // Afterwards the commits of the source shard are among them, and a higher GC threshold hides some.
     const ownCommits = decoded.kind === "take" ? versions.recentCommits() : undefined;
     const applied = this.#machine.apply(decoded);
     if (shifting.edition !== edition) {
@@ -100,7 +100,7 @@ export class ShardLog implements LogApplication {
     return applied;
   }
 
-  /** The checkpoint holds the present state. Its pieces are encoded as the log takes them. */
+  /** The checkpoint holds the current state. Its chunks are encoded as the log consumes them. */
   save(): Iterable<Uint8Array> {
     return encodeCheckpoint(this.#machine.capture(), FRAME_BYTES);
   }

@@ -1,5 +1,5 @@
 /**
- * Tests which requests a replica refuses before it proposes them, and when it answers a read (TX-19, TX-22).
+ * Tests which requests a replica rejects before it proposes them, and when it serves a read (TX-19, TX-22).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
@@ -13,7 +13,7 @@ import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 import { DEFAULT_TIMEOUTS, ShardReplica } from "./shard-replica.ts";
 
-/** A replica whose log takes what it is given, and what was given to it. */
+/** A replica whose log applies every proposal, and the list of those proposals. */
 function replicaAt(wallClock: number, isLeader = true) {
   const log = new ShardLog(0, () => {});
   const proposed: Uint8Array[] = [];
@@ -64,13 +64,13 @@ test.each<readonly [string, CommitRequest]>([
       request: { ...empty, snapshot: TOO_FAR },
     },
   ],
-])("a %s too far ahead of the leader's clock is refused before anything is proposed", async (_, request) => {
+])("a %s too far ahead of the leader's clock is rejected before anything is proposed", async (_, request) => {
   const { replica, proposed } = replicaAt(NOW_MS);
   expect(await replica.serve({ kind: "commit", request })).toMatchObject({ kind: "clock-skew" });
   expect(proposed).toEqual([]);
 });
 
-test("what the clock admits is proposed", async () => {
+test("a request that the clock admits is proposed", async () => {
   const { replica, proposed } = replicaAt(NOW_MS);
   const response = await replica.serve({ kind: "commit", request: { ...alone, request: empty } });
   expect(response).toMatchObject({ kind: "status", status: { kind: "committed" } });
@@ -105,10 +105,10 @@ test.each([
 
 /**
  * A transaction is committed at its home and prepared here when a reader begins, which therefore must see it;
- * its decision comes while the reader waits, at a timestamp above the clock that the reader took for its
+ * its decision arrives while the reader waits, at a timestamp above the clock that the reader took for its
  * snapshot.
  */
-test("TX-22: what was committed above a read while it waited makes the read none of the newest", async () => {
+test("TX-22: a read is not the newest if a transaction committed above it while it waited", async () => {
   const log = new ShardLog(0, () => {});
   let index = 0;
   const apply = (command: Command) => log.apply(++index, encodeCommand(command));

@@ -1,6 +1,6 @@
 /**
- * A replica of a shard. It proposes commits to the log, and answers reads as soon as its applied state allows
- * it. If a prepared transaction blocks a read, the replica finds out its outcome
+ * A replica of a shard. It proposes commits to the log, and serves reads as soon as its applied state allows
+ * it. If a prepared transaction blocks a read, the replica looks up its outcome
  * (docs/internals/spec/transactions.md, "Reading at T", "Deciding and recovering").
  */
 
@@ -42,11 +42,11 @@ export interface ShardReplicaOptions {
   readonly consensus: Consensus;
   readonly runtime: Runtime;
   readonly clock: HybridClock;
-  /** Asks the home shard of a transaction, on whichever node it is led. */
+  /** Queries the home shard of a transaction, on whichever node leads it. */
   readonly askHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
   /** The highest feature version that all nodes know. Default: the shard never switches. */
   readonly commonVersion?: () => Promise<number>;
-  /** Whether all nodes know transactions with single rows. It counts only without `commonVersion`. */
+  /** Whether all nodes support row-level transactions. It is used only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
   readonly patience: SessionTimeouts;
   readonly uploads?: Partial<UploadLimits> | undefined;
@@ -56,10 +56,10 @@ export interface ShardReplicaOptions {
 export interface SessionTimeouts {
   /** For prepared transactions that block a read. Default 5,000. */
   readonly readMs: number;
-  /** Between two questions about an undecided transaction. Default 10. */
+  /** Between two inquiries about an undecided transaction. Default 10. */
   readonly askAgainMs: number;
   /**
-   * For the decision of a transaction that blocks a read, before the replica has it aborted at its home.
+   * For the decision of a transaction that blocks a read, before the replica asks its home shard to abort it.
    * Default 1,000.
    */
   readonly inDoubtMs: number;
@@ -67,7 +67,7 @@ export interface SessionTimeouts {
    * For the transactions that hold the keys of a new one, before the new one is proposed anyway. Default 100.
    */
   readonly lockMs: number;
-  /** For a change that a client waits for, before the client has to ask again. Default 10,000. */
+  /** For a change that a client waits for, before the client has to resend its request. Default 10,000. */
   readonly changeMs: number;
 }
 
@@ -79,7 +79,7 @@ export const DEFAULT_TIMEOUTS: SessionTimeouts = {
   changeMs: 10_000,
 };
 
-/** What the homes of blocking transactions have answered, for one request. */
+/** The responses from the home shards of blocking transactions, for one request. */
 class PendingResponses {
   #responses: TransactionMap<ShardStatus> | undefined = undefined;
 
@@ -93,7 +93,7 @@ class PendingResponses {
 
 /** @internal */
 export class ShardReplica {
-  /** Leases of snapshots that long transactions read at. */
+  /** The snapshot leases of long transactions. */
   readonly leases = new SnapshotLeases();
   readonly turns: AdvisoryLocks;
   readonly brake: WriteThrottle;
@@ -133,7 +133,7 @@ export class ShardReplica {
     return this.#options.consensus;
   }
 
-  /** Answers a request. Never rejects. */
+  /** Serves a request. Never rejects. */
   async serve(request: ShardRequest): Promise<ShardResponse> {
     try {
       switch (request.kind) {
@@ -166,7 +166,7 @@ export class ShardReplica {
   }
 
   /**
-   * Takes a step of two-phase commit, and resolves with the status of the transaction after it. Resolves with
+   * Runs a step of two-phase commit, and resolves with the status of the transaction after it. Resolves with
    * undefined if a timestamp is too far ahead of the clock. Rejects if the outcome is not known, and with
    * ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard.
    */
@@ -184,13 +184,13 @@ export class ShardReplica {
       return log.machine.statusOf(id);
     }
     const applied = (await this.#propose(request)) as Applied | undefined;
-    // A replica that got the command in another way has its result in the state.
+    // A replica that received the command in another way has its result in the state.
     return applied?.status ?? log.machine.statusOf(id);
   }
 
   /**
-   * Has a transaction certified: committed at its home, or prepared in another shard. Rejects if the outcome
-   * is not known, or if the shard does not take such transactions yet.
+   * Certifies a transaction: it is committed at its home shard, or prepared in another shard. Rejects if the
+   * outcome is not known, or if the shard does not accept such transactions yet.
    *
    * @returns undefined if a timestamp is too far ahead of the clock; then nothing was proposed
    * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard
@@ -199,17 +199,18 @@ export class ShardReplica {
     const { log } = this.#options;
     assertAddressed(request, log.shard);
     const { proposed, observed, snapshot } = request.request;
-    // The outcome of a transaction is kept until a floor has passed its birth, so a birth may not be far
-    // ahead either.
+    // A transaction's outcome is kept until the expiry threshold passes its start timestamp, so that
+    // timestamp may not be far ahead either.
     const latest = Math.max(request.id.birth, proposed, observed, snapshot) as CommitTimestamp;
     if (!this.#admits(latest)) return undefined;
     const switching = this.#features.attemptFor(request.request);
     if (switching === undefined) return this.#certifications.submit(request);
     return switching.then(() => {
-      // Clients ask before they send rows, so this replica lags, or an earlier release has moved the keys.
+      // Clients check the feature version before they send rows, so this replica lags, or an earlier release
+      // has moved the keys.
       if (versionOf(request.request) > log.machine.rules) {
         throw new Error(
-          `Shard ${log.shard} takes single rows once all nodes have confirmed that they know them`,
+          `Shard ${log.shard} accepts row-level changes only once all nodes have confirmed that they support them`,
         );
       }
       return this.#certifications.submit(request);
@@ -239,7 +240,7 @@ export class ShardReplica {
     }
   }
 
-  /** TX-38: answers with the feature version. A shard without single rows first tries to switch. */
+  /** TX-38: responds with the feature version. A shard without row-level changes first tries to switch. */
   async #rules({
     atLeast,
     edition,
@@ -268,7 +269,7 @@ export class ShardReplica {
     return { kind: "rules", version: log.machine.rules };
   }
 
-  /** Takes a step of a shift. */
+  /** Runs a step of a key migration. */
   async shift(command: MigrationCommand): Promise<void> {
     const encoded = encodeCommand(command);
     // An entry that replicas cannot decode would stop all of them.
@@ -295,7 +296,7 @@ export class ShardReplica {
     return runtime.now() + patience.readMs;
   }
 
-  /** SH-1: waits until this replica has applied the shift that the asker knows of. */
+  /** SH-1: waits until this replica has applied the migration that the requester knows of. */
   async #awaitEpoch(epoch = 0, deadline: number): Promise<void> {
     const { consensus, log, runtime } = this.#options;
     const isReached = () => log.machine.shifting.edition >= epoch;
@@ -317,7 +318,7 @@ export class ShardReplica {
     if (isBehindIndex) await consensus.readBarrier();
     let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };
-    // A client that reads at a snapshot behind a read index renews its lease (`session/lease-renewal.ts`).
+    // A client that reads at a snapshot after a read index renews its lease (`session/lease-renewal.ts`).
     if (isFresh && time.kind === "exact" && at >= log.machine.versions.floor)
       this.leases.renew(at, runtime.now());
     const deadline = runtime.now() + patience.readMs;
@@ -331,14 +332,15 @@ export class ShardReplica {
       if (result.kind === "read")
         return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, edition) };
       if (result.kind === "snapshot-too-old" || result.kind === "moved") return result;
-      if (runtime.now() > deadline) throw new Error("The read waited too long for others");
+      if (runtime.now() > deadline) throw new Error("The read timed out waiting for other transactions");
       if (result.kind === "early") {
         await this.#awaitEpoch(edition, deadline);
-        // SH-9: the floor has risen to that of the source shard, which can be above the former clock.
+        // SH-9: the GC threshold has risen to that of the source shard, which can be above the previous
+        // clock.
         if (time.kind !== "exact") at = maximum(at, log.machine.clock);
       } else if (result.kind === "behind" && !isBehindIndex && !consensus.status().isLeader) {
-        // A follower may only lag behind the log. Catching up needs no entry, while an advance does. The
-        // leader never lags.
+        // A follower may merely be lagging. Catching up needs no entry, while an advance does. The leader
+        // never lags.
         await consensus.readBarrier();
         isBehindIndex = true;
       } else if (result.kind === "behind") await this.#advance(at);
@@ -352,8 +354,8 @@ export class ShardReplica {
   }
 
   /**
-   * Finds out the outcome of a prepared transaction that blocks a read at `at`, and applies it here if the
-   * read depends on it. If the transaction stays undecided for too long, its home is made to abort it.
+   * Looks up the outcome of a prepared transaction that blocks a read at `at`, and applies it here if the
+   * read depends on it. If the transaction stays undecided for too long, its home shard is asked to abort it.
    *
    * @param isNewest whether the read may ignore a transaction that is not committed yet
    */
@@ -427,16 +429,17 @@ export class ShardReplica {
         continue;
       }
       if (result.kind !== "blocked") return result;
-      if (runtime.now() > deadline) throw new Error("The validation waited too long for others");
+      if (runtime.now() > deadline)
+        throw new Error("The validation timed out waiting for other transactions");
       for (const id of result.holders) {
-        // The home is asked after the validation began. If it has not committed the transaction by then, the
-        // reader can be ordered before it.
+        // The home shard is queried after the validation began. If it has not committed the transaction by
+        // then, the reader can be ordered before it.
         const status = await this.#options.askHome(id, { kind: "inquire", id });
         responses.note(id, status);
         if (status.kind === "committed") {
           return { kind: "outdated", clock: maximum(log.machine.clock, status.value.timestamp) };
         }
-        // The home has forgotten the transaction, so the replica has to apply the end of it before it can
+        // The home shard has discarded the transaction, so the replica has to apply its outcome before it can
         // validate.
         if (status.kind === "expired") await this.#propose({ kind: "decide", id, outcome: status });
         const preparedAt = log.machine.preparedAs(id)?.timestamp ?? Number.POSITIVE_INFINITY;
@@ -447,12 +450,12 @@ export class ShardReplica {
     }
   }
 
-  /** Raises the clock of the shard to `timestamp` at least. */
+  /** Raises the shard's clock to at least `timestamp`. */
   async comeTo(timestamp: CommitTimestamp): Promise<void> {
     if (this.log.machine.clock < timestamp) await this.#advance(timestamp);
   }
 
-  /** Raises the floors of the shard. They never fall. */
+  /** Raises the shard's GC and id expiry thresholds. They never decrease. */
   async raiseFloors(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
     await this.#propose({ kind: "floors", gcFloor, idFloor });
   }
@@ -478,7 +481,7 @@ export class ShardReplica {
     let result = changesAfter(log.machine, after, range, edition, toldFrom, knowsTables);
     let checked = after;
     const isTelling = () => {
-      // TX-28: no commit is installed at or below `upTo` any more, so each commit is looked at once.
+      // TX-28: no further commit can be installed at or below `upTo`, so each commit is examined once.
       if (result.kind === "changes" && result.commits.length === 0) {
         checked = result.upTo;
         result = changesAfter(log.machine, checked, range, edition, toldFrom, knowsTables);
@@ -497,7 +500,7 @@ export class ShardReplica {
     const { log, runtime, patience } = this.#options;
     const isOutdated = () => ["moved", "outdated"].includes(validate(log.machine, validation).kind);
     await log.until(isOutdated, runtime, patience.changeMs);
-    // LQ-6: a replica that is cut off from its group must not confirm that nothing has changed.
+    // LQ-6: a replica that is partitioned from its group must not confirm that nothing has changed.
     if (!isOutdated()) await this.#options.consensus.readBarrier();
     const { clock } = log.machine;
     if (isOutdated()) return { kind: "outdated", clock };
@@ -505,7 +508,7 @@ export class ShardReplica {
     return validate(log.machine, validation).kind === "valid" ? { kind: "valid", clock } : { kind: "valid" };
   }
 
-  /** A replica that does not lead gives no turn, because other transactions would not wait for it. */
+  /** Only the leader grants advisory locks, because other transactions would not wait for a follower's. */
   async #turn(request: AdvisoryLockRequest): Promise<ShardResponse> {
     const { consensus } = this.#options;
     let isGranted = false;
@@ -521,7 +524,7 @@ export class ShardReplica {
 }
 
 /**
- * Whether the result is still the newest state and no prepared transaction lies on it (TX-22). While the read
+ * Whether the result is still the newest state and no prepared transaction touches it (TX-22). While the read
  * waited, the clock may have passed it, and another transaction may have committed above it.
  */
 function isCurrent(

@@ -1,11 +1,11 @@
-/** Tests which times a shard can be read at, given the times of the others (TX-34). */
+/** Tests at which timestamps a shard can be read, given the timestamps of the other shards (TX-34). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { SharedCommits } from "./shared-commits.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-test("a commit that the other shard does not show is not shown here", () => {
+test("a commit that is not visible in the other shard is hidden here", () => {
   const shared = new SharedCommits(at(0));
   shared.note(at(10), [1]);
   shared.note(at(20), [1, 2]);
@@ -18,7 +18,7 @@ test("a commit that the other shard does not show is not shown here", () => {
   expect(shared.latestWith(3, at(1), at(40))).toBe(40);
 });
 
-test("commits may come in another order than their timestamps", () => {
+test("commits may arrive out of timestamp order", () => {
   const shared = new SharedCommits(at(0));
   for (const timestamp of [30, 10, 20]) shared.note(at(timestamp), [1]);
   expect(shared.latestWith(1, at(5), at(40))).toBe(9);
@@ -31,7 +31,7 @@ test("before a checkpoint, any commit may have had a part in any shard", () => {
   expect(shared.latestWith(1, at(100), at(200))).toBe(200);
 });
 
-test("old commits are forgotten, and count as such that may be there", () => {
+test("old commits are discarded, and are then assumed to exist", () => {
   const shared = new SharedCommits(at(0));
   for (let timestamp = 1; timestamp <= 10_000; timestamp++) shared.note(at(timestamp), [1]);
   expect(shared.latestWith(1, at(3), at(20_000))).toBe(3);
@@ -39,7 +39,7 @@ test("old commits are forgotten, and count as such that may be there", () => {
   expect(shared.latestWith(1, at(10_000), at(20_000))).toBe(20_000);
 });
 
-test("of forgotten commits the latest counts, which need not be the last one", () => {
+test("the highest timestamp among discarded commits counts, which need not be that of the last one", () => {
   const shared = new SharedCommits(at(0));
   shared.note(at(1_000_000), [1]);
   for (let timestamp = 1; timestamp <= 10_000; timestamp++) shared.note(at(timestamp), [1]);

@@ -1,7 +1,8 @@
 /**
- * The commits of one shard that have a part in other shards, so that a read without a majority shows each of
- * them whole or not at all (TX-34). They follow from the applied log and are in no checkpoint. Of those from
- * before a checkpoint, or from too long ago, only a timestamp is kept: there may be some up to there.
+ * The commits of one shard that also involve other shards, tracked so that a stale read sees each of them
+ * entirely or not at all (TX-34). They are derived from the applied log and are not part of a checkpoint. For
+ * commits from before a checkpoint, or from too long ago, only a timestamp is kept, up to which such commits
+ * may exist.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 
@@ -10,9 +11,9 @@ const COMMITS_MAX = 4096;
 
 /** The commits that this shard shares with one other. */
 interface Shared {
-  /** In the order of the log. */
+  /** In log order. */
   readonly commits: CommitTimestamp[];
-  /** No commit above this is missing in `commits`. */
+  /** No commit above this is missing from `commits`. */
   knownFrom: CommitTimestamp;
 }
 
@@ -21,7 +22,7 @@ export class SharedCommits {
   readonly #byShard = new Map<number, Shared>();
   readonly #knownFrom: CommitTimestamp;
 
-  /** @param knownFrom the clock of the checkpoint that the shard began with */
+  /** @param knownFrom the clock of the checkpoint that the shard started from */
   constructor(knownFrom: CommitTimestamp) {
     this.#knownFrom = knownFrom;
   }
@@ -43,8 +44,8 @@ export class SharedCommits {
   }
 
   /**
-   * The latest time up to `upTo` at which nothing is visible here of a commit that is above the time at which
-   * `shard` is read.
+   * The latest timestamp up to `upTo` at which this shard shows no part of a commit that is above the
+   * timestamp at which `shard` is read.
    */
   latestWith(shard: number, readAt: CommitTimestamp, upTo: CommitTimestamp): CommitTimestamp {
     if (readAt >= upTo) return upTo;

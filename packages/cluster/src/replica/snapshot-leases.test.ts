@@ -19,7 +19,7 @@ const EPOCH_MS = 1_700_000_000_000;
 const MINUTE_MS = 60_000;
 const SNAPSHOT_MAX_MS = 5 * MINUTE_MS;
 
-/** A log that takes what it is given, on one disk. */
+/** A single-disk log that applies every proposal. */
 const openLog: OpenConsensus = async (_shard, application) => {
   let index = 0;
   return {
@@ -36,7 +36,7 @@ afterEach(() => {
   nodes = [];
 });
 
-/** A node that leads two shards, with a clock that passes by hand. */
+/** A node that leads two shards, with a manually advanced clock. */
 async function openNode(openConsensus = openLog, tickMs = 1000) {
   const runtime = new ManualRuntime();
   const node = await ClusterNode.open({
@@ -53,7 +53,7 @@ async function openNode(openConsensus = openLog, tickMs = 1000) {
   return { node, runtime };
 }
 
-/** What `work` gives, while time goes by. */
+/** Returns the result of `work`, advancing time meanwhile. */
 async function meanwhile<T>(runtime: ManualRuntime, work: Promise<T>): Promise<T> {
   let isDone = false;
   const done = (): void => {
@@ -68,8 +68,8 @@ const one = (value: number): RecordBatch => tableFromArrays({ value: Int32Array.
 const valueIn = (batch: RecordBatch | undefined): unknown => batch?.getChild("value")?.get(0);
 
 /**
- * Keys of both shards, written at 1; a transaction that has read the first and continues for some seconds;
- * then all are overwritten.
+ * Writes keys of both shards at 1, starts a transaction that reads the first and runs for some seconds, then
+ * overwrites all keys.
  */
 async function longReader(
   open: (node: ClusterNode, runtime: ManualRuntime) => ClusterSession = (node) => node.session(),
@@ -94,7 +94,7 @@ async function longReader(
   return { node, runtime, reader, read };
 }
 
-test("a snapshot that is read at for long is kept beyond its time", async () => {
+test("a snapshot that stays in use is kept beyond the retention time", async () => {
   const { node, read, reader, runtime } = await longReader();
   const floors = () => [0, 1].map((shard) => node.replicaOf(shard)!.log.machine.versions.floor);
   await runtime.pass(4 * MINUTE_MS);
@@ -105,14 +105,14 @@ test("a snapshot that is read at for long is kept beyond its time", async () => 
   for (const floor of floors()) expect(floor).toBeGreaterThan(reader.snapshot!);
 });
 
-test("no longer than the configuration allows", async () => {
+test("a snapshot is kept no longer than the configuration allows", async () => {
   const { read, runtime } = await longReader();
   for (let passed = 0; passed < SNAPSHOT_MAX_MS + MINUTE_MS; passed += MINUTE_MS)
     await runtime.pass(MINUTE_MS);
   await expect(read("c")).rejects.toMatchObject({ code: "KHONSU_SNAPSHOT_TOO_OLD" });
 });
 
-test("a reader that is gone holds it until its lease has ended", async () => {
+test("a lost reader holds its snapshot until its lease expires", async () => {
   let isGone = false;
   const { node, reader, runtime } = await longReader((on, runtime) => {
     const { coordinators: coordinator, clock, router } = on;
@@ -131,7 +131,7 @@ test("a reader that is gone holds it until its lease has ended", async () => {
   expect(floor).toBeGreaterThan(reader.snapshot!);
 });
 
-test("one that reads nothing any more may have been forgotten, and is not kept for ever", async () => {
+test("the snapshot of an idle transaction, which may have been forgotten, is not kept forever", async () => {
   const { node, reader, runtime } = await longReader();
   const options = { snapshotMs: MINUTE_MS, snapshotMaxMs: 1e9, outcomeMs: 1e9, everyMs: 5000 };
   for (let minutes = 0; minutes < 12; minutes++) await runtime.pass(MINUTE_MS);
@@ -142,7 +142,7 @@ test("one that reads nothing any more may have been forgotten, and is not kept f
   expect(replica.log.machine.versions.floor).toBeGreaterThan(reader.snapshot!);
 });
 
-test("a leader that is new lets no version go before whoever keeps a snapshot can have told it, but outcomes", async () => {
+test("a new leader purges no version until lease holders can have renewed, but does expire outcomes", async () => {
   const { node, reader, runtime } = await longReader();
   reader.rollback();
   const options = { snapshotMs: MINUTE_MS, snapshotMaxMs: 1e9, outcomeMs: 1e9, everyMs: 5000 };
@@ -163,25 +163,28 @@ test("a leader that is new lets no version go before whoever keeps a snapshot ca
 test.each([
   [2000, true],
   [10_000, false],
-])("a leader that is away for %i ms of every 20 seconds moves the floor: %s", async (awayMs, isMoved) => {
-  let isLeader = true;
-  const { node, runtime } = await openNode(async (...how) => {
-    const log = await openLog(...how);
-    return { ...log, status: () => ({ ...log.status(), isLeader }) };
-  }, 10);
-  const [batch] = tableFromArrays({ n: [1] }).batches;
-  for (let round = 0; round < 6; round++) {
-    isLeader = true;
-    await meanwhile(
-      runtime,
-      node.session().transact((tx) => tx.write("a", batch!)),
-    );
-    await runtime.pass(LEASE_MS - awayMs - 1000);
-    isLeader = false;
-    await runtime.pass(awayMs);
-  }
-  expect([0, 1].some((shard) => node.replicaOf(shard)!.log.machine.versions.floor > 0)).toBe(isMoved);
-});
+])(
+  "a leader that is away for %i ms every 20 seconds advances the GC threshold: %s",
+  async (awayMs, isMoved) => {
+    let isLeader = true;
+    const { node, runtime } = await openNode(async (...how) => {
+      const log = await openLog(...how);
+      return { ...log, status: () => ({ ...log.status(), isLeader }) };
+    }, 10);
+    const [batch] = tableFromArrays({ n: [1] }).batches;
+    for (let round = 0; round < 6; round++) {
+      isLeader = true;
+      await meanwhile(
+        runtime,
+        node.session().transact((tx) => tx.write("a", batch!)),
+      );
+      await runtime.pass(LEASE_MS - awayMs - 1000);
+      isLeader = false;
+      await runtime.pass(awayMs);
+    }
+    expect([0, 1].some((shard) => node.replicaOf(shard)!.log.machine.versions.floor > 0)).toBe(isMoved);
+  },
+);
 
 test("leases are bounded in number and in time", () => {
   const leases = new SnapshotLeases();

@@ -1,8 +1,8 @@
 /**
- * Leases of snapshots that clients still read at. The leader of the shard does not move the floor past the
- * lowest of them. A lease expires by itself, so that a lost client holds nothing for long. Leases are in no
- * log. If the leader is lost with its leases, a client may find its snapshot too old, and nothing else goes
- * wrong.
+ * Leases on snapshots that clients are still reading. The shard's leader does not advance the GC threshold
+ * past the lowest of them. A lease expires automatically, so that a lost client holds nothing for long.
+ * Leases are not logged. If the leader is lost along with its leases, a client may find its snapshot too old,
+ * but nothing else goes wrong.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 
@@ -11,15 +11,15 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
  * time.
  */
 export const LEASE_MS = 20_000;
-/** The most snapshots with a lease. Further ones get none. */
+/** The maximum number of snapshots with a lease. Further ones get none. */
 const LEASES_MAX = 4096;
 
 /** @internal */
 export class SnapshotLeases {
-  /** The end of each lease by timestamp, by the clock of the runtime. */
+  /** The expiry time of each snapshot's lease, by the runtime's clock. */
   readonly #until = new Map<CommitTimestamp, number>();
 
-  /** Begins or extends the lease of the snapshot at `timestamp`. */
+  /** Starts or extends the lease on the snapshot at `timestamp`. */
   renew(timestamp: CommitTimestamp, now: number): void {
     if (!this.#until.has(timestamp) && this.#until.size >= LEASES_MAX) this.#expire(now);
     if (this.#until.has(timestamp) || this.#until.size < LEASES_MAX)

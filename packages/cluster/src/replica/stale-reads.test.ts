@@ -1,4 +1,4 @@
-/** Tests how old a replica says its data is, and how long it waits for the others (TX-35). */
+/** Tests the data age that a replica reports, and how long it waits for other replicas (TX-35). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
@@ -30,7 +30,7 @@ function openReplica() {
     log.apply(1, encodeCommand({ kind: "advance", timestamp }));
   };
   const reads = new StaleReads({ log, consensus, runtime, clock, advance });
-  /** The answer, and how long it took. */
+  /** The response, and how long it took. */
   const reach = async (since = 0, cut: readonly CommitTimestamp[] = []) => {
     const began = runtime.now();
     let answer: unknown;
@@ -45,7 +45,7 @@ function openReplica() {
   return { advance, others, reach, runtime };
 }
 
-test("a replica that reaches a majority has everything, and comes to the time asked for", async () => {
+test("a replica that reaches a quorum is up to date and advances to the requested timestamp", async () => {
   const { reach } = openReplica();
   expect(await reach(at(-50))).toEqual({ answer: { kind: "reach", upTo: at(-50), ageMs: 0 }, took: 0 });
 });
@@ -65,15 +65,15 @@ test.each<Barrier>(["hangs", "fails"])(
   },
 );
 
-test("what is hidden because other shards do not show it counts as missing since it was committed", async () => {
+test("a commit that is hidden because other shards do not show it counts as missing since its commit time", async () => {
   const { reach } = openReplica();
   await reach(at(-50));
-  // The helper lets a second pass after each question.
+  // The helper advances time by a second after each request.
   const { answer } = await reach(0, [at(-400)]);
   expect(answer).toEqual({ kind: "reach", upTo: at(-400), ageMs: 1400 });
 });
 
-test("after a restart without a majority, the log tells the age; an empty one tells nothing", async () => {
+test("after a restart without a quorum, the age is derived from the log, unless the log is empty", async () => {
   const { advance, others, reach } = openReplica();
   others.barrier = "fails";
   expect((await reach()).answer).toMatchObject({ kind: "unavailable" });

@@ -1,9 +1,10 @@
 /**
- * How far a replica can be read without others (TX-34, TX-35). Nothing below the answer changes any more, so
- * that the replica then serves reads at that time from its applied state, also without a majority.
+ * The safe timestamp of a replica: the timestamp up to which it can be read without other replicas (TX-34,
+ * TX-35). Nothing below it changes any more, so the replica can serve reads at that timestamp from its
+ * applied state, even without a quorum.
  *
- * The replica also tells the age of what it has: the time since it last had all that was decided. It finds
- * out by a read barrier, and hardly waits for that once a barrier has failed.
+ * The replica also reports the age of its data: the time since it last had everything that was decided. It
+ * measures this with a read barrier, and waits only briefly for one after a barrier has failed.
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -17,20 +18,20 @@ export interface StaleReadsOptions {
   readonly consensus: Consensus;
   readonly runtime: Runtime;
   readonly clock: HybridClock;
-  /** Raises the clock of the shard, which takes a majority. */
+  /** Raises the clock of the shard, which needs a quorum. */
   readonly advance: (timestamp: CommitTimestamp) => Promise<void>;
 }
 
 /** How long the replica waits for the others, in milliseconds. */
 const WAIT_MS = 250;
-/** The same if they did not answer the last time. */
+/** The same if they did not respond the last time. */
 const WAIT_ALONE_MS = 20;
-/** A replica that had everything so recently does not ask again, in milliseconds. */
+/** A replica that was up to date this recently runs no new barrier, in milliseconds. */
 const RECENT_MS = 100;
 
 export class StaleReads {
   readonly #options: StaleReadsOptions;
-  /** When the last barrier that succeeded began, by the clock of the runtime. */
+  /** When the last successful barrier began, by the runtime's clock. */
   #completeAt: number | undefined = undefined;
   #confirming: Promise<void> | undefined = undefined;
   /** Whether the last barrier failed, or is late. */
@@ -41,25 +42,26 @@ export class StaleReads {
   }
 
   async reach({ since, cut, edition = 0 }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardResponse> {
-    // Later questions of a transaction only fit the times to each other.
+    // A transaction's later requests only reconcile the timestamps with each other.
     if (cut.length === 0) await this.#meetOthers(since, edition);
     const { log, clock } = this.#options;
     const { machine, shared, takenUpTo } = log;
     const refusal = machine.shifting.refuse(edition);
     if (refusal?.kind === "moved") return refusal;
-    if (refusal !== undefined) return { kind: "unavailable", message: "this replica lacks a shift of keys" };
+    if (refusal !== undefined)
+      return { kind: "unavailable", message: "this replica has not applied a key migration yet" };
     const age = this.#age();
-    if (age === undefined) return { kind: "unavailable", message: "this replica has heard nothing yet" };
+    if (age === undefined) return { kind: "unavailable", message: "this replica has received nothing yet" };
     let upTo = machine.watermark;
     for (const [shard, readAt] of cut.entries()) {
       upTo = shard === log.shard ? minimum(upTo, readAt) : shared.latestWith(shard, readAt, upTo);
     }
-    // What is above the answer is hidden, although it is here.
+    // Commits above the safe timestamp are hidden, although they are here.
     const ageMs = upTo < machine.clock ? Math.max(age, clock.since(upTo)) : age;
     return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo };
   }
 
-  /** Lets the replica catch up, and come to `since`, if that takes no longer than `WAIT_MS`. */
+  /** Lets the replica catch up, and advance to `since`, if that takes no longer than `WAIT_MS`. */
   async #meetOthers(since: CommitTimestamp, epoch: number): Promise<void> {
     const { runtime } = this.#options;
     const isRecent = this.#completeAt !== undefined && runtime.now() - this.#completeAt <= RECENT_MS;
@@ -77,7 +79,7 @@ export class StaleReads {
     cancel();
   }
 
-  /** Finds out whether the replica has everything that was decided. Never rejects. */
+  /** Checks whether the replica has everything that was decided. Never rejects. */
   async #confirm(): Promise<void> {
     const { consensus, runtime } = this.#options;
     const began = runtime.now();
@@ -107,8 +109,8 @@ export class StaleReads {
   }
 
   /**
-   * After a restart without a majority, the last entry of the log tells how old the state is. Undefined if
-   * there is none.
+   * After a restart without a quorum, the last log entry shows how old the state is. Undefined if there is
+   * none.
    */
   #age(): number | undefined {
     const { clock, log, runtime } = this.#options;

@@ -1,11 +1,11 @@
 /**
- * Raises the floors of the shards that a node leads, and removes what is below them (transactions.md,
- * "Retention"). A floor is a timestamp: older versions of keys, or older outcomes of transactions, may be
- * removed.
+ * Raises the thresholds of the shards that a node leads, and removes the data below them (transactions.md,
+ * "Retention"). Key versions below the GC threshold, and transaction outcomes below the id expiry threshold,
+ * may be removed.
  *
- * The age of snapshots and outcomes is time that has passed on this node (`clock-history.ts`). The date of a
- * node never becomes a floor, because a floor in the log never falls. If a clock was ahead, such a floor
- * would refuse new transactions until real time has caught up with it.
+ * The age of snapshots and outcomes is measured as elapsed time on this node (`clock-history.ts`). A node's
+ * wall clock never becomes a threshold, because a threshold in the log never decreases. If a clock had been
+ * ahead, such a threshold would reject new transactions until real time caught up with it.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ClockHistory } from "./clock-history.ts";
@@ -22,7 +22,7 @@ export interface Retention {
    * takes. Default 120,000.
    */
   readonly outcomeMs: number;
-  /** The time between two moves of the floors, in milliseconds. Default 5,000. */
+  /** The interval at which the thresholds advance, in milliseconds. Default 5,000. */
   readonly everyMs: number;
 }
 
@@ -33,12 +33,12 @@ export const DEFAULT_RETENTION: Retention = {
   everyMs: 5000,
 };
 
-/** The most versions that one call removes, so that it does not delay requests. */
+/** The maximum number of versions that one call removes, so that it does not delay requests. */
 const PURGED_VERSIONS_MAX = 1000;
 
 /**
- * Removes some versions below the floor. Every replica calls this every few milliseconds. A purge is no entry
- * of the log.
+ * Removes some versions below the GC threshold. Every replica calls this every few milliseconds. A purge is
+ * not a log entry.
  */
 export function purgeSome({ log }: ShardReplica): void {
   log.machine.versions.purge(PURGED_VERSIONS_MAX);
@@ -51,21 +51,21 @@ export function purgeSome({ log }: ShardReplica): void {
 const BEHIND_MAX = 1000 * 2048;
 
 /**
- * Has the clock of an idle shard follow those of the others. A replica without a majority may not show more
- * of a busy shard than up to the clock of an idle one (TX-34). Once no shard commits, no more is written.
+ * Makes the clock of an idle shard follow those of the other shards. A replica without a quorum may show a
+ * busy shard only up to the clock of an idle one (TX-34). Once no shard commits, nothing more is written.
  *
  * @param latest the latest clock of the shards on this node
  */
 export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs: number | undefined): void {
   if (ledMs === undefined || latest - replica.log.machine.clock <= BEHIND_MAX) return;
-  // If this fails, the next round moves the clock.
+  // If this fails, the next round advances the clock.
   replica.comeTo(latest).catch(() => {});
 }
 
 /**
- * For how long a replica has been the one that readers tell of their snapshots. It keeps its leases during a
- * short absence, so that does not begin the time again. Otherwise a leader that pauses now and then would
- * never purge, and its pauses would grow with its memory.
+ * How long a replica has been the one that receives readers' lease renewals. It keeps its leases during a
+ * short absence, so that does not restart the count. Otherwise a leader that pauses occasionally would never
+ * purge, and its pauses would grow with its memory.
  */
 export class Tenure {
   readonly #absenceMaxMs: number;
@@ -83,19 +83,19 @@ export class Tenure {
     this.#isLeader = isLeader;
   }
 
-  /** Undefined if the replica does not lead. */
+  /** Undefined if the replica is not the leader. */
   ledMs(now: number): number | undefined {
     return this.#isLeader ? now - this.#since : undefined;
   }
 }
 
 /**
- * One round for one replica. The leader moves the floors, unless nothing would go. A snapshot under a lease
- * holds the floor of versions back for `snapshotMaxMs` at most. A new leader waits until readers can have
- * told it of their snapshots. The floor of outcomes does not depend on snapshots, so it need not wait.
+ * One round for one replica. The leader advances the thresholds, unless nothing would be removed. A leased
+ * snapshot holds the GC threshold back for at most `snapshotMaxMs`. A new leader waits until readers can have
+ * renewed their leases with it. The id expiry threshold does not depend on snapshots, so it need not wait.
  *
- * @param ledMs for how long this replica has led, in milliseconds; undefined if it does not lead
- * @param now by the clock of the runtime
+ * @param ledMs how long this replica has been the leader, in milliseconds; undefined if it is not
+ * @param now by the runtime's clock
  */
 export function advanceThresholds(
   replica: ShardReplica,
@@ -107,7 +107,7 @@ export function advanceThresholds(
   const { machine } = replica.log;
   if (ledMs === undefined) return;
   if (!machine.versions.hasSuperseded && machine.outcomeCount === 0) return;
-  // SH-13: a version that comes may be under a lease that only the source shard knows.
+  // SH-13: an incoming version may be under a lease that only the source shard knows.
   const isTaking = machine.shifting.state.coming !== undefined;
   const leased = isTaking ? 0 : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));
@@ -116,6 +116,6 @@ export function advanceThresholds(
   const gcFloor = wanted as CommitTimestamp;
   const idFloor = clock.ago(outcomeMs, now);
   if (gcFloor <= machine.versions.floor && idFloor <= machine.idFloor) return;
-  // If this fails, the next round moves the floors.
+  // If this fails, the next round advances the thresholds.
   replica.raiseFloors(gcFloor, idFloor).catch(() => {});
 }

@@ -4,7 +4,7 @@ import { WriteThrottle } from "./write-throttle.ts";
 
 const isMoving = (key: string) => key === "moves";
 
-/** A brake whose allowance is used up, with three commits of 1,000 bytes behind it. */
+/** A throttle whose allowance is used up, with three commits of 1,000 bytes waiting. */
 function braking() {
   const runtime = new ManualRuntime();
   const brake = new WriteThrottle(runtime);
@@ -15,7 +15,7 @@ function braking() {
   return { admitted, brake, runtime };
 }
 
-test("commits of moving keys get two thirds of what is copied, in order, and others do not wait", async () => {
+test("commits of migrating keys get two thirds of the copy rate, in order, and other commits do not wait", async () => {
   const { admitted, brake, runtime } = braking();
   expect(brake.admit([{ key: "stays" }], 2 ** 30)).toBeUndefined();
   brake.copied(3000, isMoving);
@@ -23,14 +23,14 @@ test("commits of moving keys get two thirds of what is copied, in order, and oth
   expect([admitted, brake.isCopierBehind]).toEqual([[1, 2], true]);
 });
 
-test("nobody waits for a copier that has stalled", async () => {
+test("no commit waits for a stalled copier", async () => {
   const { admitted, brake, runtime } = braking();
   await runtime.pass(200);
   expect(admitted).toEqual([1, 2, 3]);
   for (const _ of admitted) expect(brake.admit([{ key: "moves" }], 2 ** 30)).toBeUndefined();
 });
 
-test("nobody waits longer than a second for a slow one", async () => {
+test("no commit waits longer than a second for a slow copier", async () => {
   const { admitted, brake, runtime } = braking();
   for (let step = 0; step <= 10; step++) {
     expect(admitted).toEqual([]);

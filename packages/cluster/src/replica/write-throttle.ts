@@ -1,17 +1,17 @@
 /**
- * Keeps clients from writing keys faster than a shift copies them. Otherwise each pass would be longer than
- * the one before, and the shift would never end. Commits of other keys do not wait. Nobody waits for a copier
- * that has stalled.
+ * Backpressure for key migrations: keeps clients from writing keys faster than they are copied. Otherwise
+ * each pass would be longer than the previous one, and the migration would never end. Commits of other keys
+ * do not wait, and no commit waits for a stalled copier.
  */
 import type { Runtime } from "@khonsu/core";
 
-/** Clients may write this part of the bytes that are copied. */
+/** Clients may write this fraction of the bytes that are copied. */
 const WRITTEN_SHARE = 2 / 3;
-/** So many bytes may be written beyond that. */
+/** This many bytes may be written beyond that. */
 const BURST_BYTES = 2 ** 20;
-/** The copier has stalled after this time without a piece, in milliseconds. */
+/** The copier counts as stalled after this time without a piece, in milliseconds. */
 const STALLED_MS = 200;
-/** About the longest wait of a commit, in milliseconds. It is far below the patience of its client. */
+/** The approximate maximum wait of a commit, in milliseconds. It is far below the client's timeout. */
 const WAIT_MAX_MS = 1000;
 
 interface Waiting {
@@ -23,7 +23,7 @@ interface Waiting {
 /** @internal */
 export class WriteThrottle {
   readonly #runtime: Runtime;
-  /** Undefined while the brake is off. */
+  /** Undefined while the throttle is off. */
   #isMoving: ((key: string) => boolean) | undefined;
   #allowance = BURST_BYTES;
   readonly #waiting: Waiting[] = [];
@@ -33,12 +33,12 @@ export class WriteThrottle {
     this.#runtime = runtime;
   }
 
-  /** Whether clients have written more than their part, so that the copier should not pause. */
+  /** Whether clients have written more than their share, so that the copier should not pause. */
   get isCopierBehind(): boolean {
     return this.#allowance < BURST_BYTES;
   }
 
-  /** Notes a piece that has arrived. The brake is on until the copier stalls, or until `release`. */
+  /** Records a piece that has arrived. The throttle is on until the copier stalls, or until `release`. */
   copied(bytes: number, isMoving: (key: string) => boolean): void {
     this.#isMoving = isMoving;
     this.#cancelStall();
@@ -54,7 +54,7 @@ export class WriteThrottle {
     this.#allowance = Math.min(this.#allowance, BURST_BYTES);
   }
 
-  /** @returns undefined if a commit of so many bytes may be proposed at once */
+  /** @returns undefined if a commit of this many bytes may be proposed immediately */
   admit(writes: readonly { readonly key: string }[], bytes: number): Promise<void> | undefined {
     const isMoving = this.#isMoving;
     if (isMoving === undefined || !writes.some(({ key }) => isMoving(key))) return undefined;

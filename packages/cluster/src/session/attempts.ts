@@ -1,7 +1,7 @@
 /**
- * The attempts of one call of `transact`. After a conflict, the session asks for a turn at the keys of the
- * transaction (`turns/`), and the next attempt begins when it has the turn. Pauses of random length follow
- * only if turns do not help.
+ * The attempts of one `transact` call. After a conflict, the session requests an advisory lock on the
+ * transaction's keys (`locks/`), and the next attempt starts once it holds the lock. Random backoff is used
+ * only if the locks do not help.
  */
 import { KhonsuError, type TransactOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -20,18 +20,19 @@ export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOp
 
 const BACKOFF_CAP_MS = 200;
 const MAX_RETRIES_DEFAULT = 100;
-/** This many attempts with a turn follow each other without a pause. One is usually enough. */
+/** This many attempts with a lock follow each other without backoff. One is usually enough. */
 const UNPAUSED_SLICES = 4;
 /**
- * A transaction that may retry this often yields to others that have a turn. Yielding counts as an attempt.
+ * A transaction that may retry this often yields to others that hold an advisory lock. Yielding counts as an
+ * attempt.
  */
 const YIELDING_RETRIES_MIN = 10;
 /**
- * A transaction whose shards have not answered for so long fails, in milliseconds. One that waits for a
+ * A transaction whose shards have not responded for this long fails, in milliseconds. One that waits for a
  * change continues, because it may wait for days.
  */
 const OUTAGE_MAX_MS = 30_000;
-const YIELDED = "Cannot commit: others have their turn at the same keys";
+const YIELDED = "Cannot commit: other transactions hold an advisory lock on the same keys";
 
 export class ClusterAttempts
   implements TransactHost<ClusterState, ClusterTransaction, ClusterTransactOptions>
@@ -45,7 +46,7 @@ export class ClusterAttempts
   /** Whether the transaction fails in an outage. Otherwise its timeout decides, or it waits for a change. */
   #endsInOutage = true;
   #begunAt = 0;
-  /** When the first of the latest attempts began that were not answered. */
+  /** When the current series of attempts without a response began. */
   #unansweredSince: number | undefined = undefined;
   #last: ClusterState | undefined = undefined;
   #turn: AdvisoryLockClient | undefined = undefined;
@@ -76,7 +77,7 @@ export class ClusterAttempts
     return this.#last;
   }
 
-  /** Reads the keys of the last attempt in advance, all at once. */
+  /** Prefetches all keys of the last attempt concurrently. */
   async #beginWithLock(
     options: ClusterTransactOptions,
     abort: AbortScope | undefined,
@@ -112,7 +113,7 @@ export class ClusterAttempts
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
   }
 
-  /** Whether other transactions of this client have a turn at the keys to commit, or wait for one. */
+  /** Whether other transactions of this client hold or await an advisory lock on the keys to commit. */
   #isBlocking(state: ClusterState): boolean {
     return state.writes.size > 0 && this.#host.turnBoard.meets(footprintOf(state));
   }
@@ -135,7 +136,7 @@ export class ClusterAttempts
     try {
       await commitReadOnly(state);
     } catch (error) {
-      // If no shard can tell, the error of the body stands.
+      // If no shard can confirm it, the body's error stands.
       if (error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE") throw error;
     } finally {
       this.#host.observe(state.observed);
@@ -143,7 +144,7 @@ export class ClusterAttempts
   }
 
   /**
-   * A transaction with another `consistency` than "strict" never runs again: another snapshot would fail in
+   * A transaction with a `consistency` other than "strict" is never retried: another snapshot would fail in
    * the same way.
    */
   isConflict(error: unknown): boolean {
@@ -157,7 +158,7 @@ export class ClusterAttempts
     return true;
   }
 
-  /** Whether nothing but unavailable shards has ended the attempts for too long. */
+  /** Whether the attempts have failed for too long solely because of unavailable shards. */
   #isOutage({ code }: ClusterError): boolean {
     this.#unansweredSince =
       code === "KHONSU_UNAVAILABLE" ? (this.#unansweredSince ?? this.#begunAt) : undefined;
@@ -170,7 +171,7 @@ export class ClusterAttempts
     return error as ClusterError;
   }
 
-  /** No attempt follows. */
+  /** Called when no further attempt follows. */
   end(): void {
     this.#turn?.end();
   }
@@ -210,7 +211,7 @@ export class ClusterAttempts
     const asked = Array.from(state.validations(), async ([shard, validation]) => {
       return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
     });
-    // Later answers are ignored.
+    // Later responses are ignored.
     for (const response of asked) response.catch(() => {});
     try {
       const response = await Promise.race(asked);

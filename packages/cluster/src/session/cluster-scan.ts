@@ -11,17 +11,17 @@ import { byCodeUnits } from "../shard/transaction.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
 import { holds, type Part, partitionedBy, partsOf } from "./parts.ts";
 
-/** The most keys that a scan fetches from a shard at a time. */
+/** The maximum number of keys that a scan fetches from a shard at a time. */
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 2 ** 20;
 
-/** @param check throws if the handle of the scan may not be used any more */
+/** @param check throws if the scan's handle may no longer be used */
 export async function* scanCluster(
   state: ClusterState,
   { range, isReverse, limit }: ScanPlan,
   check: () => void,
 ): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
-  // The scan shows the writes that were called before it.
+  // The scan sees the writes that were issued before it.
   if (!state.operations.isIdle) await state.operations.read(async () => {});
   const parts = partsOf(state.host.shards.placement, range);
   const page = pageKeys(limit, parts.length);
@@ -30,7 +30,7 @@ export async function* scanCluster(
   let count = 0;
   while (count < limit) {
     const [first, ...rest] = cursors;
-    // The first page fixes the snapshot. The other shards are then asked at once.
+    // The first page fixes the snapshot. The other shards are then read concurrently.
     const peeked = first === undefined ? [] : await first.peek();
     cursors = peeked.concat(...(await Promise.all(rest.map((cursor) => cursor.peek()))));
     check();
@@ -50,10 +50,10 @@ export async function* scanCluster(
 }
 
 /**
- * How many keys to ask of each shard, if the scan needs `limit` keys from all of them together. Keys are
- * hashed, so that a shard holds its share, give or take the square root of the share. With three roots to
- * spare, few shards have to be asked twice. Asking each shard for `limit` keys would fetch too much, and all
- * fetched keys count as read.
+ * How many keys to request from each shard, if the scan needs `limit` keys from all of them together. Keys
+ * are hashed, so that a shard holds its share, give or take the square root of the share. With a margin of
+ * three such roots, few shards have to be read twice. Asking each shard for `limit` keys would fetch too
+ * much, and all fetched keys count as read.
  */
 export function pageKeys(limit: number, shards: number): number {
   const share = limit / shards;
@@ -144,7 +144,7 @@ class ShardCursor {
     this.#state.followKeys();
     reads.addRange(this.#part, covered);
     this.#rest = isCut ? restOf(range, covered, this.#isReverse) : undefined;
-    // Under the weaker levels, a write replaces the version that was read here.
+    // Under the weaker isolation levels, a write replaces the version that was read here.
     if (isolation !== "serializable" && !isReadOnly) for (const each of seen) reads.addKey(each.key, each);
   }
 }

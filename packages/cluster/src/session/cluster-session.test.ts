@@ -4,7 +4,7 @@ import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
 import { ClusterSession } from "./cluster-session.ts";
 
-test("a session that catches up notes the time of each shard, also if one in between has no keys", async () => {
+test("a session that catches up records the timestamp of each shard, even if one in between has no keys", async () => {
   const shards = {
     placement: { shardCount: 3, keys: { shards: [0, 2], editionOf: () => 1 } },
     ask: async (shard: number) => ({ kind: "read", at: 10 + shard }),

@@ -1,6 +1,7 @@
 /**
- * A client's session. Each of its transactions sees what the earlier ones saw and wrote. `transact` runs a
- * body until it commits; with `begin` the caller commits. Both work as in the embedded store.
+ * A client's session. Each of its transactions sees everything that the earlier ones read and wrote.
+ * `transact` runs a body until it commits; with `begin` the caller commits. Both work as in the embedded
+ * store.
  */
 import type { BatchInput, LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -20,21 +21,25 @@ export class ClusterSession {
     this.#host = new SessionHost(options);
   }
 
-  /** The session's token. Another session that observes it sees at least what this session has seen. */
+  /**
+   * The session's token. Another session that observes it sees at least everything that this session has
+   * seen.
+   */
   get observed(): CommitTimestamp {
     return this.#host.observed;
   }
 
   /**
-   * What this session has seen of each shard. It is more precise than the token. This matters to transactions
-   * with `consistency: "available"`, which read a shard without recent commits at an old time.
+   * The session's position in each shard. It is more precise than the token. This matters to transactions
+   * with `consistency: "available"`, which read a shard without recent commits at an old timestamp.
    */
   get position(): SessionPosition {
     return this.#host.seen.position(this.#host.shards.placement.shardCount);
   }
 
   /**
-   * Makes this session see at least what another one had seen when it gave the token, or its position.
+   * Makes this session see at least everything that another session had seen when it returned the token or
+   * its position.
    *
    * @example
    * ```ts
@@ -55,8 +60,8 @@ export class ClusterSession {
   }
 
   /**
-   * Makes this session see every commit that any client was told of before the call, in its snapshots too.
-   * Asks each shard once, behind a read index.
+   * Makes this session see every commit that was acknowledged to any client before the call, in its snapshots
+   * too. Reads each shard once, after a read index.
    *
    * @example
    * ```ts
@@ -70,8 +75,8 @@ export class ClusterSession {
 
   /**
    * Begins a transaction that the caller commits or rolls back. With `using` or `await using` it is rolled
-   * back at the end of the scope unless it was committed. A transaction that is never ended holds only memory
-   * of this client.
+   * back at the end of the scope unless it was committed. A transaction that is never ended only uses memory
+   * in this client.
    *
    * @example
    * ```ts
@@ -97,12 +102,12 @@ export class ClusterSession {
    *   accounts.upsert({ owner: "alice", balance: balance + 10 });
    * });
    * ```
-   * @throws what the body throws; under strict serializability only if everything that it read was current
+   * @throws the error of the body; under strict serializability only if everything that it read was current
    * @throws KhonsuError `KHONSU_RETRIES_EXHAUSTED`
    * @throws KhonsuError `KHONSU_TIMEOUT`, `KHONSU_ABORTED` if `timeout` or `signal` ended the transaction;
    *   then nothing was applied
-   * @throws what `ClusterTransaction.commit` throws if a retry cannot help. `KHONSU_IN_DOUBT` is possible
-   *   also if `timeout` or `signal` ended the commit halfway.
+   * @throws the error of `ClusterTransaction.commit` if a retry cannot help. `KHONSU_IN_DOUBT` is also
+   * possible if `timeout` or `signal` interrupted the commit.
    */
   transact<R>(
     body: (tx: ClusterTransaction) => R | Promise<R>,
@@ -110,14 +115,14 @@ export class ClusterSession {
   ): Promise<R> {
     const attempts = new ClusterAttempts(this.#host);
     const outcome = transact(attempts, body, options);
-    // A signal or a timeout can end the transaction at any time without telling the attempts.
+    // A signal or a timeout can end the transaction at any time without notifying the attempts.
     const isBounded = options.signal !== undefined || options.timeout !== undefined;
     return isBounded ? outcome.finally(() => attempts.end()) : outcome;
   }
 
   /**
    * Runs `body` in a read-only transaction, and again whenever a key, row or index range that it has read
-   * changes. The query outlasts outages of any length, and reports them in `connected`.
+   * changes. The query survives outages of any length, and reports them in `connected`.
    *
    * @example
    * ```ts
@@ -131,8 +136,8 @@ export class ClusterSession {
   }
 
   /**
-   * Sends the rows of one key to its shard while they are produced, so that the client never holds them all.
-   * They stay invisible until a transaction commits them with `load`, and outlive its retries.
+   * Sends the rows of one key to its shard as they are produced, so that the client never holds them all.
+   * They stay invisible until a transaction commits them with `load`, and survive its retries.
    *
    * @example
    * ```ts
@@ -141,7 +146,7 @@ export class ClusterSession {
    * ```
    * @param batches at least one, all with the same columns
    * @throws ClusterError `KHONSU_STORAGE_FULL`, `KHONSU_TRANSACTION_TOO_LARGE` for a single row above the
-   *   limit, `KHONSU_UPLOAD_LOST`, `KHONSU_UNAVAILABLE`; what `batches` throws. Nothing is kept then.
+   * limit, `KHONSU_UPLOAD_LOST`, `KHONSU_UNAVAILABLE`; the error of `batches`. Nothing is kept then.
    */
   upload(
     key: string,
@@ -152,8 +157,8 @@ export class ClusterSession {
   }
 
   /**
-   * Follows what is committed from now on, or after the position of an earlier watch. Each shard's commits
-   * come in the order of their timestamps.
+   * Follows the commits from now on, or after the position of an earlier watch. Each shard's commits arrive
+   * in timestamp order.
    *
    * @example
    * ```ts

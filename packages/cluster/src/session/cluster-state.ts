@@ -1,7 +1,7 @@
 /**
- * What the handles of one transaction share: its reads, its writes and its snapshot. The first read takes the
- * snapshot from the shard that it asks. Under read committed there is no snapshot, and each read sees the
- * newest version.
+ * The state shared by the handles of one transaction: its reads, its writes and its snapshot. The first read
+ * takes the snapshot from the shard that it reads. Under read committed there is no snapshot, and each read
+ * sees the newest version.
  */
 
 import { checkKey, type IsolationLevel, KhonsuError, type Runtime } from "@khonsu/core";
@@ -31,27 +31,30 @@ import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
 /**
- * What a transaction that does not write can rely on. "strict" shows every commit that ended before the
- * transaction began, and is validated after its last read. "snapshot" shows a consistent earlier state, at or
- * after what the session has seen. Any replica can serve it, and it never runs again. "available" shows what
- * the reachable replicas have, without asking a majority (`stale-snapshot.ts`).
+ * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
+ * began, and is validated after its last read. "snapshot" shows a consistent earlier state, no older than
+ * anything the session has seen. Any replica can serve it, and it is never retried. "available" is a stale
+ * read from the reachable replicas, without a quorum (`stale-snapshot.ts`).
  */
 export type Consistency = "strict" | "snapshot" | "available";
 
-/** Keys have moved to another shard since the client learned of their place. It knows the new one now. */
+/**
+ * Keys have moved to another shard since the client last learned their location. The client now knows the new
+ * one.
+ */
 export class KeysMoved extends Error {
   override readonly name = "KeysMoved";
 }
 
-/** The most keys that are fetched before the body asks for them. */
+/** The maximum number of keys that are prefetched before the body reads them. */
 const READ_AHEAD_MAX = 64;
 
-/** What a transaction needs of the session that it belongs to. */
+/** The services that a transaction needs from its session. */
 export interface ClusterHost extends ScopedHost {
   readonly shards: ShardAccess;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
-  /** What the session has seen of each shard. */
+  /** The session's position in each shard. */
   readonly seen: SeenTimes;
   commit(state: ClusterState): Promise<CommitTimestamp>;
   /** Called when the transaction has been rolled back. */
@@ -87,24 +90,24 @@ export class ClusterState extends ScopedState<ClusterHost> {
   snapshot: CommitTimestamp | undefined = undefined;
   /** The largest timestamp that the transaction has seen. */
   observed: CommitTimestamp;
-  /** Whether the only question to a shard was answered behind a read index. */
+  /** Whether the only request to a shard was served after a read index. */
   isFresh = false;
   ignoredKeys: readonly string[] = [];
   /** Whether its commit was refused because of another transaction. */
   hasConflicted = false;
-  /** Whether `load` has written rows that are in a shard already. */
+  /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
   readonly #certifiesReads: boolean;
-  /** Keys that were fetched before the body asked for them. */
+  /** Keys that were prefetched before the body read them. */
   #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
   readonly #since: CommitTimestamp;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
-  /** Where an "available" transaction reads. Its first read takes the cut. */
+  /** The stale snapshot of an "available" transaction, which its first read takes. */
   #taking: Promise<StaleSnapshot> | undefined = undefined;
   cut: StaleSnapshot | undefined = undefined;
   readonly #maxAgeMs: number | undefined;
-  /** The times of the first and the last read, by the clock of the runtime. */
+  /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
   #isRenewed = false;
@@ -133,7 +136,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return isStrict && this.#certifiesReads && this.reads.shards().length > 0;
   }
 
-  /** What `key` holds for this transaction, its own writes included. */
+  /** The value of `key` for this transaction, including its own writes. */
   async value(key: string): Promise<StoredValue | undefined> {
     const written = this.writes.get(key);
     if (written === undefined || written.intent.kind === "ensure") return (await this.committed(key)).value;
@@ -152,7 +155,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return applyIntent(intent, this.#tables?.declared(key, value) ?? value, key);
   }
 
-  /** What is committed under `key`, as of the snapshot. */
+  /** The committed value of `key` as of the snapshot. */
   async committed(key: string): Promise<SeenKey> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
@@ -163,7 +166,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return seen;
   }
 
-  /** Fetches keys that the body is likely to read. They count as read once the body reads them. */
+  /** Prefetches keys that the body is likely to read. They count as read once the body reads them. */
   readAhead(keys: Iterable<string>): void {
     if (this.isolation === "read-committed") return;
     const ahead = new Map<string, Promise<SeenKey>>();
@@ -183,7 +186,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     });
   }
 
-  /** Asks the shard of a key, and its new shard if the key has moved. */
+  /** Sends a request to the shard of a key, and to its new shard if the key has moved. */
   async #atOwner<T>(key: string, ask: (part: Part) => Promise<T>): Promise<T> {
     const { placement } = this.host.shards;
     for (;;) {
@@ -199,7 +202,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /**
    * Reads at the snapshot. The first reads take it.
    *
-   * @throws KeysMoved if the part has to be divided by the map of keys, which is newer then
+   * @throws KeysMoved if the part has to be split according to the key map, which has then been updated
    */
   async fetch(part: Part, request: ReadRequest): Promise<ReadResponse> {
     this.#checkAlive();
@@ -214,7 +217,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return standsAt(response, this.snapshot) ? response : this.#ask(part, request);
   }
 
-  /** Sorts the reads by the present map of keys, which it returns. */
+  /** Regroups the reads by the current key map, which it returns. */
   followKeys(): KeyTable | undefined {
     const { keys } = this.host.shards.placement;
     this.reads.follow(keys);
@@ -235,23 +238,24 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
     this.#taking ??= takeCut(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
-    // The client may have learned of a shift while it took the cut.
+    // The client may have learned of a key migration while it took the snapshot.
     if ((part.edition ?? 0) < (this.cut.keys?.editionOf(part.shard) ?? 0)) throw new KeysMoved();
     try {
       return await this.#ask(part, request, { kind: "exact", timestamp: timeIn(this.cut, part) });
     } catch (error) {
-      // The keys may be in a shard that the cut does not have. Before anything is read, another one does.
+      // The keys may be in a shard that the snapshot does not cover. If nothing has been read yet, a new
+      // snapshot is taken.
       if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;
       throw error;
     }
   }
 
-  /** The time at which the transaction has read `shard`. */
+  /** The timestamp at which the transaction has read `shard`. */
   readAt(shard: number): CommitTimestamp {
     return this.snapshot ?? this.cut?.times[shard] ?? this.observed;
   }
 
-  /** The reads in each shard, by the present map of keys. */
+  /** The reads in each shard, by the current key map. */
   validations(): Map<number, Validation> {
     this.followKeys();
     const { reads } = this;
@@ -280,7 +284,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     });
   }
 
-  /** The client does not have uploaded rows, so it can neither show nor change them. */
+  /** The client no longer has uploaded rows, so it can neither read nor change them. */
   refuseUploaded(key: string): void {
     if (!this.hasUploads || this.writes.get(key)?.uploaded === undefined) return;
     const message = `Cannot use ${JSON.stringify(key)} after load in the same transaction: commit it first`;
@@ -293,7 +297,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#noteRead();
   }
 
-  /** What a write that is made at this moment is based on (`WriteIntent.basis`). */
+  /** The basis of a write made at this moment (`WriteIntent.basis`). */
   basisOf(key: string, intent: Intent): Basis | undefined {
     if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
     const keys = this.followKeys();
@@ -301,14 +305,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
   }
 
-  /** Whether writes of rows of the table have baselines of their own. */
+  /** Whether row writes to the table have their own baselines. */
   hasRowBaselines(table: string): boolean {
     return this.isolation === "read-committed" && this.reads.rows.firstVersion(table) !== undefined;
   }
 
   /**
-   * What a change of a row is based on under read committed: the version of the table in which the row, or
-   * the whole table, was read last.
+   * The baseline of a row change under read committed: the version of the table in which the row, or the
+   * whole table, was last read.
    */
   rowBaseline(table: string, keyColumn: string, row: KeyValue): RowChange["baselines"] {
     if (this.isolation !== "read-committed") return undefined;
@@ -320,8 +324,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /**
-   * What is committed of a row, as of the snapshot. Undefined if rows of the table cannot be read alone, so
-   * that the caller has to read the table.
+   * The committed state of a row as of the snapshot. Undefined if rows of the table cannot be read
+   * individually, so that the caller has to read the table.
    */
   async committedRow(table: string, keyColumn: string, row: KeyValue): Promise<SeenRow | undefined> {
     const isNewest = this.isolation === "read-committed";
@@ -332,7 +336,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const query = this.knowsTables(table) ? "" : undefined;
     const response = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
     const { found, version } = response;
-    // The table has no such column, or a key stands twice. The whole table tells.
+    // The table has no such column, or a key is duplicated. Reading the whole table shows which.
     if (found === undefined && version > 0) return undefined;
     const seen = { version, found: found && toBatch(decodeRows(found)) };
     this.followKeys();
@@ -348,7 +352,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return response.rows![0]!;
   }
 
-  /** Whether the shard of `key` takes changes of single rows. */
+  /** Whether the shard of `key` accepts row-level changes. */
   async takesRows(key: string): Promise<boolean> {
     const { runtime, shards } = this.host;
     const request = { wanted: TABLES_VERSION, mayAsk: this.consistency !== "available" };
@@ -356,7 +360,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return (version ?? this.#reportedVersion(key)) >= ROWS_VERSION;
   }
 
-  /** Whether the shard of `key` has reported that it keeps definitions and matches columns by name. */
+  /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */
   knowsTables(key: string): boolean {
     return this.#reportedVersion(key) >= TABLES_VERSION;
   }
@@ -395,14 +399,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return response.identities;
   }
 
-  /** @throws KeysMoved if the answer is that the map of keys is too old. The client then has a newer one. */
+  /** @throws KeysMoved if the response says that the key map is too old. The client then has a newer one. */
   #settled(response: ServedResponse): Exclude<ServedResponse, Moved> {
     if (response.kind !== "moved") return response;
     this.host.shards.placement.learn?.(response.layout);
     throw new KeysMoved();
   }
 
-  /** Notes a timestamp that the transaction has been shown. */
+  /** Records a timestamp that the transaction has seen. */
   observe(timestamp: CommitTimestamp): void {
     if (timestamp > this.observed) this.observed = timestamp;
   }
@@ -420,7 +424,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     );
   }
 
-  /** Begins to renew the lease of the snapshot once the transaction reads for longer than a few seconds. */
+  /** Starts renewing the snapshot lease once the transaction reads for longer than a few seconds. */
   #noteRead(): void {
     const { runtime, shards } = this.host;
     this.#lastReadAt = runtime.now();
@@ -440,7 +444,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const response = this.#settled(await this.host.shards.ask(shard, asked));
     if (response.kind === "snapshot-too-old") {
       this.observe(response.floor);
-      const message = `The snapshot is below ${response.floor}, under which versions are purged`;
+      const message = `The snapshot is below the GC threshold ${response.floor}, so its versions are purged`;
       throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
     }
     if (response.kind !== "read") throw unexpected("a read", response.kind);
@@ -455,7 +459,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation === "read-committed") return { kind: "newest", timestamp: this.observed };
     if (this.snapshot !== undefined) return { kind: "exact", timestamp: this.snapshot };
     const timestamp = Math.max(this.observed, this.#since) as CommitTimestamp;
-    // A time in the past can be served by every replica without asking the leader.
+    // Every replica can serve a past timestamp without contacting the leader.
     return { kind: this.consistency === "snapshot" ? "exact" : "at-least", timestamp };
   }
 }
@@ -465,5 +469,5 @@ export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
 }
 
 function unexpected(request: string, kind: string): Error {
-  return new Error(`Invariant: ${request} is not answered with ${kind}`);
+  return new Error(`Invariant: unexpected response ${kind} to ${request}`);
 }

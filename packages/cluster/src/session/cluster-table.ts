@@ -1,4 +1,4 @@
-/** The rows of one table, as `tx.table` of a transaction on a cluster gives them. */
+/** The rows of one table, as returned by `tx.table` in a cluster transaction. */
 import type { RowType } from "@khonsu/core";
 import { AsyncTable } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";

@@ -1,6 +1,6 @@
 /**
- * A transaction on a cluster. It has the calls of the embedded store, with reads that are awaited. Its reads
- * and writes stay in the client until the commit.
+ * A transaction on a cluster. It has the same methods as in the embedded store, but its reads are
+ * asynchronous. Its reads and writes stay in the client until the commit.
  */
 import {
   type AlterOptions,
@@ -95,8 +95,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   /**
    * With `consistency: "available"`: how old the data may be, in milliseconds, as of the first read. This is
-   * the time since the replicas that were read last had everything that was committed. Undefined before the
-   * first read, and with any other consistency.
+   * the time since the replicas that were read last had all commits. Undefined before the first read, and
+   * with any other consistency.
    */
   get age(): number | undefined {
     return this.#state.cut?.ageMs;
@@ -168,7 +168,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   /**
-   * The selected keys with their rows, in order of UTF-16 code units, from every shard of the range. Under
+   * The selected keys with their rows, in UTF-16 code unit order, from every shard of the range. Under
    * serializable, each of these shards takes part in the commit if the transaction also writes.
    *
    * @example
@@ -258,7 +258,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * await using upload = await client.upload("trips", batches);
    * await client.transact((tx) => tx.load(upload, { mode: "append" }));
    * ```
-   * @throws as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed, disposed of or lost
+   * @throws the same errors as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed,
+   * disposed of or lost
    */
   load({ key, batch, sent }: Upload, options: LoadOptions = {}): void {
     const state = this.#state;
@@ -346,7 +347,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * });
    * ```
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
-   * can only decide about whole tables.
+   * can only resolve conflicts of whole tables.
    */
   override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
     key: string,
@@ -387,7 +388,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * ```ts
    * await client.transact((tx) => tx.alterTable("orders", { dropIndexes: ["byCustomer"] }));
    * ```
-   * @throws as `defineTable`
+   * @throws the same errors as `defineTable`
    */
   override alterTable(key: string, options: AlterOptions): Promise<void> {
     return this.#changeDefinition(key, () => alterOf(options));
@@ -527,8 +528,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   /**
-   * Finds out early whether the commit is bound to fail, since something that was read has changed. Only
-   * serializable transactions can tell.
+   * Checks early whether the commit is bound to fail, since something that was read has changed. Only
+   * serializable transactions support this.
    *
    * @example
    * ```ts
@@ -557,7 +558,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const state = this.#state;
     const policy = mergePolicy(state.policy, options);
     state.operations.write(() => {
-      // The shard applies the committed definition. One that the transaction has changed goes with the rows.
+      // The shard applies the committed definition. One that the transaction has changed is sent with the
+      // rows.
       const isRedefined = intent.kind === "put" && state.writes.get(key)?.ownsDefinition === true;
       state.setWrite(
         key,

@@ -1,6 +1,6 @@
 /**
- * The commit of a transaction, on the client's side: what is sent again, and which error a
- * refusal becomes. A transaction without writes is validated instead.
+ * The client side of a commit: which requests are resent, and which error a refusal becomes. A transaction
+ * without writes is validated instead.
  */
 
 import type { TransactionId } from "@khonsu/2pc";
@@ -23,12 +23,12 @@ import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-buffer.ts";
 
-/** The longest pause before a transaction is divided again because its keys are moving, in milliseconds. */
+/** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
-/** After this time the client gives up a transaction whose keys are moving, in milliseconds. */
+/** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
 
-/** What a commit needs of the session. */
+/** The services that a commit needs from the session. */
 export interface CommitHost extends UploadHost {
   readonly coordinator: CommitCoordinator;
   readonly turnBoard: AdvisoryLockTable;
@@ -36,7 +36,7 @@ export interface CommitHost extends UploadHost {
 
 /** The progress of a commit. */
 export interface CommitAttempt {
-  /** The id of a request that was sent and is not answered yet. */
+  /** The id of a request that was sent and has no response yet. */
   pending: TransactionId | undefined;
   /** Whether the client has stopped waiting. */
   isAbandoned: boolean;
@@ -44,7 +44,7 @@ export interface CommitAttempt {
   uploads?: CommitUploads;
 }
 
-/** Validates the reads of a transaction without writes, behind a read index at every shard that it read. */
+/** Validates the reads of a transaction without writes, after a read index at every shard that it read. */
 export async function commitReadOnly(tx: ClusterState): Promise<void> {
   const { reads } = tx;
   if (tx.consistency !== "strict") return;
@@ -81,7 +81,7 @@ export async function validateReads(tx: ClusterState): Promise<void> {
 /**
  * Commits a transaction with writes. Each conflict that a resolver function resolves takes another round.
  *
- * @param attempt is updated with what was sent and is not answered yet
+ * @param attempt is updated with the request that is in flight
  */
 export async function commitWrites(
   tx: ClusterState,
@@ -107,7 +107,7 @@ export async function commitWrites(
     try {
       result = await session.coordinator.commit(id, requests);
     } catch (error) {
-      // Only the coordinator knows the limit of a message.
+      // Only the coordinator knows the message size limit.
       if (!CommitUploads.isRefusal(error)) throw error;
       attempt.pending = deadline = undefined;
       attempt.uploads ??= new CommitUploads(tx, session);
@@ -132,7 +132,8 @@ export async function commitWrites(
       continue;
     }
     const isResolved = refusal !== undefined && (await resolveByFunction(tx, refusal));
-    // A shard that refuses a timestamp far below the limit finds it too far ahead of its own time.
+    // If a shard refuses a timestamp far below the limit, the timestamp is too far ahead of the shard's
+    // clock.
     if (refusal?.kind === "timestamp-limit" && !isNearLimit(id.birth)) {
       tx.host.clock.doubt();
       throw clockSkew(id);
@@ -140,7 +141,7 @@ export async function commitWrites(
     tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
-      // Plain writes have the encoding that every release reads, whose refusal lacks the index and the value.
+      // Plain writes use the encoding that every release reads, whose refusal lacks the index and the value.
       await tx.tables.keepsDefinitions(refusal.key);
       namesViolations = true;
       continue;
@@ -159,9 +160,8 @@ export async function commitWrites(
 }
 
 /**
- * Chooses the home of the transaction, whose shard holds no locks. It is the shard of the key that most other
- * transactions want. Among equals the key that was written first decides, and without writes the lowest
- * shard.
+ * Chooses the transaction's home shard, which takes no locks. It is the shard of the most contended key. Ties
+ * go to the key that was written first, and without writes to the lowest shard.
  */
 function homeOf(
   tx: ClusterState,
@@ -187,7 +187,7 @@ function homeOf(
 }
 
 function clockSkew(transactionId: TransactionId): ClusterError {
-  const message = "Cannot commit: a clock is wrong, and the timestamps made by it are too far ahead";
+  const message = "Cannot commit: a clock is wrong, and its timestamps are too far ahead";
   return new ClusterError("KHONSU_CLOCK_SKEW", message, { retryable: true, transactionId });
 }
 
@@ -198,7 +198,7 @@ function refusalIn(result: CommitResult): Refusal | undefined {
 }
 
 /**
- * Calls the resolver function of the write that conflicted with the committed rows. Its answer is sent under
+ * Calls the resolver function of the write that conflicted with the committed rows. Its result is sent under
  * a new id, and replaces that committed version.
  */
 async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<boolean> {
@@ -239,7 +239,7 @@ const CONFLICT_CODES = {
   version: "KHONSU_VERSION_MISMATCH",
 } as const;
 
-/** Nothing can take effect late if nothing was written, so the transaction may run again. */
+/** Nothing can take effect late if nothing was written, so the transaction may be retried. */
 function unconfirmed(id: TransactionId): ClusterError {
   const message = "Cannot commit: no majority has confirmed what was read";
   return new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, transactionId: id });
@@ -279,13 +279,13 @@ function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; 
     case "busy":
       return {
         code: "KHONSU_WRITE_CONFLICT",
-        message: "Cannot commit: another transaction is about to commit what this one needs",
+        message: "Cannot commit: another transaction is about to commit keys that this one needs",
         isRetryable: true,
       };
     case "snapshot-too-old":
       return {
         code: "KHONSU_SNAPSHOT_TOO_OLD",
-        message: `Cannot commit: the snapshot is below ${refusal.floor}`,
+        message: `Cannot commit: the snapshot is below the GC threshold ${refusal.floor}`,
         isRetryable: true,
       };
     case "moved":
@@ -299,7 +299,7 @@ function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; 
     case "timestamp-limit":
       return {
         code: "KHONSU_TIMESTAMP_LIMIT",
-        message: "Cannot commit: timestamps have come to the limit",
+        message: "Cannot commit: timestamps have reached their limit",
         isRetryable: false,
       };
     case "unmergeable":

@@ -1,10 +1,10 @@
-/** A read without keys, behind a read index. It tells the clock of a shard, or renews a lease. */
+/** A read without keys, after a read index. It returns the clock of a shard or renews a lease. */
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 
 /**
- * A shard answers such a read whatever the client's map of keys is. A client with an old map would never ask
- * a new shard, so it has the edition compared first (SH-1). After the answer `moved` its map is newer.
+ * A shard serves such a read regardless of the client's key map. A client with an old map would never contact
+ * a new shard, so it has the epoch compared first (SH-1). After the response `moved` its map is newer.
  */
 export async function readNothing(
   shards: ShardAccess,

@@ -1,4 +1,4 @@
-/** Tests which snapshot a transaction takes from the answers to its first reads. */
+/** Tests which snapshot a transaction takes from the responses to its first reads. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
@@ -16,7 +16,7 @@ const respond = (at: number, versions: readonly number[] = [1]): ReadResponse =>
 });
 const range = { entries: [], covered: { low: "", high: undefined, isHighIncluded: false }, isCut: false };
 
-test("the snapshot is the least of the times of all that was asked before the first answer came", async () => {
+test("the snapshot is the lowest timestamp among all reads that were sent before the first response arrived", async () => {
   const first = new FirstReads();
   let late: (response: ReadResponse) => void = () => {};
   const responses = [
@@ -33,7 +33,7 @@ test("the snapshot is the least of the times of all that was asked before the fi
   expect((await Promise.all(responses)).map(({ at }) => at)).toEqual([30, 20]);
 });
 
-test("the snapshot is at the newest version that was found, where another shard is behind it", async () => {
+test("the snapshot is at the newest version that was found if another shard is behind it", async () => {
   const first = new FirstReads();
   await Promise.all([
     first.join(Promise.resolve(respond(30, [27]))),
@@ -42,7 +42,7 @@ test("the snapshot is at the newest version that was found, where another shard 
   expect(await first.snapshot).toBe(27);
 });
 
-test("a shard that is far behind is not waited upon: it is to advance", async () => {
+test("a shard that is far behind does not lower the snapshot and has to advance", async () => {
   const first = new FirstReads();
   await Promise.all([
     first.join(Promise.resolve(respond(10))),
@@ -51,7 +51,7 @@ test("a shard that is far behind is not waited upon: it is to advance", async ()
   expect(await first.snapshot).toBe(10_000_000);
 });
 
-test("who fails does not count, and where all fail there is no snapshot", async () => {
+test("failed reads are ignored, and there is no snapshot if all fail", async () => {
   const failed = () => Promise.reject(new Error("unreachable"));
   const some = new FirstReads();
   await Promise.allSettled([some.join(failed()), some.join(Promise.resolve(respond(7)))]);
@@ -64,10 +64,10 @@ test("who fails does not count, and where all fail there is no snapshot", async 
 test.each<readonly [string, boolean, ReadResponse]>([
   ["of the same time", true, { ...respond(5, [0, 9]), ranges: [range] }],
   ["of an earlier time", false, respond(4)],
-  ["of a later time, with versions that were there", true, respond(9, [5, 3])],
-  ["of a later time, with a version that was not there", false, respond(9, [5, 6])],
-  ["of a later time, with a key that may have been deleted since", false, respond(9, [5, 0])],
-  ["of a later time, with a range", false, { ...respond(9, []), ranges: [range] }],
+  ["from a later timestamp, with versions that already existed", true, respond(9, [5, 3])],
+  ["from a later timestamp, with a version that did not exist yet", false, respond(9, [5, 6])],
+  ["from a later timestamp, with a key that may have been deleted since", false, respond(9, [5, 0])],
+  ["from a later timestamp, with a range", false, { ...respond(9, []), ranges: [range] }],
 ])("an answer %s stands: %s", (_, stands, given) => {
   expect(standsAt(given, 5 as CommitTimestamp)).toBe(stands);
 });

@@ -1,7 +1,7 @@
 /**
- * The reads that a transaction begins before it has a snapshot. Each shard answers at its own clock, all at
- * once. The snapshot is the lowest of these clocks, so that no shard has to advance to it. An answer that
- * would be different at the snapshot is read again (TX-20).
+ * The reads that a transaction begins before it has a snapshot. They run concurrently, and each shard
+ * responds at its own clock. The snapshot is the lowest of these clocks, so that no shard has to advance to
+ * it. A read whose result would differ at the snapshot is repeated (TX-20).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ServedResponse } from "../ports/messages.ts";
@@ -9,20 +9,20 @@ import type { ServedResponse } from "../ports/messages.ts";
 export type ReadResponse = Extract<ServedResponse, { kind: "read" }>;
 
 /**
- * The largest distance between the clocks of shards at which the lowest one is taken: a second, in
- * timestamps. An idle shard has a clock far behind, and other shards may have purged what they held then.
- * Such a shard advances instead.
+ * The maximum spread of shard clocks within which the lowest one is used: a second, in timestamps. An idle
+ * shard's clock is far behind, and other shards may have purged the versions of that time. Such a shard
+ * advances instead.
  */
 const SPREAD_MAX = 1000 * 2048;
 
 export class FirstReads {
-  /** The timestamps of the answers. */
+  /** The timestamps of the responses. */
   readonly #times: CommitTimestamp[] = [];
-  /** The newest version in an answer. */
+  /** The newest version in a response. */
   #newest = 0;
   #pending = 0;
   #settle: (snapshot: CommitTimestamp | undefined) => void = () => {};
-  /** The snapshot, once every read has been answered or has failed; undefined if all have failed. */
+  /** The snapshot, once every read has completed or has failed; undefined if all have failed. */
   readonly snapshot: Promise<CommitTimestamp | undefined>;
 
   constructor() {
@@ -31,7 +31,7 @@ export class FirstReads {
     });
   }
 
-  /** Resolves with the answer. Rejects if `asked` does. */
+  /** Resolves with the response. Rejects if `asked` does. */
   async join(asked: Promise<ReadResponse>): Promise<ReadResponse> {
     this.#pending++;
     try {
@@ -60,8 +60,8 @@ function snapshotOf(times: readonly CommitTimestamp[], newest: number): CommitTi
 }
 
 /**
- * Whether the shard would give the same answer at `snapshot`. An absent key may have existed earlier, and the
- * same holds for the keys of a range.
+ * Whether the shard would give the same response at `snapshot`. An absent key may have existed earlier, and
+ * the same holds for the keys of a range.
  */
 export function standsAt(
   { at, entries, ranges, rows = [] }: ReadResponse,

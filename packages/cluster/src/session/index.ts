@@ -1,9 +1,10 @@
 /**
- * Sessions: a client's side of the cluster.
+ * Sessions: the client side of the cluster.
  *
- * A session runs transactions, each of which sees what the earlier ones saw and wrote. A transaction reads
- * from the shards and keeps its writes in memory; `commit.ts` then asks the shards to certify both.
- * `attempts.ts` runs the body again after a conflict. `cluster-watch.ts` follows what others commit.
+ * A session runs transactions, each of which sees everything that the earlier ones read and wrote. A
+ * transaction reads from the shards and keeps its writes in memory; `commit.ts` then asks the shards to
+ * certify both. `attempts.ts` retries the body after a conflict. `cluster-watch.ts` follows other clients'
+ * commits.
  */
 
 export type { LoadOptions } from "@khonsu/core/tables";

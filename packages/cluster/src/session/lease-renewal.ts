@@ -1,8 +1,8 @@
 /**
  * Keeps the snapshot of a long transaction. Shards purge versions older than `retention.snapshotMs`, unless a
- * client holds a lease of the snapshot (`replica/snapshot-leases.ts`). An empty read behind a read index
- * renews the lease. All shards get it, because a scan may still reach any of them. Short transactions need no
- * lease.
+ * client holds a lease on the snapshot (`replica/snapshot-leases.ts`). An empty read after a read index
+ * renews the lease. It is sent to all shards, because a scan may still reach any of them. Short transactions
+ * need no lease.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -12,9 +12,9 @@ import { jittered } from "../time/pause.ts";
 import { readNothing } from "./empty-read.ts";
 import { partitionedBy, partOf, shardsWithKeys } from "./parts.ts";
 
-/** A transaction that still reads at this age gets a lease, in milliseconds. */
+/** A transaction that is still reading at this age gets a lease, in milliseconds. */
 export const RENEWED_FROM_MS = 5000;
-/** The longest time between two renewals, in milliseconds: a small part of `LEASE_MS`. */
+/** The maximum time between two renewals, in milliseconds: a small fraction of `LEASE_MS`. */
 const RENEW_MS = 5000;
 /**
  * How long the lease of a transaction without reads is renewed, in milliseconds. The client may have
@@ -26,7 +26,7 @@ export interface RenewalOptions {
   readonly shards: ShardAccess;
   readonly runtime: Runtime;
   readonly snapshot: CommitTimestamp;
-  /** The time of the last read, by the clock of the runtime; undefined once the transaction has ended. */
+  /** The time of the last read, by the runtime's clock; undefined once the transaction has ended. */
   readonly lastReadAt: () => number | undefined;
 }
 
@@ -47,7 +47,7 @@ export function renewLease({ lastReadAt, runtime, shards, snapshot }: RenewalOpt
 }
 
 /**
- * Resolves with whether the shard still has the snapshot. A shard that does not answer is asked again next
+ * Resolves with whether the shard still has the snapshot. A shard that does not respond is tried again next
  * time.
  */
 async function tell(shards: ShardAccess, shard: number, timestamp: CommitTimestamp): Promise<boolean> {

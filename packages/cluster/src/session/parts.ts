@@ -1,6 +1,7 @@
 /**
- * Where a scan or a watch asks for its keys. A part is asked at one shard. If the shard has given keys away
- * since the client learned of it, new parts take its place, and together they have exactly the same keys.
+ * The parts into which a scan or watch divides its keys. Each part is served by one shard. If keys have
+ * migrated from that shard since the client learned of it, new parts replace it and together cover exactly
+ * the same keys.
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { isWithin } from "../placement/span-table.ts";
@@ -9,11 +10,11 @@ import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
 
 export interface Part {
   readonly shard: number;
-  /** The edition of the shard that the part was made for (SH-1). */
+  /** The shard epoch for which the part was created (SH-1). */
   readonly edition: number | undefined;
   /** The hashes of its keys. Undefined: all keys of the shard. */
   readonly spans: readonly Span[] | undefined;
-  /** The map of keys of that time. Undefined: keys never change their shard. */
+  /** The key map at that time. Undefined: keys never change their shard. */
   readonly keys: KeyTable | undefined;
 }
 
@@ -26,7 +27,7 @@ export function partOf(keys: KeyTable | undefined, shard: number, spans: readonl
   return { shard, edition: keys?.editionOf(shard), spans, keys };
 }
 
-/** The parts that replace `part` by the present map of keys. */
+/** The parts that replace `part` according to the current key map. */
 export function partitionedBy({ keys }: Pick<KeyPlacement, "keys">, part: Part): Part[] {
   if (keys === undefined || part.keys === undefined) return [part];
   const owners = keys.ownersOf(part.spans ?? part.keys.spansOf(part.shard));

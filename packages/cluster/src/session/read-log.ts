@@ -16,7 +16,7 @@ export interface SeenKey {
   readonly value: StoredValue | undefined;
 }
 
-/** What a transaction has read of a key: a version, or that a scan did not find the key. */
+/** The result of reading a key: a version, or the fact that a scan did not find the key. */
 export type Basis = VersionIdentity | "not found" | "unread";
 
 export class ReadLog {
@@ -24,19 +24,19 @@ export class ReadLog {
   readonly #ranges = new Map<number, KeyRange[]>();
   readonly rows = new RowReads();
   readonly #placement: Pick<KeyTable, "shardOf">;
-  /** How many questions the transaction has asked. */
+  /** The number of requests that the transaction has sent. */
   requests = 0;
-  /** The map of keys by which the reads are sorted. */
+  /** The key map by which the reads are grouped. */
   #table: KeyTable | undefined;
 
-  /** @param placement of keys that never change their shard */
+  /** @param placement the placement of keys that never change their shard */
   constructor(placement: Pick<KeyTable, "shardOf">) {
     this.#placement = placement;
   }
 
   /**
-   * Sorts the reads by the present map of keys. A range that was read in one shard is certified by every
-   * shard that has a part of its keys now.
+   * Regroups the reads by the current key map. A range that was read in one shard is certified by every shard
+   * that now owns some of its keys.
    */
   follow(table: KeyTable | undefined): void {
     const before = this.#table;
@@ -60,7 +60,7 @@ export class ReadLog {
     return this.rangesOf(shard).some((range) => contains(range, key)) ? "not found" : "unread";
   }
 
-  /** The keys that were read one by one, not as part of a range. */
+  /** The keys that were read individually, not as part of a range. */
   keys(): Iterable<string> {
     return this.#keys.keys();
   }

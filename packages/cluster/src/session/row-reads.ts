@@ -1,4 +1,4 @@
-/** The single rows that a transaction has read. A row that is read again is the same. */
+/** The individual rows that a transaction has read. Reading a row again returns the same result. */
 import type { KeyValue } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
@@ -6,7 +6,7 @@ import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/trans
 export interface SeenRow {
   /** The version of the table that was read. */
   readonly version: VersionIdentity;
-  /** The row alone, or no row with the columns of the table. Undefined: there is no table. */
+  /** The row alone, or an empty batch with the table's columns. Undefined: there is no table. */
   readonly found: RecordBatch | undefined;
 }
 
@@ -21,7 +21,7 @@ interface SeenRows {
 export class RowReads {
   /** Most transactions read few tables. */
   readonly #tables: SeenRows[] = [];
-  /** The ranges of indexes and the definitions that were read. */
+  /** The index ranges and the definitions that were read. */
   readonly #queries: RowsRead[] = [];
 
   /** @param query as in `RowsRead` */
@@ -45,7 +45,7 @@ export class RowReads {
     return this.#tables.find((table) => table.key === key)?.firstVersion;
   }
 
-  /** The keys of the tables, some of them several times. */
+  /** The keys of the tables, possibly with duplicates. */
   keys(): string[] {
     return [...this.#tables, ...this.#queries].map(({ key }) => key);
   }

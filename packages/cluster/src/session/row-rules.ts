@@ -1,6 +1,6 @@
 /**
- * Learns the feature versions of shards (TX-38). While nodes of earlier releases run, a shard may take no
- * single rows, and transactions change whole tables in their place. Or it may keep no definitions.
+ * Learns the feature versions of shards (TX-38). While nodes of earlier releases run, a shard may not accept
+ * row-level changes, and transactions change whole tables instead. Or it may not store table definitions.
  */
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
@@ -8,36 +8,36 @@ import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 
-/** How long a client believes that a shard has an earlier version than the latest, in milliseconds. */
+/** How long a client caches that a shard's version is older than the latest, in milliseconds. */
 const EARLIER_MS = 5000;
-/** The same if the shard could not be asked. */
+/** The same if the shard could not be reached. */
 const UNKNOWN_MS = 200;
 
 interface Known {
-  /** Undefined: the shard could not be asked. */
+  /** Undefined: the shard could not be reached. */
   readonly version: Promise<number | undefined>;
   /** The shard epoch in the client's map at the time. */
   readonly edition: number;
-  /** By the clock of the runtime. */
+  /** According to the runtime's clock. */
   until: number;
-  /** The highest version that the shard has reported. It never falls. */
+  /** The highest version that the shard has reported. It never decreases. */
   reported: number;
 }
 
 const known = new WeakMap<ShardAccess, Map<number, Known>>();
 
 export interface VersionRequest {
-  /** The version that the caller would like. A shard that is known to have it is not asked. */
+  /** The version that the caller would like. A shard that is known to have it is not queried. */
   readonly wanted: number;
-  /** Whether to ask the shard, which needs a majority if it has no rows yet. */
+  /** Whether to query the shard, which needs a quorum if it does not support rows yet. */
   readonly mayAsk: boolean;
-  /** Whether to ask again although the shard has recently reported an earlier version. */
+  /** Whether to query again although the shard has recently reported an earlier version. */
   readonly isExact?: boolean;
 }
 
 /**
- * The feature version of the shard that owns `key`, also if the client's map of keys is out of date. Never
- * rejects. Undefined: the shard could not be asked.
+ * The feature version of the shard that owns `key`, even if the client's key map is out of date. Never
+ * rejects. Undefined: the shard could not be reached.
  */
 export async function versionOfOwner(
   shards: ShardAccess,
@@ -58,7 +58,7 @@ export function reportedVersion(shards: ShardAccess, shard: number): number {
   return known.get(shards)?.get(shard)?.reported ?? MERGE_VERSION;
 }
 
-/** Whether the shard takes single rows. A shard that cannot be asked takes none for now. */
+/** Whether the shard accepts row-level changes. An unreachable shard is assumed not to, for now. */
 export async function takesRows(
   shards: ShardAccess,
   runtime: Runtime,
@@ -114,7 +114,7 @@ async function ask(shards: ShardAccess, shard: number, epoch: number): Promise<n
   }
 }
 
-/** Earlier releases refuse the shard epoch, and a router reports that like any other failure. */
+/** Earlier releases reject the shard epoch, and a router reports that like any other failure. */
 function callWithEpoch(shards: ShardAccess, shard: number, edition: number): Promise<ServedResponse> {
   const request = { kind: "rules", isOfNode: false } as const;
   return shards.ask(shard, { ...request, edition }).catch(() => shards.ask(shard, request));

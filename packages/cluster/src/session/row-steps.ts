@@ -1,4 +1,4 @@
-/** Changes of single rows as a shard receives them: those that conflict in the same way are in one step. */
+/** Row-level changes as a shard receives them. Those that conflict in the same way share one step. */
 import { batchOfWrites, columnsOfKey } from "@khonsu/core/tables";
 import { ChangedRow, DELETED, type RowChange, type RowsOperation } from "@khonsu/core/transactions";
 import { encodeBatches } from "@khonsu/core/values";
@@ -10,7 +10,7 @@ import { isOfRowType, namedResolution } from "./write-buffer.ts";
 const keySchemas = new WeakMap<Schema, Map<string, Schema>>();
 
 /**
- * @param baseline of rows that have none of their own
+ * @param baseline the baseline of rows that have none of their own
  * @param isReadBack whether the transaction has read the whole table after it changed rows
  * @param knowsTables whether the shard matches columns by name
  */

@@ -7,7 +7,9 @@ import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
 import { type Intent, stepsOf } from "./write-buffer.ts";
 
-/** The message that an embedded store gives. Undefined if the table cannot be read, or has changed since. */
+/**
+ * The message that an embedded store would give. Undefined if the table cannot be read, or has changed since.
+ */
 export async function describeMismatch(tx: ClusterState, key: string): Promise<string | undefined> {
   const intent = tx.writes.get(key)?.intent;
   if (intent === undefined) return undefined;
@@ -32,7 +34,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
       if (!tx.knowsTables(key)) assertSchemaFits(schema!, rows.schema, key);
       else conformRows(emptyBatchOf(schema!), rows, undefined, key, isPartial || isDeclared);
     }
-    // A change of the definition, or the key column, does not fit.
+    // A change of the definition, or the key column, does not match.
     if (tx.knowsTables(key)) await tx.applied(intent, key);
     return undefined;
   } catch (error) {
@@ -40,7 +42,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
   }
 }
 
-/** Reads a single row where the write names one, because the table may be large. */
+/** Reads a single row if the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
   if (tx.knowsTables(key)) return (await tx.tables.head(key))?.schema;
   const [step] = stepsOf(intent);

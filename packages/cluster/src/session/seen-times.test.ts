@@ -17,16 +17,16 @@ const respond = (versions: readonly number[], ranges: ReadResponse["ranges"] = [
 const range = { entries: [], covered: { low: "", high: undefined, isHighIncluded: false }, isCut: false };
 
 test.each([
-  ["versions were visible from their timestamps on", respond([7, 9]), 9],
-  ["that a key is absent is known of the time of the read", respond([7, 0]), 100],
-  ["so is what a range holds", respond([7], [range]), 100],
+  ["versions are known to be visible from their own timestamps", respond([7, 9]), 9],
+  ["a key's absence is known only as of the read timestamp", respond([7, 0]), 100],
+  ["the contents of a range are known only as of the read timestamp", respond([7], [range]), 100],
 ])("%s", (_, read, expected) => {
   const seen = new SeenTimes();
   seen.noteAnswer(1, read);
   expect([seen.of(0), seen.of(1)]).toEqual([0, expected]);
 });
 
-test("what was seen never falls, and a token counts for every shard", () => {
+test("the session's position never decreases, and a token applies to every shard", () => {
   const seen = new SeenTimes();
   seen.note(1, at(20));
   seen.note(1, at(10));

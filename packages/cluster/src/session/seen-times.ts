@@ -1,13 +1,13 @@
 /**
- * What a session has seen of each shard. Later transactions show at least as much, also those that read
- * without a majority (TX-36).
+ * The timestamp up to which a session has seen each shard. Later transactions see at least as much, including
+ * stale reads (TX-36).
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadResponse } from "./first-reads.ts";
 
 /**
- * What a session has seen, by shard. JSON keeps it, and a session that takes it with `observe` continues from
- * there on any node.
+ * A session's position in each shard. It can be stored as JSON, and a session that passes it to `observe`
+ * continues from there on any node.
  */
 export type SessionPosition = Readonly<Record<number, CommitTimestamp>>;
 
@@ -15,7 +15,7 @@ const BEGINNING = 0 as CommitTimestamp;
 
 export class SeenTimes {
   readonly #byShard = new Map<number, CommitTimestamp>();
-  /** What was seen of every shard. */
+  /** The timestamp that was seen in every shard. */
   #everywhere = BEGINNING;
 
   of(shard: number): CommitTimestamp {
@@ -31,8 +31,8 @@ export class SeenTimes {
   }
 
   /**
-   * Notes what an answer shows. Versions that were read are visible from their timestamps on. That a key is
-   * absent, what a range holds and which rows there are is known only of the time of the read.
+   * Records what a response shows. Versions that were read are visible from their own timestamps. The absence
+   * of a key, the contents of a range and the set of rows are known only as of the read timestamp.
    */
   noteAnswer(shard: number, { at, entries, ranges, rows = [] }: ReadResponse): void {
     const isVersions = ranges.length + rows.length === 0 && entries.every(({ version }) => version > 0);

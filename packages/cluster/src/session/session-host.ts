@@ -1,6 +1,6 @@
 /**
- * What the transactions of a session share: access to the shards, the coordinator, the clock, and what the
- * session has seen.
+ * The state shared by the transactions of a session: access to the shards, the coordinator, the clock, and
+ * the session's position.
  */
 
 import type { Runtime, TransactionOptions } from "@khonsu/core";
@@ -29,7 +29,7 @@ export interface ClusterSessionOptions {
   readonly coordinator: CommitCoordinator;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
-  /** Shared by the sessions of a client or of a node. Default: a board for this session alone. @internal */
+  /** Shared by the sessions of a client or of a node. Default: a table for this session alone. @internal */
   readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;
@@ -37,17 +37,17 @@ export interface ClusterSessionOptions {
 
 export interface ClusterTransactionOptions extends TransactionOptions {
   /**
-   * "snapshot" only reads. It shows a serializable state that includes everything the session has seen. Any
-   * replica can serve it, and it never runs again.
+   * "snapshot" is read-only. It shows a serializable state that includes everything the session has seen. Any
+   * replica can serve it, and it is never retried.
    *
-   * "available" only reads. It shows what the reachable replicas have, also while the majority is gone: each
-   * commit whole or not at all, and nothing older than the session has seen. `ClusterTransaction.age` tells
-   * how old it may be. Default: "strict".
+   * "available" is a read-only stale read. It shows the data of the reachable replicas, even without a
+   * quorum: each commit entirely or not at all, and nothing older than the session has seen.
+   * `ClusterTransaction.age` reports how old it may be. Default: "strict".
    */
   readonly consistency?: Consistency | undefined;
   /**
-   * With `consistency: "available"`: the reads are refused with `KHONSU_DATA_TOO_OLD` if the data may be
-   * older than this, in milliseconds. Default: no limit.
+   * With `consistency: "available"`: the reads fail with `KHONSU_DATA_TOO_OLD` if the data may be older than
+   * this, in milliseconds. Default: no limit.
    */
   readonly maxAge?: number | undefined;
 }
@@ -127,7 +127,7 @@ export class SessionHost implements ClusterHost, CommitHost {
     if (responses.some(({ kind }) => kind === "moved")) return this.catchUp();
     for (const [i, response] of responses.entries()) {
       if (response.kind !== "read")
-        throw new Error(`Invariant: a read is answered with one, not ${response.kind}`);
+        throw new Error(`Invariant: unexpected response ${response.kind} to a read`);
       this.observe(response.at);
       this.clock.merge(response.at);
       this.seen.note(shards[i]!, response.at);
@@ -177,13 +177,13 @@ export class SessionHost implements ClusterHost, CommitHost {
   }
 
   /**
-   * Rolls the transaction back if its outcome is known. A request that was sent and not answered may still
+   * Rolls the transaction back if its outcome is known. A request that was sent without a response may still
    * take effect.
    */
   #failed(state: ClusterState, attempt: CommitAttempt, error: unknown): unknown {
     attempt.isAbandoned = true;
     if (attempt.pending !== undefined && !(error instanceof ClusterError)) {
-      const message = "The commit was not answered, and may still take effect";
+      const message = "The commit got no response and may still take effect";
       return new ClusterError("KHONSU_IN_DOUBT", message, { transactionId: attempt.pending, cause: error });
     }
     if (isUnknownOutcome(error)) return error;
@@ -206,13 +206,15 @@ function checkConsistency(consistency: unknown, options: ClusterTransactionOptio
     throw invalid(`consistency is ${CONSISTENCIES.join(" or ")}: ${String(consistency)}`);
   }
   if (maxAge !== undefined && (consistency !== "available" || !(maxAge >= 0))) {
-    throw invalid(`maxAge is a number of milliseconds for consistency "available": ${String(maxAge)}`);
+    throw invalid(
+      `maxAge must be a number of milliseconds and needs consistency "available": ${String(maxAge)}`,
+    );
   }
   const isFitting = (isolation === undefined || isolation === "serializable") && readOnly !== false;
   if (consistency === "strict" || isFitting) return;
   throw invalid(
     consistency === "snapshot"
-      ? "A snapshot is read-only and serializable: it takes neither another isolation nor writes"
+      ? "A snapshot is read-only and serializable: it allows neither another isolation level nor writes"
       : 'consistency "available" only reads: it takes neither an isolation nor writes',
   );
 }

@@ -23,9 +23,10 @@ import {
 } from "./write-buffer.ts";
 
 /**
- * What each participant certifies: the writes, and under serializable the reads.
+ * The part of a transaction that each participant certifies: the writes, and under serializable also the
+ * reads.
  *
- * @param namesViolations whether plain writes too get the encoding whose refusal names a violated index
+ * @param namesViolations whether plain writes also get the encoding whose refusal names a violated index
  */
 export async function shardTransactions(
   tx: ClusterState,
@@ -85,7 +86,7 @@ function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write):
   );
 }
 
-/** Most writes need no question to a shard, and then no promise. An error is a rejection in either case. */
+/** Most writes need no request to a shard, and then no promise. An error is a rejection in either case. */
 function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | Promise<Write> {
   const { intent, expected } = write;
   if (intent.kind === "rows" || intent.kind === "merge") return toWriteOfRows(tx, write, shard);
@@ -169,9 +170,10 @@ function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, b
 
 /**
  * The version that a write replaces (TX-25): the one that the transaction read, or the one at its snapshot.
- * Under read committed, a write of a key that was not read replaces whatever is there. At the other levels,
- * a transaction that has read nothing can be ordered right before its commit, so that it replaces the version
- * of that moment. Resolutions other than `fail` and `replace` need the version itself, so the shard is asked.
+ * Under read committed, a write of a key that was not read replaces whichever version is current. At the
+ * other levels, a transaction that has read nothing can be ordered right before its commit, so that it
+ * replaces the version of that moment. Resolutions other than `fail` and `replace` need the version itself,
+ * so the shard is queried.
  */
 function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseline | Promise<Baseline> {
   const { key, intent, policy } = write;
@@ -185,8 +187,8 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
 }
 
 /**
- * The baseline of a key that a scan did not find. The scan does not tell whether the key was deleted or never
- * written, so the shard is asked. A key that is there by now is a conflict with any baseline but its own.
+ * The baseline of a key that a scan did not find. The scan does not show whether the key was deleted or never
+ * written, so the shard is queried. A key that exists by now conflicts with any baseline but its own.
  */
 async function identityOfAbsence(tx: ClusterState, key: string): Promise<Baseline> {
   const { version, value } = await tx.readNewest(key);

@@ -1,4 +1,4 @@
-/** Tests how a reader without a majority finds times for all shards that fit each other (TX-34, TX-36). */
+/** Tests how a stale read finds mutually consistent timestamps for all shards (TX-34, TX-36). */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
@@ -10,22 +10,24 @@ import { takeCut } from "./stale-snapshot.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-/** @param reach the time at which a shard can be read, given those of all shards, and the age of its data */
+/**
+ * @param reach the timestamp at which a shard can be read, given those of all shards, and the age of its data
+ */
 function shardsWith(
   shardCount: number,
   reach: (shard: number, cut: readonly number[]) => readonly [upTo: number, ageMs: number],
 ) {
   let asked = 0;
   const ask = async (shard: number, request: { readonly cut: readonly number[] }) => {
-    if (++asked > 100) throw new Error("The shards are asked without an end");
+    if (++asked > 100) throw new Error("The shards are queried endlessly");
     const [upTo, ageMs] = reach(shard, request.cut);
     return { kind: "reach", upTo: at(upTo), ageMs };
   };
   return { placement: { shardCount }, ask } as unknown as ShardAccess;
 }
 
-test("shards whose commits overlap without an end are read at the lowest of their times", async () => {
-  // Each time hides a commit that the other shard shares, unless the times are equal.
+test("shards whose commits overlap endlessly are read at the lowest of their timestamps", async () => {
+  // Each timestamp hides a commit that the other shard shares, unless the timestamps are equal.
   const shards = shardsWith(2, (shard, cut) => {
     const [own = 1000, other = 1000] = shard === 0 ? cut : [cut[1], cut[0]];
     return [own === other && cut.length > 0 ? own : Math.min(own, other) - 1 - shard, 0];
@@ -35,7 +37,7 @@ test("shards whose commits overlap without an end are read at the lowest of thei
   expect(times[0]).toBeGreaterThan(900);
 });
 
-test("the search for times ends although a shard cannot be reached", async () => {
+test("the search for timestamps ends although a shard cannot be reached", async () => {
   const shards = shardsWith(3, (shard, cut) => {
     if (shard === 2) throw new ClusterError("KHONSU_UNAVAILABLE", "gone");
     const [own = 1000, other = 1000] = shard === 0 ? cut : [cut[1], cut[0]];
@@ -45,7 +47,7 @@ test("the search for times ends although a shard cannot be reached", async () =>
   expect(times).toEqual([times[1], expect.any(Number), undefined]);
 });
 
-test("SH-14: a target shard is not read before what the session has seen at the source shard", async () => {
+test("SH-14: a target shard is not read below the timestamp that the session has seen at the source shard", async () => {
   const merged = { number: 1, giver: 1, taker: 0, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
   const placement = new KeyMap({ shardCount: 2, shifts: [merged] });
   const ask = async () => ({ kind: "reach", upTo: at(50), ageMs: 0, takenUpTo: at(70) }) as const;

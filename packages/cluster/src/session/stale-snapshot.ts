@@ -1,6 +1,6 @@
 /**
- * The times at which a transaction with `consistency: "available"` reads, one for each shard. The replicas
- * that can be reached serve them without a majority. They show each commit in all shards or in none (TX-34).
+ * The timestamps at which a transaction with `consistency: "available"` reads, one for each shard. The
+ * reachable replicas serve them without a quorum. Each commit is visible in all shards or in none (TX-34).
  */
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
@@ -12,11 +12,11 @@ import { type Part, shardsWithKeys } from "./parts.ts";
 import type { SeenTimes } from "./seen-times.ts";
 
 export interface StaleSnapshot {
-  /** By shard; undefined for a shard without a replica that can be reached. */
+  /** By shard; undefined for a shard without a reachable replica. */
   readonly times: readonly (CommitTimestamp | undefined)[];
-  /** How long ago the oldest part held everything that was committed, in milliseconds. */
+  /** How long ago the most stale shard last had all commits, in milliseconds. */
   readonly ageMs: number;
-  /** The map of keys that the times are for. */
+  /** The key map to which the timestamps apply. */
   readonly keys: KeyTable | undefined;
 }
 
@@ -24,13 +24,13 @@ type SafeTimestampResponse = Extract<ServedResponse, { kind: "reach" }>;
 /** By shard; undefined for a shard that has no keys or cannot be reached. */
 type Reaches = readonly (SafeTimestampResponse | undefined)[];
 
-/** After so many rounds all shards are read at the lowest time, which always fits. */
+/** After this many rounds all shards are read at the lowest timestamp, which is always consistent. */
 const ROUNDS_MAX = 8;
 
 /**
  * @param maxAgeMs Default: no limit
- * @throws ClusterError `KHONSU_UNAVAILABLE` if no shard can be reached, `KHONSU_DATA_TOO_OLD` if what there
- *   is is older than `maxAgeMs`, or than what the session has seen
+ * @throws ClusterError `KHONSU_UNAVAILABLE` if no shard can be reached, `KHONSU_DATA_TOO_OLD` if the
+ * available data is older than `maxAgeMs` or than data the session has seen
  */
 export async function takeCut(
   shards: ShardAccess,
@@ -40,14 +40,14 @@ export async function takeCut(
   const { keys, shardCount } = shards.placement;
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
   const lastSeen = Math.max(...all);
-  // The session may have seen keys of a target shard while another shard had them.
+  // The session may have seen keys of a target shard while another shard owned them.
   const isBehind = (response: SafeTimestampResponse | undefined, shard: number) =>
     response !== undefined &&
     response.upTo < Math.max(all[shard]!, Math.min(lastSeen, response.takenUpTo ?? 0));
   let responses = await commonSafeTimestamp(shards, all);
   if (responses.some(isBehind) || lowestIn(responses) < takenIn(responses)) {
     // The client cannot read a restarted replica or a target shard later than the shards whose clocks are
-    // behind. With a majority these can come to a later time.
+    // behind. With a quorum, those can advance to a later timestamp.
     const latest = Math.max(lastSeen, takenIn(responses)) as CommitTimestamp;
     responses = await commonSafeTimestamp(
       shards,
@@ -66,7 +66,7 @@ export async function takeCut(
   return { times: responses.map((response) => response?.upTo), ageMs, keys };
 }
 
-/** The answers of all shards with keys, once their times fit each other. */
+/** The responses of all shards with keys, once their timestamps are mutually consistent. */
 async function commonSafeTimestamp(shards: ShardAccess, since: readonly CommitTimestamp[]): Promise<Reaches> {
   const owners = new Set(shardsWithKeys(shards.placement));
   let cut: readonly CommitTimestamp[] = [];
@@ -78,7 +78,7 @@ async function commonSafeTimestamp(shards: ShardAccess, since: readonly CommitTi
     );
     const next = responses.map((response) => response?.upTo ?? TIMESTAMP_MAX);
     const lowest = lowestIn(responses);
-    // SH-14: nobody knows which shards share the commits that a shift has brought.
+    // SH-14: it is unknown which shards share the commits that a key migration has brought.
     const isAtOneTime = round >= ROUNDS_MAX || lowest < takenIn(responses);
     const fitting = isAtOneTime ? responses.map((response) => (response ? lowest : TIMESTAMP_MAX)) : next;
     const isSettled = next.every((time, shard) => time === cut[shard] && time === fitting[shard]);
@@ -95,7 +95,7 @@ function takenIn(responses: Reaches): number {
   return Math.max(...responses.map((response) => response?.takenUpTo ?? 0));
 }
 
-/** The time at which `part` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
+/** The timestamp at which `part` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
 export function timeIn({ keys, times }: StaleSnapshot, { edition, shard }: Part): CommitTimestamp {
   if ((edition ?? 0) > (keys?.editionOf(shard) ?? 0)) {
     const message = "Cannot read: keys have moved to another shard since the first read";
@@ -120,7 +120,7 @@ async function fetchSafeTimestamp(
       shards.placement.learn?.(response.layout);
       return undefined;
     }
-    throw new Error(`Invariant: a question for the reach is answered with one, not ${response.kind}`);
+    throw new Error(`Invariant: unexpected response ${response.kind} to a safe timestamp request`);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "KHONSU_UNAVAILABLE") return undefined;
@@ -131,7 +131,7 @@ async function fetchSafeTimestamp(
 }
 
 function tooOld(why: string, detail: Readonly<Record<string, number>>): ClusterError {
-  const message = `Cannot read: what the reachable replicas have ${why}`;
+  const message = `Cannot read: the data of the reachable replicas ${why}`;
   return new ClusterError("KHONSU_DATA_TOO_OLD", message, { detail });
 }
 

@@ -1,6 +1,6 @@
 /**
  * The writes of a transaction before its commit: one intent for each key. An intent is replaced and never
- * changed, so that a savepoint is a position in the list of replaced intents.
+ * mutated, so that a savepoint is a position in the list of replaced intents.
  */
 
 import type { BatchInput, ConflictResolution } from "@khonsu/core";
@@ -38,13 +38,13 @@ interface MergeRows {
   readonly keyColumn: string | undefined;
 }
 
-/** A change of the definition. */
+/** A change to the table definition. */
 interface DefinitionStep {
   readonly change: TableChange;
   readonly keyColumn?: undefined;
 }
 
-/** A `RowsOperation` has changes of single rows, which follow other changes of the whole value. */
+/** A `RowsOperation` holds row-level changes, which follow other changes to the whole value. */
 type MergeStep = MergeRows | RowsOperation | DefinitionStep;
 
 export type Intent =
@@ -52,7 +52,7 @@ export type Intent =
   | { readonly kind: "delete" }
   | { readonly kind: "merge"; readonly steps: readonly MergeStep[] }
   | { readonly kind: "ensure" }
-  /** Changes of single rows, found by one key column. */
+  /** Row-level changes, identified by one key column. */
   | { readonly kind: "rows"; readonly rows: RowsOperation };
 
 export interface WriteIntent {
@@ -62,14 +62,14 @@ export interface WriteIntent {
   /** The version that the key must have at the commit. */
   readonly expected: VersionIdentity | undefined;
   /**
-   * Under read committed, of a write that replaces rows: what had been read of the key when it was written.
-   * Later reads do not change what the write is based on.
+   * Under read committed, for a write that replaces rows: the version of the key that had been read when it
+   * was written. Later reads do not change this basis.
    */
   readonly basis: Basis | undefined;
   isReadBack: boolean;
   /** Whether the transaction has dropped or changed the definition, so that a put replaces it. */
   readonly ownsDefinition?: boolean;
-  /** Rows that are in the shard already. The put, or the last step, has only their columns. */
+  /** Rows that are already stored in the shard. The put, or the last step, has only their columns. */
   readonly uploaded?: SentRows;
 }
 
@@ -99,7 +99,7 @@ export function withRows(
   return { kind: "merge", steps: [...steps.slice(0, -1), { rows: rowsOfBoth, keyColumn }] };
 }
 
-/** The intent after changing single rows. */
+/** The intent after changing individual rows. */
 export function withChanges(
   former: Intent | undefined,
   key: string,
@@ -193,8 +193,8 @@ export function replacesRows(intent: Intent): boolean {
 }
 
 /**
- * The intent as the shard receives it. Undefined if it deletes single rows in a way that only the client can
- * carry out, on the whole value.
+ * The intent as the shard receives it. Undefined if it deletes individual rows in a way that only the client
+ * can apply, on the whole value.
  */
 export function toOperation(intent: Intent, knowsTables = false): Operation | undefined {
   switch (intent.kind) {
@@ -210,11 +210,11 @@ export function toOperation(intent: Intent, knowsTables = false): Operation | un
   }
 }
 
-/** More rows at once are written as a whole, which costs less than to certify each. */
+/** A larger number of rows is written as a whole, which costs less than certifying each row. */
 const ROWS_BY_KEY_MAX = 4096;
 
 /**
- * Whether the write changes single rows, which conflict one by one. A resolver function decides about the
+ * Whether the write changes individual rows, which conflict separately. A resolver function applies to the
  * whole table, and so does an expected version.
  */
 export function isOfRows({ expected, intent, policy, uploaded }: WriteIntent): boolean {
@@ -226,7 +226,7 @@ export function isOfRows({ expected, intent, policy, uploaded }: WriteIntent): b
   return step.keyColumn !== undefined && rowCount(step.rows) <= ROWS_BY_KEY_MAX;
 }
 
-/** Whether an upsert of the batch can join the intent as changes of single rows. */
+/** Whether an upsert of the batch can join the intent as row-level changes. */
 export function mayChangeRows(
   former: Intent | undefined,
   { numRows }: RecordBatch,
@@ -254,7 +254,7 @@ function toMerge(step: MergeStep, knowsTables: boolean): MergeRowsSent | undefin
   return { rows, keyColumn: step.keyColumn, isPartial: (knowsTables && isOfRowType(changes)) || undefined };
 }
 
-/** Only the rows of a row type have plain keys. The others came by `tx.upsert`. */
+/** Only the rows of a row type have plain keys. The others came through `tx.upsert`. */
 export function isOfRowType(changes: readonly RowChange[]): boolean {
   return changes.some(({ plainKey }) => plainKey !== undefined);
 }
@@ -266,7 +266,7 @@ export function hasInserts(intent: Intent): boolean {
   );
 }
 
-/** The client calls a resolver function itself, so that the shard has to report the conflict. */
+/** The client calls a resolver function itself, so the shard has to report the conflict. */
 export function namedResolution(onConflict: ConflictResolution): NamedResolution {
   return typeof onConflict === "function" ? "fail" : onConflict;
 }

@@ -1,7 +1,7 @@
 /**
- * The versions of a shard at one moment, which the caller takes over time. Versions that are installed
- * meanwhile are noted here, so that the caller does not get them. Nothing may be purged until the caller has
- * ended or closed the iteration.
+ * The versions of a shard at one moment, which the caller consumes lazily. Versions that are installed
+ * meanwhile are recorded here, so that they are skipped. Nothing may be purged until the caller has finished
+ * or closed the iteration.
  */
 import { type CommitTimestamp, Version, type VersionChain } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
@@ -14,7 +14,7 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
   /** The values that versions had before they changed. */
   readonly #former = new Map<Version<ShardValue>, ShardValue | undefined>();
 
-  /** @param chains the chains of all keys, in order. Chains may be added while they are taken. */
+  /** @param chains the chains of all keys, in order. Chains may be added while they are consumed. */
   constructor(
     chains: Iterable<VersionChain<ShardValue>>,
     floor: CommitTimestamp,
@@ -35,7 +35,7 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
     if (!this.#later.has(version) && !this.#former.has(version)) this.#former.set(version, version.value);
   }
 
-  /** Takes the rest now, because versions are about to change or to be removed. */
+  /** Captures the rest now, because versions are about to change or to be removed. */
   finish(): void {
     const rest: Version<ShardValue>[] = [];
     for (let step = this.#versions.next(); !step.done; step = this.#versions.next()) rest.push(step.value);
@@ -67,7 +67,7 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
     });
   }
 
-  /** The versions that reads at or above the floor can see. */
+  /** The versions that reads at or above the GC threshold can see. */
   *#retained(chains: Iterable<VersionChain<ShardValue>>): Generator<Version<ShardValue>, void> {
     const later = this.#later;
     for (const chain of chains) {
@@ -81,8 +81,8 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
   }
 
   /**
-   * The newest version at or below the floor, or the oldest version if all are above it. A deletion at or
-   * below the floor equals an absent key, so the next version follows.
+   * The newest version at or below the GC threshold, or the oldest version if all are above it. A deletion at
+   * or below the threshold equals an absent key, so the next version follows.
    */
   #oldestVisible(newest: Version<ShardValue>): Version<ShardValue> | undefined {
     let version = newest;

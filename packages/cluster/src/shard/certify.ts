@@ -1,8 +1,8 @@
 /**
  * Certification (TX-5 to TX-8): decides from the applied state alone whether a transaction may commit, so
- * that every replica decides alike. The transaction must have read the newest versions. Each write must
- * replace the version that it was based on, or resolve the conflict. No other prepared transaction may hold
- * one of the keys.
+ * that every replica makes the same decision. The transaction must have read the newest versions. Each write
+ * must replace the version that it was based on, or resolve the conflict. No other prepared transaction may
+ * hold one of the keys.
  */
 
 import type { TransactionId } from "@khonsu/2pc";
@@ -23,14 +23,14 @@ import type { Versions } from "./versions.ts";
 
 const SHOWN_LENGTH_MAX = 200;
 
-/** What the commit does to a key. */
+/** The effect of the commit on a key. */
 export interface Install {
   readonly key: string;
   /** Undefined: the key is deleted. */
   readonly value: ShardValue | undefined;
   /** False for an `ensure`, which installs the same value as a new version. */
   readonly isChange: boolean;
-  /** Changes of single rows, which other transactions may make at the same time. Undefined: none. */
+  /** Row-level changes, which other transactions may make concurrently. Undefined: none. */
   readonly changes?: readonly RowsChange[] | undefined;
 }
 
@@ -38,9 +38,9 @@ export interface Install {
 export interface Certified {
   readonly kind: "certified";
   readonly installs: readonly Install[];
-  /** Keys that another transaction had changed, and whose conflict was resolved. Rising. */
+  /** Keys that another transaction had changed, and whose conflict was resolved. In ascending order. */
   readonly conflicts: readonly string[];
-  /** The keys whose writes were dropped, as a whole or for some rows. Rising. */
+  /** The keys whose writes were dropped, as a whole or for some rows. In ascending order. */
   readonly ignored: readonly string[];
   /** The rows that were dropped, in the order of the writes. */
   readonly dropped: readonly DroppedRows[];
@@ -95,7 +95,7 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   const rules = { version: context.rules, isVote: true };
   const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
   // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
-  // is missing, and may be acknowledged already. Earlier feature versions refuse at once.
+  // is missing, and may be acknowledged already. Earlier feature versions refuse immediately.
   if (verdict.kind !== "certified" && context.rules < TABLES_VERSION) return verdict;
   const obstacle = context.locks.isEmpty
     ? undefined
@@ -120,7 +120,7 @@ function refuseCrowded({ installs }: Certified, context: CertifyContext): Refusa
   return undefined;
 }
 
-/** The first read that is not the newest version any more (TX-5). */
+/** The first read that is no longer the newest version (TX-5). */
 function outdatedRead(
   { reads, ranges, rows = [], snapshot }: ShardTransaction,
   context: CertifyContext,
@@ -163,10 +163,10 @@ function refuseConflict(
   context: CertifyContext,
 ): Refusal | undefined {
   if (isConditional) return conflict("version", key, context);
-  // A delete has no rows to merge, and an `ensure` keeps the value that was there.
+  // A delete has no rows to merge, and an `ensure` keeps the existing value.
   const isUnresolvable =
     operation.kind === "ensure" || (operation.kind === "delete" && onConflict === "append");
-  // A blind write can be ordered after the other transaction, and one whose result was read cannot. Reads
+  // A blind write can be ordered after the other transaction, but one whose result was read cannot. Reads
   // before the write are certified with the other reads, so only reads after it remain to be checked.
   const isSeen = isolation === "serializable" && readBack.includes(key);
   return onConflict === "fail" || isUnresolvable || isSeen
@@ -175,7 +175,7 @@ function refuseConflict(
 }
 
 /**
- * Resolves the conflicts of single rows. Those that `ignore` drops are added to `dropped`.
+ * Resolves the conflicts of individual rows. Those that `ignore` drops are added to `dropped`.
  *
  * @returns the refusal if a conflict cannot be resolved
  */
@@ -199,9 +199,9 @@ function certifyRows(
 }
 
 /**
- * The result of the writes, given the conflicts that are resolved. It is computed again when a checkpoint
- * restores a prepared transaction: the values below it are unchanged, but once the floor has moved, the
- * versions no longer tell which keys conflicted.
+ * The result of the writes, given the conflicts that are resolved. It is recomputed when a checkpoint
+ * restores a prepared transaction: the values below it are unchanged, but once the GC threshold has advanced,
+ * the versions no longer show which keys conflicted.
  */
 export function resolveWrites(
   { knowsTables = false, writes }: ShardTransaction,
@@ -239,7 +239,9 @@ export function resolveWrites(
   return { kind: "certified", installs, conflicts, ignored, dropped };
 }
 
-/** The refusal for an error in rows, which every replica meets alike. Any other error stops the replica. */
+/**
+ * The refusal for an error in rows, which is the same on every replica. Any other error stops the replica.
+ */
 function unmergeable(
   key: string,
   error: unknown,

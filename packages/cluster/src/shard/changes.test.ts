@@ -1,5 +1,5 @@
 /**
- * Tests what a watch is told of the commits in a shard (TX-28), and at how many versions it looks for that.
+ * Tests which commits of a shard a watch receives (TX-28), and how many versions are examined to find them.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test, vi } from "vitest";
@@ -16,7 +16,7 @@ function told(machine: ShardStateMachine, after: CommitTimestamp, range = ALL) {
   return result.commits.map(({ changes }) => changes.map(({ key }) => key));
 }
 
-test("a watch looks at what is new, however many keys there are", () => {
+test("a watch examines only new versions, however many keys there are", () => {
   const shard = new ShardDriver(0);
   for (let i = 0; i < 100; i++) shard.commit({ puts: { [`key/${i}`]: "old" } });
   const { clock, versions } = shard.machine;
@@ -29,7 +29,7 @@ test("a watch looks at what is new, however many keys there are", () => {
   expect(walk).not.toHaveBeenCalled();
 });
 
-test("a restored shard tells the same changes, those from before the checkpoint too", () => {
+test("a restored shard reports the same changes, including those from before the checkpoint", () => {
   const shard = new ShardDriver(0);
   shard.commit({ puts: { a: "1" } });
   const { clock } = shard.machine;
@@ -46,7 +46,7 @@ test("a restored shard tells the same changes, those from before the checkpoint 
   expect(told(restored, clock)).toEqual([...expected, ["b"]]);
 });
 
-test("a commit that is decided late comes in the order of timestamps", () => {
+test("a commit that is decided late is reported in timestamp order", () => {
   const shard = new ShardDriver(1);
   const { clock } = shard.machine;
   const id = { birth: 50, random: 0, home: 0 };
@@ -57,7 +57,7 @@ test("a commit that is decided late comes in the order of timestamps", () => {
   expect(told(shard.machine, clock)).toEqual([["late"], ["early"]]);
 });
 
-test("an answer with large values has the first commits only, and the next question gets the others", () => {
+test("a response with large values has only the first commits, and the next request gets the rest", () => {
   const shard = new ShardDriver(0);
   const large = "x".repeat(600_000);
   for (const text of ["a", "b", "c", "d", "e"]) shard.commit({ puts: { k: text + large, [text]: text } });

@@ -1,8 +1,8 @@
 /**
- * Finds the commits of a shard between two timestamps, for watches (TX-28). Commits are not applied in the
- * order of their timestamps. So only those up to the watermark are reported, because no new commit can get a
- * timestamp at or below it. The commits are read from the versions that are kept for snapshots. A watch can
- * therefore continue from any timestamp at or above the floor, on any replica.
+ * Finds the commits of a shard between two timestamps, for watches (TX-28). Commits are not applied in
+ * timestamp order, so only those up to the watermark are reported, because no new commit can get a timestamp
+ * at or below it. The commits are read from the versions that are kept for snapshots. A watch can therefore
+ * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import { columnsOfKey } from "@khonsu/core/tables";
@@ -17,14 +17,15 @@ import { byCodeUnits, TABLES_VERSION } from "./transaction.ts";
 export interface ChangedKey {
   readonly key: string;
   /**
-   * Undefined: the key was deleted, or `rows` tell what became of the value that the watch was told before.
+   * Undefined: the key was deleted, or `rows` describes the changes to the value that the watch received
+   * before.
    */
   readonly value: ShardValue | undefined;
-  /** How single rows of a table were changed. Undefined: the value was written whole. */
+  /** The row-level changes to a table. Undefined: the value was written as a whole. */
   readonly rows?: readonly RowsChange[] | undefined;
 }
 
-/** The changes of one commit in the shard, keys rising. */
+/** The changes of one commit in the shard, sorted by key. */
 export interface ChangeSet {
   readonly timestamp: CommitTimestamp;
   readonly changes: readonly ChangedKey[];
@@ -33,10 +34,10 @@ export interface ChangeSet {
 export type ChangesResult =
   | {
       readonly kind: "changes";
-      /** In the order of timestamps. */
+      /** In timestamp order. */
       readonly commits: readonly ChangeSet[];
       /**
-       * Everything up to this timestamp is reported. The next question starts here. More commits may be known
+       * Everything up to this timestamp is reported. The next request starts here. More commits may be known
        * if these have many bytes.
        */
       readonly upTo: CommitTimestamp;
@@ -45,8 +46,8 @@ export type ChangesResult =
   | EpochRefusal;
 
 /**
- * No commit is added to an answer whose values have this many bytes. Each append to a key reports all of its
- * rows, so an answer with all commits could have many times the size of the shard.
+ * No commit is added to a response whose values have this many bytes. Each append to a key reports all of its
+ * rows, so a response with all commits could be many times the size of the shard.
  */
 const CHANGES_BYTES = 2 ** 20;
 
@@ -54,7 +55,7 @@ const CHANGES_BYTES = 2 ** 20;
  * The commits after `after`, up to the watermark, that changed a key in `range`. If they are large, only the
  * first of them.
  *
- * @param toldFrom the time from which the watch was told of changes, if it takes changes of single rows
+ * @param toldFrom the timestamp from which the watch has received changes, if it accepts row-level changes
  */
 export function changesAfter(
   shard: ShardStateMachine,
@@ -91,11 +92,11 @@ export function changesAfter(
   return { kind: "changes", commits, upTo: watermark > after ? watermark : after };
 }
 
-/** The whole table is told once, and then only which of its rows were changed. */
+/** The whole table is reported once, and afterwards only its changed rows. */
 function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
   const rows = value?.changes();
   if (rows === undefined) return { key, value, rows: appendedRows(older?.value, value) };
-  // The watch has not seen the version of an `ensure`, but maybe the one that it repeats.
+  // The watch has not seen the version of an `ensure`, but may have seen the one that it repeats.
   let told = older;
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
   const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
@@ -110,8 +111,8 @@ function forEarlierClient(change: ChangedKey, value: ShardValue | undefined): Ch
 }
 
 /**
- * The rows that were appended to a table with a key column. They go with the whole value, because a watch
- * would apply them by key, which an append does not.
+ * The rows that were appended to a table with a key column. They are sent with the whole value, because a
+ * watch would apply them by key, which an append does not.
  */
 function appendedRows(
   before: ShardValue | undefined,
@@ -124,7 +125,10 @@ function appendedRows(
   return added.map((put) => ({ keyColumn, put, deleted: undefined }));
 }
 
-/** About the size in a response. Deletions and changed rows count too, or a response could have any size. */
+/**
+ * The approximate size in a response. Deletions and changed rows count too, or a response could have any
+ * size.
+ */
 function sizeOf({ key, rows = [], value }: ChangedKey): number {
   const rowBytes = rows.reduce(
     (sum, { deleted, put }) => sum + (put?.length ?? 0) + (deleted?.length ?? 0),

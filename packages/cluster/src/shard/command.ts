@@ -1,6 +1,6 @@
 /**
  * The commands in a shard's log: the records of two-phase commit, and changes of the shard's clock and
- * floors.
+ * thresholds.
  */
 import type { LogRecord, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -21,13 +21,13 @@ export type Command =
   /** Raises the clock to at least `timestamp`, so that a read at that time can be served. */
   | { readonly kind: "advance"; readonly timestamp: CommitTimestamp }
   /**
-   * Raises the floors. Reads below `gcFloor` are refused from then on, and ids born at or before `idFloor`
-   * have expired.
+   * Raises the thresholds. Reads below `gcFloor` are rejected from then on, and ids with a start timestamp at
+   * or below `idFloor` have expired.
    */
   | { readonly kind: "floors"; readonly gcFloor: CommitTimestamp; readonly idFloor: number }
   /**
    * Switches the feature version, which selects the rules for all later entries. Nodes that do not know it
-   * stop here, so all of them were asked before.
+   * stop here, so all of them were checked beforehand.
    */
   | { readonly kind: "rules"; readonly version: number }
   /** Stores a piece of an upload. */
@@ -36,13 +36,13 @@ export type Command =
   | { readonly kind: "dropUpload"; readonly upload: number }
   | MigrationCommand;
 
-/** A version of a key that is on its way to another shard. */
+/** A version of a key that is migrating to another shard. */
 export interface ReceivedVersion {
   readonly key: string;
   readonly timestamp: CommitTimestamp;
   /**
-   * How many chunks the value has before these: those of the version before if the value grew from it, or
-   * those that came in an earlier piece.
+   * How many chunks the value has before these: those of the previous version if the value grew from it, or
+   * those that arrived in an earlier piece.
    */
   readonly behind: number;
   /** Undefined: the key was deleted. */
@@ -50,15 +50,17 @@ export interface ReceivedVersion {
 }
 
 /**
- * The steps of a shift of keys from one shard, the source shard, to another, the target shard
- * (docs/internals/spec/key-migration.md).
+ * The steps of a key migration from a source shard to a target shard (docs/internals/spec/key-migration.md).
  */
 export type MigrationCommand =
-  /** To the source shard: no new transaction may touch the keys. They are given once no prepared one does. */
+  /**
+   * To the source shard: no new transaction may touch the keys. They are handed over once no prepared one
+   * does.
+   */
   | { readonly kind: "give"; readonly layout: KeyLayout; readonly round: number }
   /**
-   * To the source shard: it continues as before unless the keys are given. To the target shard: it drops what
-   * has come.
+   * To the source shard: it continues as before unless the keys were handed over. To the target shard: it
+   * drops the data it has received.
    */
   | { readonly kind: "withdraw"; readonly shift: number; readonly round: number }
   /** To the target shard: versions of keys that it does not own yet. */
@@ -66,25 +68,25 @@ export type MigrationCommand =
       readonly kind: "receive";
       readonly shift: number;
       readonly attempt: number;
-      /** Counts the pieces of the attempt, from 1. */
+      /** Counts the pieces of the attempt, starting at 1. */
       readonly piece: number;
-      /** The layout after the shift, with the first piece. */
+      /** The layout after the migration, sent with the first piece. */
       readonly layout: KeyLayout | undefined;
       readonly versions: readonly ReceivedVersion[];
-      /** With the last piece of a pass: every version up to this timestamp has come. */
+      /** With the last piece of a pass: every version up to this timestamp has arrived. */
       readonly upTo: CommitTimestamp | undefined;
-      /** In place of versions: bytes of a chunk that a later piece completes. From `WIDENING_VERSION` on. */
+      /** Instead of versions: bytes of a chunk that a later piece completes. From `WIDENING_VERSION` on. */
       readonly fragment?: Uint8Array | undefined;
       /** The fragment, or else the first chunk, continues this many bytes of earlier fragments. */
       readonly afterBytes?: number | undefined;
     }
-  /** To the target shard: everything has come, and it owns the keys from now on. */
+  /** To the target shard: everything has arrived, and it owns the keys from now on. */
   | {
       readonly kind: "take";
       readonly shift: number;
       readonly attempt: number;
       readonly pieces: number;
-      /** The clock of the source shard after it gave the keys, and its floor. */
+      /** The clock of the source shard after it handed over the keys, and its GC threshold. */
       readonly clock: CommitTimestamp;
       readonly gcFloor: CommitTimestamp;
     }

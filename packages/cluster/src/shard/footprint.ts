@@ -1,6 +1,7 @@
 /**
- * What a transaction uses in a shard, as the locks of prepared transactions have it. The rows of a table have
- * names by the column by which they were changed last (RW-9). By another column, a row stands for its table.
+ * The keys and rows that a transaction uses in a shard, in the form used by the locks of prepared
+ * transactions. The rows of a table have conflict keys based on the column by which the table was last
+ * changed (RW-9). A row accessed by any other column stands for its whole table.
  */
 
 import { isKhonsuError } from "@khonsu/core";
@@ -47,7 +48,7 @@ export function footprintOf(
   return { ...readFootprint(read, versions), writes, rowWrites };
 }
 
-/** The names of the rows and of their unique values. Undefined: the whole table is locked. */
+/** The conflict keys of the rows and of their unique values. Undefined: the whole table is locked. */
 function namesWritten(versions: Versions, key: string, operation: RowsOperation): string[] | undefined {
   const { keyColumn, steps } = operation;
   if (!hasNames(versions, key, keyColumn)) return undefined;
@@ -66,8 +67,7 @@ export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Ver
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {
-    // A range of an index is locked as the whole table. The definition is locked as a row that no write
-    // names.
+    // An index range is locked as the whole table. The definition is locked as a row that no write names.
     if ((read.query ?? "") !== "" || !hasNames(versions, read.key, read.keyColumn)) whole.push(read.key);
     else if (read.rows.length === 0) rowReads.push({ key: read.key, name: anyRowOf(read.key) });
     else for (const name of namesIn(read)) rowReads.push(name);

@@ -1,11 +1,11 @@
 /**
  * The locks of prepared transactions (TX-7): the keys that they write, and the keys and ranges that they
- * read. Those that use single rows of a table lock these rows, and share the table with each other but not
- * with a transaction that uses it whole.
+ * read. Transactions that use individual rows of a table lock those rows, and share the table with each other
+ * but not with a transaction that uses it as a whole.
  *
- * A transaction never waits for a lock. It is told which transaction holds it. If several do, it is the one
- * with the least id, because a replica that started from a checkpoint does not know the order in which they
- * came.
+ * A transaction never waits for a lock. It is told which transaction holds it. If several do, the one with
+ * the lowest id is named, because a replica that started from a checkpoint does not know the order in which
+ * they arrived.
  */
 import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
@@ -14,11 +14,11 @@ import type { Footprint, RowFootprint } from "./footprint.ts";
 
 type Holders = TransactionMap<TransactionId>;
 
-/** The locks of a key or of a row. The maps are made by their first holders. */
+/** The locks of a key or of a row. The maps are created by their first holders. */
 interface KeyLocks {
   writer: TransactionId | undefined;
   readers: Holders | undefined;
-  /** Those that write, or read, single rows of the key. */
+  /** The transactions that write or read individual rows of the key. */
   rowWriters: Holders | undefined;
   rowReaders: Holders | undefined;
 }
@@ -36,7 +36,7 @@ export interface Obstacle {
 
 /** @internal */
 export class LockTable {
-  /** By key, and by the name of a row, which is no key. */
+  /** Indexed by key, and by a row's conflict key, which never equals a key. */
   readonly #locks = new Map<string, KeyLocks>();
   readonly #ranges = new TransactionMap<RangeLocks>();
   readonly #footprints = new TransactionMap<Footprint>();
@@ -78,8 +78,8 @@ export class LockTable {
   }
 
   /**
-   * The transaction that holds something which another one needs. Writes exclude writes, reads and scans;
-   * reads and scans share.
+   * The transaction that holds a lock which another one needs. Writes exclude writes, reads and scans; reads
+   * and scans share.
    */
   obstacleTo({ ranges, reads, rowReads, rowWrites, writes }: Footprint): Obstacle | undefined {
     for (const key of writes) {
@@ -105,14 +105,14 @@ export class LockTable {
     return undefined;
   }
 
-  /** Those that write the key or a row of it. */
+  /** The transactions that write the key or one of its rows. */
   *writersOf(key: string): Generator<TransactionId, undefined> {
     const locks = this.#locks.get(key);
     if (locks?.writer !== undefined) yield locks.writer;
     yield* locks?.rowWriters?.values() ?? [];
   }
 
-  /** Those that write the row, or the whole table. */
+  /** The transactions that write the row, or the whole table. */
   *writersOfRow({ key, name }: RowFootprint): Generator<TransactionId, undefined> {
     for (const each of [key, name]) {
       const writer = each === undefined ? undefined : this.#locks.get(each)?.writer;
@@ -120,12 +120,12 @@ export class LockTable {
     }
   }
 
-  /** The writers of keys in `range` and of their rows, in no order. */
+  /** The writers of keys in `range` and of their rows, in no particular order. */
   *writersIn(range: KeyRange): Generator<TransactionId, undefined> {
     for (const key of this.#written) if (contains(range, key)) yield* this.writersOf(key);
   }
 
-  /** One that writes, reads or has scanned the key as a whole. */
+  /** A transaction that writes, reads or has scanned the key as a whole. */
   #userOf(key: string): TransactionId | undefined {
     const locks = this.#locks.get(key);
     return locks?.writer ?? least(locks?.readers?.values() ?? []) ?? this.#scannerOf(key);

@@ -1,7 +1,7 @@
 /**
- * Reads of one applied state (TX-18 to TX-20). A read at a timestamp is answered only if no transaction can
+ * Reads of one applied state (TX-18 to TX-20). A read at a timestamp is served only if no transaction can
  * commit at or below it any more: the clock has reached the timestamp, and no transaction prepared at or
- * below it writes what is read.
+ * below it writes the data that is read.
  */
 
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
@@ -18,7 +18,7 @@ import { runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
-/** Keys to read, ranges to scan from either end up to a limit, and single rows of tables. */
+/** Keys to read, ranges to scan from either end up to a limit, and individual rows of tables. */
 export interface ReadRequest {
   readonly keys: readonly string[];
   readonly ranges: readonly RangeRequest[];
@@ -26,19 +26,19 @@ export interface ReadRequest {
   readonly rows?: readonly RowsRead[] | undefined;
 }
 
-/** Why a state cannot answer a question about keys (SH-1). */
+/** Why a state cannot serve a request for keys (SH-1). */
 export type EpochRefusal = NonNullable<ReturnType<ShardMigration["refuse"]>>;
 
 export interface RangeRequest {
   readonly range: KeyRange;
   readonly isReverse: boolean;
-  /** The most keys to return, 1 or more. */
+  /** The maximum number of keys to return, at least 1. */
   readonly limit: number;
   /** The scan stops once the values have this many bytes. It returns at least one key. */
   readonly bytesMax: number;
   /**
-   * From `TABLES_VERSION` on: asks for summaries in place of entries, of the declared tables and of other
-   * values with at least this many bytes. `limit` then counts all keys that were looked at.
+   * From `TABLES_VERSION` on: requests summaries instead of entries for declared tables and for other values
+   * with at least this many bytes. `limit` then counts all keys that were examined.
    */
   readonly summariesFrom?: number | undefined;
 }
@@ -51,7 +51,7 @@ export interface ReadEntry {
 }
 
 export interface RangeResult {
-  /** Present keys, in the order asked for. */
+  /** Present keys, in the requested order. */
   readonly entries: readonly ReadEntry[];
   /**
    * The part of the range that was read, to be certified: all of it, or up to the last entry if a limit was
@@ -59,7 +59,7 @@ export interface RangeResult {
    */
   readonly covered: KeyRange;
   readonly isCut: boolean;
-  /** Only if they were asked for. */
+  /** Only if they were requested. */
   readonly summaries?: readonly (ValueSummary & { readonly key: string })[] | undefined;
 }
 
@@ -69,20 +69,20 @@ export type ReadResult =
       readonly at: CommitTimestamp;
       readonly entries: readonly ReadEntry[];
       readonly ranges: readonly RangeResult[];
-      /** In the order asked for. Undefined: no rows were asked for. */
+      /** In the requested order. Undefined: no rows were requested. */
       readonly rows?: readonly FoundRows[] | undefined;
     }
   /** The clock has not reached the timestamp. An `advance` raises it. */
   | { readonly kind: "behind"; readonly clock: CommitTimestamp }
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
   | EpochRefusal
-  /** Prepared transactions block the read, in the order of their ids. Their homes know the outcomes. */
+  /** Prepared transactions that block the read, ordered by id. Their home shards know the outcomes. */
   | { readonly kind: "blocked"; readonly holders: readonly TransactionId[] };
 
 /**
- * TX-18: reads what is visible at `timestamp`, on a leader or a follower.
+ * TX-18: reads the versions visible at `timestamp`, on a leader or a follower.
  *
- * @param homeResponse what the home of a blocking transaction has answered
+ * @param homeResponse the response from the home shard of a blocking transaction
  * @internal
  */
 export function readAt(
@@ -104,10 +104,11 @@ export function readAt(
 
 /**
  * TX-24: reads the newest versions of one state, for read committed. The result's `at` is the clock. Without
- * answers of homes, and behind a read index taken after the transaction began, it is the read of TX-22.
+ * responses from home shards, and after a read index taken after the transaction began, it is the read of
+ * TX-22.
  *
- * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after
- *   this read began
+ * @param homeResponse the response from the home shard of a blocking transaction, after a read index taken
+ * after this read began
  */
 export function readNewest(
   shard: ShardStateMachine,
@@ -153,8 +154,8 @@ export function newestIdentities(
 }
 
 /**
- * The prepared transactions that write what is read, including absent keys, and for which `counts` is true.
- * In the order of their ids.
+ * The prepared transactions that write the data that is read, including absent keys, and for which `counts`
+ * is true. Ordered by id.
  */
 export function preparedOn(
   shard: ShardStateMachine,
@@ -174,7 +175,7 @@ export function preparedOn(
   return [...holders.values()].sort(compareTransactionIds);
 }
 
-/** A question for no keys asks for the clock or a lease, which every map knows. */
+/** A request without keys only reads the clock or renews a lease, which works with any key map. */
 function refuseEpoch(
   shard: ShardStateMachine,
   { keys, ranges, rows = [] }: ReadRequest,
@@ -203,7 +204,7 @@ function readRange(
   { range, isReverse, limit, bytesMax, summariesFrom }: RangeRequest,
   timestamp: CommitTimestamp,
 ): RangeResult {
-  if (!(limit >= 1)) throw new RangeError(`A limit must be 1 or more: it is ${limit}`);
+  if (!(limit >= 1)) throw new RangeError(`A limit must be 1 or more, but is ${limit}`);
   if (summariesFrom !== undefined) {
     const all = { range, isReverse, limit, bytesMax: Number.POSITIVE_INFINITY };
     const { entries, covered, isCut } = readRange(shard, all, timestamp);

@@ -1,11 +1,11 @@
 /**
- * The versions that a shard has installed lately, in the order of their timestamps. A watch asks after each
- * entry of the log what is new, and must not look at all keys for that.
+ * The versions that a shard has recently installed, in timestamp order. A watch checks for new versions after
+ * each log entry, and must not scan all keys for that.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
 
-/** The timestamps of all commits after `since`, rising. */
+/** The timestamps of all commits after `since`, in ascending order. */
 export interface RecentCommits {
   readonly since: number;
   readonly timestamps: Float64Array;
@@ -13,14 +13,14 @@ export interface RecentCommits {
 
 export class RecentChanges {
   #versions: Version<ShardValue>[] = [];
-  /** The position of the first version that is not forgotten. */
+  /** The position of the first version that has not been discarded. */
   #first = 0;
   /** All versions above this are here. */
   #since = 0;
-  /** All versions above `since` that have come from another shard. They are no news before `take`. */
+  /** All versions above `since` that have arrived from another shard. They are not reported before `take`. */
   #coming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
 
-  /** A late decision of two-phase commit has a lower timestamp than others, but seldom than many of them. */
+  /** A late decision of two-phase commit has a lower timestamp than some versions, but seldom than many. */
   add(version: Version<ShardValue>): void {
     const versions = this.#versions;
     let at = versions.length;
@@ -29,7 +29,9 @@ export class RecentChanges {
     else versions.splice(at, 0, version);
   }
 
-  /** Notes that no version above `since` has come from the other shard yet. Undefined: nothing is known. */
+  /**
+   * Records that no version above `since` has arrived from the other shard yet. Undefined: nothing is known.
+   */
   expect(since: CommitTimestamp | undefined): void {
     this.#coming = since === undefined ? undefined : { since, versions: [] };
   }
@@ -38,7 +40,7 @@ export class RecentChanges {
     this.#coming?.versions.push(version);
   }
 
-  /** What has come is news from now on. @param clock at or above all of it */
+  /** Makes the received versions reportable. @param clock at or above all of them */
   take(clock: CommitTimestamp): void {
     const { since = clock, versions = [] } = this.#coming ?? {};
     this.#coming = undefined;
@@ -60,7 +62,7 @@ export class RecentChanges {
     return { since: this.#since, timestamps };
   }
 
-  /** Forgets the versions up to `timestamp`, or notes that they never were here. */
+  /** Discards the versions up to `timestamp`, or records that they were never here. */
   forget(timestamp: CommitTimestamp): void {
     this.#first = this.#position(timestamp);
     if (timestamp > this.#since) this.#since = timestamp;

@@ -1,4 +1,4 @@
-/** Why a shard refuses a transaction, with what the client needs for its next attempt. */
+/** Why a shard refuses a transaction, with the details that the client needs for its next attempt. */
 import type { TransactionId } from "@khonsu/2pc";
 import type { ErrorCode } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -16,29 +16,29 @@ export type Refusal =
     }
   /**
    * Another prepared transaction holds the key. A retry helps once that transaction is decided, which any
-   * client can bring about.
+   * client can force.
    */
   | { readonly kind: "busy"; readonly key: string | KeyRange; readonly holder: TransactionId }
   /** The versions of the snapshot are purged. */
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
   /**
-   * Some of the keys belong to another shard now, or are about to (SH-1). The client divides the transaction
-   * again.
+   * Some of the keys belong to another shard now, or are about to (SH-1). The client repartitions the
+   * transaction.
    */
   | { readonly kind: "moved" }
   /** A piece of an upload is not in the shard. A retry has to upload the rows again. */
   | { readonly kind: "upload-missing" }
-  /** The commit timestamp would be above the largest one. */
+  /** The commit timestamp would be above the maximum. */
   | { readonly kind: "timestamp-limit" }
   /**
-   * The rows to merge do not fit the committed ones, or cannot be read. Only the code is recorded, because
+   * The rows to merge do not match the committed ones, or cannot be read. Only the code is recorded, because
    * messages may change.
    */
   | {
       readonly kind: "unmergeable";
       readonly key: string;
       readonly code: ErrorCode;
-      /** Of a violated constraint, for a client that knows tables. */
+      /** The index of a violated constraint, for a client that supports tables. */
       readonly index?: string | undefined;
       readonly value?: string | undefined;
     };

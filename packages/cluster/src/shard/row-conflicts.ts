@@ -1,6 +1,6 @@
 /**
- * Finds the rows of a table that were changed after a timestamp (TX-37). The versions of the table tell: each
- * has the keys of the rows that its commit has changed, unless that commit wrote the table whole.
+ * Finds the rows of a table that were changed after a timestamp (TX-37). The table's versions record this:
+ * each has the keys of the rows that its commit has changed, unless that commit wrote the table as a whole.
  */
 
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
@@ -17,7 +17,7 @@ export type RowsOperation = Extract<Operation, { kind: "rows" }>;
 export interface DroppedRows {
   readonly key: string;
   readonly step: number;
-  /** Positions, rising. Deleted rows follow those that are put. */
+  /** Positions in ascending order. Deleted rows follow the rows that are put. */
   readonly rows: readonly number[];
 }
 
@@ -25,10 +25,10 @@ const never = (): boolean => false;
 
 /**
  * Whether a row was changed after `since`, by its key; null stands for a new row without a key. Rows have
- * names only by the column by which the table was changed last. By another one, every change of the table
- * counts.
+ * conflict keys only for the column by which the table was last changed. For any other column, every change
+ * of the table counts.
  *
- * @param since not below the floor
+ * @param since not below the GC threshold
  */
 export function changedSince(
   versions: Versions,
@@ -50,7 +50,7 @@ export function changedSince(
   return (row) => row !== null && changed.some((keys) => keys.has(row));
 }
 
-/** Whether some of the rows were changed after `since`, which is not below the floor. */
+/** Whether some of the rows were changed after `since`, which is not below the GC threshold. */
 export function isOutdated(
   versions: Versions,
   { key, keyColumn, rows, query }: RowsRead,
@@ -63,10 +63,10 @@ export function isOutdated(
     : isRangeOutdated(versions, key, query!, since);
 }
 
-/** So many versions are looked at for the time since which rows are as they are. */
+/** The maximum number of versions examined to find the timestamp since which rows are unchanged. */
 const LOOKED_AT_MAX = 32;
 
-/** A time since which none of the rows has changed up to `version`, which has them. */
+/** A timestamp since which none of the rows has changed, up to the `version` that contains them. */
 export function unchangedSince(
   version: Version<ShardValue>,
   keyColumn: string,
@@ -81,15 +81,15 @@ export function unchangedSince(
   return at.timestamp;
 }
 
-/** The keys of the rows that the commit has changed; undefined if it wrote the table whole. */
+/** The keys of the rows that the commit has changed; undefined if it wrote the table as a whole. */
 function keysChangedBy({ older, value }: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
   // An `ensure` installs the same value again.
   return value === older?.value ? undefined : value?.changedKeys();
 }
 
 /**
- * As `keysChangedBy`, also for the first change of a value by key. That counts as a write of the whole table,
- * but `ignore` still decides for each row.
+ * Like `keysChangedBy`, but also for the first change of a value by key. That counts as a write of the whole
+ * table, but `ignore` still decides for each row.
  */
 function keysFirstChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
   const { older, value } = version;
@@ -117,8 +117,9 @@ export function conflictingRows(
 }
 
 /**
- * The time after which a change conflicts with a write that is based on a version of the table. Undefined:
- * the table was changed after that version and before the floor, where replicas may have purged the changes.
+ * The timestamp after which a change conflicts with a write that is based on a version of the table.
+ * Undefined: the table was changed after that version and below the GC threshold, where replicas may have
+ * purged the changes.
  */
 function sinceVersion(
   versions: Versions,
@@ -130,7 +131,7 @@ function sinceVersion(
   return versions.identityOf(versions.at(key, floor)) === version ? floor : undefined;
 }
 
-/** What the operation does to the table without the rows that were dropped. */
+/** The operation's changes to the table, excluding the rows that were dropped. */
 export function changesOf(
   key: string,
   { keyColumn, steps }: RowsOperation,

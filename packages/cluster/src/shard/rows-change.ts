@@ -1,4 +1,4 @@
-/** A change of single rows of a table, which are found by a key column. */
+/** A change to individual rows of a table, which are identified by a key column. */
 
 import {
   checkRows,
@@ -13,7 +13,7 @@ import type { RecordBatch } from "apache-arrow";
 
 export interface RowsChange {
   readonly keyColumn: string;
-  /** The rows that are added, or take the place of those with their keys. Undefined: none. */
+  /** The rows that are added, or that replace those with the same keys. Undefined: none. */
   readonly put: Uint8Array | undefined;
   /** The keys of the deleted rows, in a batch with the key column. Undefined: none. */
   readonly deleted: Uint8Array | undefined;
@@ -23,7 +23,7 @@ export interface RowsChange {
 
 /**
  * Replicas may encode the rows that they take from a table in different bytes. These numbers are equal on all
- * of them, and count in place of the hash and the length of such a chunk (TX-41).
+ * of them, and are used instead of the hash and the length of such a chunk (TX-41).
  */
 export interface Origin {
   /** The hash of the rows as the client sent them. */
@@ -45,7 +45,7 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
 const REMEMBERED_BYTES_MAX = 2 ** 16;
 let last: { readonly bytes: Uint8Array; readonly batch: RecordBatch } | undefined;
 
-/** The rows of a change. A replica needs them to certify the change, to apply it and to note its keys. */
+/** The rows of a change. A replica needs them to certify the change, to apply it and to record its keys. */
 export function changedRows(bytes: Uint8Array): RecordBatch {
   if (bytes === last?.bytes) return last.batch;
   const batch = toBatch(decodeRows(bytes));

@@ -1,4 +1,4 @@
-/** Tests the changes of single rows in a shard: conflicts, their resolution, checkpoints and many changes. */
+/** Tests row-level changes in a shard: conflicts, their resolution, checkpoints and many changes. */
 import type { TransactionId } from "@khonsu/2pc";
 import { RowCodec, rowType } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -59,7 +59,7 @@ class Table {
     return this.#apply(this.command(steps, snapshot, more));
   }
 
-  /** The entry of the log that changes rows. */
+  /** The log entry that changes rows. */
   command(steps: Step | readonly Step[], snapshot = this.clock, more: Partial<ShardTransaction> = {}) {
     const operation = {
       kind: "rows",
@@ -102,7 +102,7 @@ class Table {
     return rowsIn(this.machine.versions.newest("t")?.value);
   }
 
-  /** The same table in a shard from a checkpoint. */
+  /** The same table in a shard restored from a checkpoint. */
   restored(): Table {
     const checkpoint = decodeCheckpoint(encodeCheckpoint(this.machine.checkpoint(), 4096));
     return new Table(new ShardStateMachine(0, checkpoint), this.#startTimes);
@@ -111,7 +111,7 @@ class Table {
 
 const CONFLICT = { kind: "aborted", reason: { reason: { kind: "conflict", conflict: "write-write" } } };
 
-test("TX-37: transactions that change different rows do not conflict, and those of one row do", () => {
+test("TX-37: transactions conflict only if they change the same row", () => {
   const table = new Table();
   table.change({ put: { 1: 0, 2: 0, 3: 0 } });
   const before = table.clock;
@@ -124,7 +124,7 @@ test("TX-37: transactions that change different rows do not conflict, and those 
   expect(table.rows()).toEqual({ 1: 1, 2: 1 });
 });
 
-test("a write of the whole table conflicts with each row, and the first change by key with the whole", () => {
+test("a whole-table write conflicts with every row, and the first change by key counts as a whole-table write", () => {
   const table = new Table();
   table.put({ 1: 0, 2: 0 });
   const before = table.clock;
@@ -157,12 +157,12 @@ test("conflicts are resolved row by row", () => {
   expect(table.rows()).toEqual({ 1: 6, 3: 5, 4: 8 });
 });
 
-test("a shard from a checkpoint has the same hash, finds the same conflicts and goes on alike", () => {
+test("a shard restored from a checkpoint has the same hash, finds the same conflicts and behaves the same", () => {
   const table = new Table();
   table.machine.apply({ kind: "rules", version: 2 });
   table.put({ 0: 0 });
   const snapshots: CommitTimestamp[] = [];
-  // Enough changes that the whole table takes their place several times.
+  // Enough changes that they are compacted into a whole table several times.
   for (let i = 0; i < 300; i++) {
     table.change({ put: { [i % 50]: i }, ...(i % 7 === 0 && { deleted: [49 - (i % 50)] }) });
     if (i % 30 === 0) snapshots.push(table.clock);
@@ -183,7 +183,7 @@ test("a shard from a checkpoint has the same hash, finds the same conflicts and 
   expect(other.rows()).toEqual(table.rows());
 });
 
-test("rows that do not fit are a no, and nothing changes", () => {
+test("mismatched rows get a no vote and change nothing", () => {
   const table = new Table();
   table.change({ put: { 1: 0 } });
   const Other = rowType({ id: new Int32() }, { key: "id" });
@@ -199,7 +199,7 @@ test("rows that do not fit are a no, and nothing changes", () => {
   expect(table.rows()).toEqual({ 1: 0 });
 });
 
-test("a large table is kept in parts, and restored from them", () => {
+test("a large table is stored in parts, and restored from them", () => {
   const table = new Table();
   const rows = Object.fromEntries(Array.from({ length: 9000 }, (_, id) => [id, id]));
   table.put(rows);
@@ -221,7 +221,7 @@ test("a large table is kept in parts, and restored from them", () => {
 
 const readOf = (...rows: number[]) => [{ key: "t", keyColumn: "id", rows }];
 
-test("TX-37: rows that were read are certified and validated, there or not", () => {
+test("TX-37: rows that were read are certified and validated, whether or not they exist", () => {
   const table = new Table();
   table.change({ put: { 1: 0, 2: 0 } });
   const before = table.clock;
@@ -238,7 +238,7 @@ test("TX-37: rows that were read are certified and validated, there or not", () 
   expect([valid(1), valid(9)]).toEqual(["outdated", "valid"]);
 });
 
-test("TX-18, TX-39: a read waits for those that have prepared the row or the table, and for no others", () => {
+test("TX-18, TX-39: a read waits only for transactions that have prepared the row or the table", () => {
   const table = new Table();
   table.change({ put: { 1: 0, 2: 0 } });
   const { request } = table.command({ put: { 1: 1 } });
@@ -255,13 +255,13 @@ test("TX-18, TX-39: a read waits for those that have prepared the row or the tab
   const read = readAt(table.machine, clock, asked([2, 7]));
   const found = read.kind === "read" ? read.rows?.[0]?.found : undefined;
   expect(rowsIn(found && ShardValue.of(found))).toEqual({ 2: 0 });
-  // Its home may still commit it below the newest version, which a later write could not tell.
+  // Its home shard may still commit it below the newest version, which a later write could not detect.
   const open = () => ({ kind: "prepared", value: { timestamp: clock, ignored: [] } }) as const;
   expect(readNewest(table.machine, asked([1]), open).kind).toBe("blocked");
   expect(readNewest(table.machine, asked([2]), open).kind).toBe("read");
 });
 
-/** What a random step does. Numbers choose among what is possible. */
+/** The action of a random step. Numbers select among the possible choices. */
 const step = fc.record({
   kind: fc.constantFrom(
     "commit",
@@ -286,7 +286,7 @@ interface Committed {
   readonly deleted: readonly number[];
 }
 
-/** The rows at a time, if the commits up to then were made in the order of their timestamps. */
+/** The rows at a timestamp, if the commits up to then were applied in timestamp order. */
 function rowsAt(commits: readonly Committed[], timestamp: number): Rows {
   const rows = new Map<number, number>();
   for (const { put, deleted } of commits
@@ -298,7 +298,7 @@ function rowsAt(commits: readonly Committed[], timestamp: number): Rows {
   return Object.fromEntries(rows);
 }
 
-test("TX-39: rows that were prepared show at their time and later, whatever was committed meanwhile", () => {
+test("TX-39: prepared rows are visible from their commit timestamp on, whatever was committed meanwhile", () => {
   let late = 0;
   const property = fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), (steps) => {
     const table = new Table();
@@ -367,7 +367,7 @@ test.each([
     encodeBatches([rowType({ n: new Int32() }, { key: "n" }).toBatch([{ n: 1 }])]),
   ],
 ])(
-  "rows without keys are refused with %s, also if the table has changed since their snapshot",
+  "rows without keys are refused with %s, even if the table has changed since their snapshot",
   (code, put) => {
     const table = new Table();
     table.change({ put: { 1: 0 } });
@@ -382,7 +382,7 @@ test.each([
   },
 );
 
-test("a shard knows the size of its newest values, and of those that were replaced whole", () => {
+test("a shard tracks the size of its newest values, and of those that were replaced as a whole", () => {
   const table = new Table();
   const { versions } = table.machine;
   table.put({ 1: 0 });

@@ -1,5 +1,6 @@
 /**
- * Tests the steps of a shift in the logs of giver and taker, in orders that copiers and old messages bring.
+ * Tests the steps of a key migration in the logs of the source and target shards, in the orders that copiers
+ * and delayed messages can produce.
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -56,7 +57,7 @@ function keysIn({ machine }: ShardDriver): readonly string[] {
 }
 
 describe("the target shard", () => {
-  test("SH-7: takes the next piece of its attempt, and no other", () => {
+  test("SH-7: accepts only the next piece of its attempt", () => {
     const { machine } = new ShardDriver(1);
     machine.apply(piece(1, [version(a, 10)]));
     machine.apply(piece(3, [version(b, 30)]));
@@ -70,7 +71,7 @@ describe("the target shard", () => {
     expect(machine.shifting.edition).toBe(1);
   });
 
-  test("SH-6: drops what came when copying begins again", () => {
+  test("SH-6: drops the received data when copying restarts", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 10)]));
     shard.machine.apply(piece(1, [version(b, 10)], 2));
@@ -97,7 +98,7 @@ describe("the target shard", () => {
     expect(keysIn(shard)).toEqual([]);
   });
 
-  test("SH-20: completes a value whose chunks come again in other groups", () => {
+  test("SH-20: completes a value whose chunks arrive again in a different grouping", () => {
     const { machine } = new ShardDriver(1);
     const chunks = [1, 2, 3, 4, 5].map((byte) => Uint8Array.of(byte));
     const part = (from: number, to: number) => ({
@@ -110,7 +111,7 @@ describe("the target shard", () => {
     expect(machine.versions.newest(a)?.value?.chunks()).toEqual(chunks);
   });
 
-  test("SH-9: commits above the source shard's clock, and refuses reads below its floor", () => {
+  test("SH-9: commits above the source shard's clock, and rejects reads below its GC threshold", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 450)]));
     shard.machine.apply(take(1));
@@ -134,7 +135,7 @@ describe("the target shard", () => {
 describe("the source shard", () => {
   const give = (round: number): MigrationCommand => ({ kind: "give", layout, round });
 
-  test("SH-3: gives keys once no prepared transaction touches them", () => {
+  test("SH-3: hands over keys once no prepared transaction touches them", () => {
     const shard = new ShardDriver(0);
     const id = { birth: 1, random: 0, home: 1 };
     shard.prepare({ puts: { [a]: "prepared" }, id });
@@ -147,7 +148,7 @@ describe("the source shard", () => {
     expect(keysIn(shard)).toEqual([]);
   });
 
-  test("SH-11: the first of give and withdraw counts", () => {
+  test("SH-11: whichever of give and withdraw comes first wins", () => {
     const { machine } = new ShardDriver(0);
     machine.apply({ kind: "withdraw", shift: 1, round: 1 });
     machine.apply(give(1));
@@ -157,7 +158,7 @@ describe("the source shard", () => {
     expect(machine.shifting.edition).toBe(1);
   });
 
-  test("SH-1, SH-2: a commit by an older map is refused, and one that was applied keeps its outcome", () => {
+  test("SH-1, SH-2: a commit based on an older map is refused, and one that was applied keeps its outcome", () => {
     const shard = new ShardDriver(0);
     const id = { birth: 99, random: 0, home: 0 };
     expect(shard.commit({ puts: { [a]: "old" }, id }).kind).toBe("committed");
@@ -174,7 +175,7 @@ describe("the source shard", () => {
 describe("a source shard without keys", () => {
   const id = { birth: 7, random: 0, home: 0 };
 
-  test("SH-2: answers a commit that comes again with its outcome", () => {
+  test("SH-2: responds to a repeated commit with its outcome", () => {
     const source = new ShardDriver(0);
     const first = source.commit({ id, puts: { [a]: "1" } });
     source.machine.apply({ kind: "give", layout, round: 1 });
@@ -182,7 +183,7 @@ describe("a source shard without keys", () => {
     expect(source.commit({ id, puts: { [a]: "1" } })).toEqual(first);
   });
 
-  test("SH-15: commits nothing, also in its own edition", () => {
+  test("SH-15: commits nothing, even in its own epoch", () => {
     const source = new ShardDriver(0);
     source.machine.apply({ kind: "give", layout, round: 1 });
     const request = { ...source.requestOf({}), edition: 1 };
@@ -197,7 +198,7 @@ describe("a source shard without keys", () => {
   });
 });
 
-describe("a target shard that starts from a checkpoint while keys come", () => {
+describe("a target shard that starts from a checkpoint while keys are arriving", () => {
   function restarted(): ShardDriver {
     const target = new ShardDriver(1);
     target.machine.apply(piece(1, [version(a, 10)]));
@@ -206,13 +207,13 @@ describe("a target shard that starts from a checkpoint while keys come", () => {
     return target;
   }
 
-  test("SH-10: shows none of them after the shift is given up", () => {
+  test("SH-10: shows none of them after the migration is cancelled", () => {
     const target = restarted();
     target.machine.apply({ kind: "withdraw", shift: 1, round: 1 });
     expect(keysIn(target)).toEqual([]);
   });
 
-  test("SH-6: drops them when copying begins again", () => {
+  test("SH-6: drops them when copying restarts", () => {
     const target = restarted();
     target.machine.apply(piece(1, [version(b, 20)], 2));
     target.machine.apply(take(1, 2));
@@ -220,7 +221,7 @@ describe("a target shard that starts from a checkpoint while keys come", () => {
   });
 });
 
-test("a checkpoint has the keys of its moment, also if the shift is given up before it is written", () => {
+test("a checkpoint has the keys as of its start, even if the migration is cancelled before it is written", () => {
   const { machine } = new ShardDriver(1);
   machine.apply(piece(1, [version(a, 10)]));
   const { entries } = machine.capture();
@@ -228,13 +229,13 @@ test("a checkpoint has the keys of its moment, also if the shift is given up bef
   expect([...entries].map(({ key }) => key)).toEqual([a]);
 });
 
-describe("SH-11: late steps of a shift that was given up", () => {
+describe("SH-11: late steps of a cancelled migration", () => {
   const withdrawal = (shift: number) => ({ kind: "withdraw", shift, round: 9 }) as const;
 
   test.each([
     [[1, 2], 1],
     [[1, 2, 1], 2],
-  ])("give nothing after the withdrawals %j", (migrations, number) => {
+  ])("hand over nothing after the withdrawals %j", (migrations, number) => {
     const { machine } = new ShardDriver(0);
     for (const migration of migrations) machine.apply(withdrawal(migration));
     machine.apply({
@@ -253,7 +254,7 @@ describe("SH-11: late steps of a shift that was given up", () => {
   });
 });
 
-test("the last pass looks at new versions only, and watches see none that were given", () => {
+test("the last pass examines only new versions, and watches see none that were handed over", () => {
   const source = new ShardDriver(0);
   const { machine } = source;
   source.commit({ puts: Object.fromEntries(KEYS.map((key) => [key, "old"])) });
@@ -270,7 +271,7 @@ test("the last pass looks at new versions only, and watches see none that were g
   expect([...versions.everythingAfter(clock, () => true)]).toEqual([]);
 });
 
-test("a watch continues at the target shard without a look at all keys, unless it is behind the first pass", () => {
+test("a watch continues at the target shard without scanning all keys, unless it is behind the first pass", () => {
   const target = new ShardDriver(1);
   const { machine } = target;
   target.commit({ proposed: 440, puts: { a: "its own" } });

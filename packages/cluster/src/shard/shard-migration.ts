@@ -1,6 +1,6 @@
 /**
- * The part of a shard's state that says which keys it owns, and how far a shift of keys from or to it has
- * come (docs/internals/spec/key-migration.md). Like all of the state, it follows from the log alone.
+ * The part of a shard's state that says which keys it owns, and the progress of a key migration from or to it
+ * (docs/internals/spec/key-migration.md). Like all of the state, it follows from the log alone.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";
@@ -9,67 +9,68 @@ import { epochIn, type KeyLayout, type KeyMigration, type Span } from "../ports/
 import type { MigrationCommand } from "./command.ts";
 import type { ShardTransaction } from "./transaction.ts";
 
-/** A shift that this shard gives keys for and that is not complete: no new transaction may touch them. */
+/** An incomplete migration of keys from this shard. No new transaction may touch them. */
 export interface Closing {
-  /** The layout after the shift, which is its last one. */
+  /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
-  /** Counts the attempts to give the keys. */
+  /** Counts the attempts to hand over the keys. */
   readonly round: number;
 }
 
-/** Keys that are on their way to this shard. @internal */
+/** Keys that are migrating to this shard. @internal */
 export interface Coming {
-  /** The layout after the shift, which is its last one. */
+  /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly attempt: number;
-  /** How many pieces have come in this attempt. */
+  /** How many pieces have arrived in this attempt. */
   readonly pieces: number;
-  /** Every version up to this timestamp has come. 0 before the end of the first pass. */
+  /** Every version up to this timestamp has arrived. 0 before the end of the first pass. */
   readonly upTo: CommitTimestamp;
 }
 
 export interface ShardMigrationState {
-  /** A layout since the last shift that has changed the keys of this shard. Undefined before the first. */
+  /** A layout from after the last migration that changed this shard's keys. Undefined before the first. */
   readonly layout: KeyLayout | undefined;
   /** @internal */
   readonly closing: Closing | undefined;
-  /** The last attempt to give keys that was withdrawn. */
+  /** The last handover attempt that was withdrawn. */
   readonly withdrawn: { readonly shift: number; readonly round: number } | undefined;
-  /** The shifts whose keys were given and are still kept here, rising. */
+  /** The migrations whose keys were handed over but are still retained here, in ascending order. */
   readonly given: readonly number[];
   /** @internal */
   readonly coming: Coming | undefined;
   /**
-   * The last shift that brought keys, with the clock of the source shard. All that came is at or below it.
+   * The last migration that brought keys, with the clock of the source shard. All received versions are at or
+   * below it.
    */
   readonly taken: { readonly shift: number; readonly clock: CommitTimestamp } | undefined;
 }
 
-/** Tells a client whose map of keys is older than the last shift of the shard. */
+/** The response to a client whose key map is older than the shard's last migration. */
 export interface Moved {
   readonly kind: "moved";
   readonly layout: KeyLayout;
 }
 
-/** What a key that is stored in a shard is to it. */
+/** The ownership status of a key that is stored in a shard. */
 export type Standing =
   | "own"
-  /** It shows in nothing that the shard answers, but replicas that start from a checkpoint need it. */
+  /** It appears in no response of the shard, but replicas that start from a checkpoint need it. */
   | "kept"
   /** Each replica removes it when it has time. */
   | "gone";
 
-/** What the keys in a shard are to it. */
+/** The ownership status of the keys in a shard. */
 export interface Standings {
-  /** Whether keys are coming that are not the shard's own yet. */
+  /** Whether keys are arriving that the shard does not own yet. */
   readonly isExpecting: boolean;
-  /** Whether there are keys that were given and are still kept. */
+  /** Whether there are keys that were handed over but are still retained. */
   readonly hasGiven: boolean;
-  /** Undefined: no key was ever shifted. */
+  /** Undefined: no key was ever migrated. */
   readonly standing: ((key: string) => Standing) | undefined;
 }
 
-/** No attempt to give keys is later than this one. Its withdrawal ends the shift. */
+/** No handover attempt is later than this one. Withdrawing it ends the migration. */
 export const LAST_ROUND = 2 ** 32 - 1;
 
 export const SETTLED: ShardMigrationState = {
@@ -102,16 +103,16 @@ export class ShardMigration {
     return this.#state;
   }
 
-  /** The number of the last shift that has changed the keys of this shard; 0 before the first. */
+  /** The shard epoch: the number of the last migration that changed this shard's keys; 0 before the first. */
   get edition(): number {
     return this.#epoch;
   }
 
   /**
-   * SH-1: compares the edition in a question with that of the state that is to answer it.
+   * SH-1: compares the epoch in a request with that of the state that is to serve it.
    *
-   * @returns undefined if both are the same. "early": this replica, or the shard, has not
-   * applied the last shift yet
+   * @returns undefined if both are the same. "early": this replica, or the shard, has not applied the last
+   * migration yet
    */
   refuse(epoch = 0): Moved | { readonly kind: "early" } | undefined {
     if (epoch === this.#epoch) return undefined;
@@ -126,14 +127,14 @@ export class ShardMigration {
   }
 
   /**
-   * Whether the leader should hold the transaction back for a moment, because the shard is about to give or
-   * to take its keys.
+   * Whether the leader should hold the transaction back for a moment, because the shard is about to hand over
+   * or take over its keys.
    */
   isUnsettledFor(transaction: ShardTransaction): boolean {
     return (transaction.edition ?? 0) > this.#epoch || this.isClosedTo(transaction);
   }
 
-  /** Whether keys of the transaction are about to be given. A range may have such keys. */
+  /** Whether keys of the transaction are about to be handed over. A range may contain such keys. */
   isClosedTo({
     ranges,
     reads,
@@ -146,14 +147,14 @@ export class ShardMigration {
     return ranges.length > 0 || [reads, rows, writes].some((list) => list.some(isClosed));
   }
 
-  /** SH-11: whether this attempt, or a later one of this or a later shift, was withdrawn. */
+  /** SH-11: whether this attempt, or a later one of this or a later migration, was withdrawn. */
   isWithdrawn(migration: number, round: number): boolean {
     const { withdrawn } = this.#state;
     if (withdrawn === undefined) return false;
     return migration === withdrawn.shift ? round <= withdrawn.round : migration < withdrawn.shift;
   }
 
-  /** SH-11: begins to give keys, unless that was withdrawn or done before. */
+  /** SH-11: starts handing over keys, unless that was withdrawn or done before. */
   close(closing: Closing): void {
     const { number, giver } = migrationOf(closing);
     const { closing: before } = this.#state;
@@ -176,8 +177,8 @@ export class ShardMigration {
   }
 
   /**
-   * The source shard continues as before, or the target shard drops what has come. Too late, it changes
-   * nothing.
+   * The source shard continues as before, or the target shard drops the received data. If it comes too late,
+   * it changes nothing.
    */
   withdraw(shift: number, round: number): void {
     const { closing, coming } = this.#state;
@@ -194,7 +195,7 @@ export class ShardMigration {
   }
 
   /**
-   * SH-7: takes note of a piece of versions.
+   * SH-7: registers a piece of versions.
    *
    * @param layout given with the first piece of an attempt
    * @returns whether it is the next one, so that its versions are to be stored
@@ -227,7 +228,7 @@ export class ShardMigration {
     return true;
   }
 
-  /** The keys that have come belong to this shard from now on. @returns false if this is no next step */
+  /** The received keys belong to this shard from now on. @returns false if this is not the next step */
   take({ attempt, clock, pieces, shift }: Extract<MigrationCommand, { kind: "take" }>): boolean {
     const { coming } = this.#state;
     const isWhole =
@@ -241,7 +242,7 @@ export class ShardMigration {
     return true;
   }
 
-  /** SH-12: the keys that were given may be removed. */
+  /** SH-12: the keys that were handed over may be removed. */
   forget(migration: number): void {
     const given = this.#state.given.filter((number) => number !== migration);
     if (given.length < this.#state.given.length) this.#update({ ...this.#state, given });

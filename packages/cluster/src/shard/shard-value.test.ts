@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { RowError, ShardValue } from "./shard-value.ts";
 
-/** Rows with a key, a number and a dictionary; several batches if `cut` says where. */
+/** Rows with a key, a number and a dictionary; several batches if `cut` gives split points. */
 function rows(ids: readonly number[], note: string, cut = 0): Uint8Array {
   const table = tableFromArrays({ id: Int32Array.from(ids), note: ids.map((id) => `${note}${id % 3}`) });
   const [batch] = table.batches;
@@ -24,10 +24,8 @@ function contents(value: ShardValue | undefined): unknown[] {
 
 const BY_ID = { keyColumn: "id", isRequired: true };
 
-/**
- * What is encoded must not depend on the chunks, or the ids of dictionaries, that a replica has in memory.
- */
-test("replicas have the same bytes, whoever has read the value when or started again from its bytes", () => {
+/** The encoding must not depend on the chunks or dictionary ids that a replica has in memory. */
+test("replicas have the same bytes, regardless of when they read the value or restored it from its bytes", () => {
   const step = fc.record({
     ids: fc.uniqueArray(fc.nat({ max: 12 }), { minLength: 1, maxLength: 5 }),
     note: fc.constantFrom("a", "b"),
@@ -71,7 +69,7 @@ function mergedOrCode(
   }
 }
 
-test("an append shares what was there and takes the new rows alone", () => {
+test("an append shares the existing chunks and adds only the new rows", () => {
   const one = ShardValue.of(rows([1], "a"));
   const added = rows([2], "a");
   const two = ShardValue.merge(one, added, BY_ID, "k");
@@ -88,14 +86,14 @@ test("an append shares what was there and takes the new rows alone", () => {
   ]);
 });
 
-test("a key column that is only the default may be missing, a required one may not", () => {
+test("a default key column may be missing, but a required one may not", () => {
   const other = encodeBatches(tableFromArrays({ n: Int32Array.of(1) }).batches);
   const base = ShardValue.of(other);
   expect(ShardValue.merge(base, other, { keyColumn: "id", isRequired: false }, "k").chunks()).toHaveLength(2);
   expect(() => ShardValue.merge(base, other, BY_ID, "k")).toThrow(RowError);
 });
 
-test("bytes that were never rows are an error about rows; bytes that changed stop the replica", () => {
+test("bytes that were never valid rows are a row error, and bytes that were corrupted stop the replica", () => {
   const nonsense = ShardValue.of(Uint8Array.of(1, 2, 3));
   expect(() => ShardValue.merge(nonsense, rows([1], "a"), undefined, "k")).toThrow(RowError);
   expect(() => ShardValue.merge(undefined, Uint8Array.of(1), undefined, "k")).toThrow(RowError);

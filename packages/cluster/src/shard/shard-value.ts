@@ -1,11 +1,11 @@
 /**
  * A value in a shard: Arrow IPC bytes in chunks, as they arrived. They are decoded only to merge rows, and
- * the decoded rows are kept. A value after an append shares the chunks of the value before, and so does a
- * table after a change of single rows (`table-chunks.ts`).
+ * the decoded rows are cached. A value after an append shares the chunks of the previous value, and so does a
+ * table after a row-level change (`table-chunks.ts`).
  *
- * Every replica has the same chunks, except that it writes the rows of a `table` chunk in its own bytes.
- * Before the rows of other values are encoded again, they are decoded from the chunks. The rows that a
- * replica has kept may be split differently, depending on its reads.
+ * Every replica has the same chunks, except that it encodes the rows of a `table` chunk itself. Before the
+ * rows of other values are re-encoded, they are decoded from the chunks. The rows that a replica has cached
+ * may be split differently, depending on its reads.
  */
 
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
@@ -59,7 +59,7 @@ export interface RowRules {
   readonly isVote?: boolean;
 }
 
-/** An error in the rows themselves, which every replica meets alike. */
+/** An error in the rows themselves, which is the same on every replica. */
 export class RowError extends Error {
   override readonly name = "RowError";
   override readonly cause: KhonsuError;
@@ -70,7 +70,10 @@ export class RowError extends Error {
   }
 }
 
-/** A chunk with those before it. A view of the chunk would take twice the memory of all this. */
+/**
+ * A chunk, linked to those before it. A typed array view of the chunk would take twice the memory of this
+ * whole object.
+ */
 interface Chunks {
   readonly before: Chunks | undefined;
   readonly buffer: ArrayBufferLike;
@@ -80,9 +83,9 @@ interface Chunks {
 }
 
 /**
- * The changes of a table are replaced by the whole table once they have this many bytes, this many for each
- * row, and from `WIDENING_VERSION` on as many as the table. So that costs little for each change, and the
- * chunks take about twice the room of the table at most.
+ * A table's changes are compacted into a whole table once they reach this many bytes, this many per row, and
+ * from `WIDENING_VERSION` on the size of the table. The amortized cost per change is then small, and the
+ * chunks take at most about twice the space of the table.
  */
 const CHANGES_BYTES_MIN = 2 ** 16;
 const CHANGES_BYTES_A_ROW = 64;
@@ -98,21 +101,21 @@ export class ShardValue {
   /** The hash of the chunks in order. It is the same on every replica. */
   readonly hash: number;
   readonly byteLength: number;
-  /** The column by which rows were changed last. Undefined: the value was written whole. */
+  /** The column by which rows were last changed. Undefined: the value was written as a whole. */
   readonly keyColumn: string | undefined;
   /** A result of `encodeDefinition`. Undefined unless the table is declared. */
   readonly definition: string | undefined;
-  /** How many bytes of changes there are behind the columns of the table. */
+  /** The bytes of the changes that follow the table's columns. */
   readonly #changesBytes: number;
   /** The size of the other chunks, equal on every replica. */
   readonly #columnsBytes: number;
-  /** Whether some of the chunks are no Arrow streams. */
+  /** Whether some of the chunks are not Arrow streams. */
   readonly isTable: boolean;
-  /** Whether the chunks took the place of others, and nothing has changed since. */
+  /** Whether the chunks are the result of a compaction, with no change since. */
   readonly #isWhole: boolean;
   /**
-   * The chunks behind so many are the changes of rows that made this value from the version before.
-   * Undefined: the value was written whole.
+   * The chunks after this many are the row changes that produced this value from the previous version.
+   * Undefined: the value was written as a whole.
    */
   #changedFrom: number | undefined = undefined;
   #changedKeys: ReadonlySet<KeyValue> | undefined;
@@ -156,7 +159,7 @@ export class ShardValue {
 
   /**
    * @param bytes the result of `encodeBatches`, which is not checked here
-   * @throws RowError `KHONSU_STORAGE_CORRUPT` if they are a chunk that only a shard makes
+   * @throws RowError `KHONSU_STORAGE_CORRUPT` if they are a chunk that only a shard creates
    */
   static of(bytes: Uint8Array): ShardValue {
     if (readTableChunk(bytes) === undefined) return new ShardValue(undefined, bytes);
@@ -171,7 +174,7 @@ export class ShardValue {
     return new ShardValue(undefined, first).continuedBy(rest);
   }
 
-  /** This value with more of its own chunks, which come in several parts. */
+  /** This value with more of its own chunks, which arrive in several parts. */
   continuedBy(chunks: readonly Uint8Array[]): ShardValue {
     if (chunks.length === 0) return this;
     return this.#with(chunks, this.#isWhole ? this.chunkCount : this.#changedFrom);
@@ -185,7 +188,7 @@ export class ShardValue {
       const before = value;
       const read = readTableChunk(chunk);
       value = new ShardValue(before, chunk, undefined, read);
-      // The whole table takes the place of the version before, so that the chunks behind it are changes.
+      // The whole table replaces the previous version, so the chunks after it are changes.
       if (value.#isWhole) from = value.chunkCount;
       else isByKey &&= read?.kind === "change" && value.keyColumn === before.keyColumn;
     }
@@ -239,7 +242,8 @@ export class ShardValue {
    * `base` followed by a definition.
    *
    * @param table the rows of `base` under the new definition, verified
-   * @param change how the definition and the columns came from those of `base`, if the columns changed
+   * @param change how the definition and the columns were derived from those of `base`, if the columns
+   * changed
    */
   static declared(base: ShardValue, table: Rows, change?: EncodedChange): ShardValue {
     const { keyColumn, definition } = table;
@@ -253,10 +257,10 @@ export class ShardValue {
   }
 
   /**
-   * `base` with single rows changed. Undefined if rows are deleted where nothing is.
+   * `base` with individual rows changed. Undefined if rows are deleted from an absent value.
    *
    * @param changes at least one, all by one column
-   * @throws RowError, ClusterError as `merge`
+   * @throws RowError, ClusterError as thrown by `merge`
    */
   static change(
     base: ShardValue | undefined,
@@ -275,10 +279,10 @@ export class ShardValue {
   }
 
   /**
-   * This value with changes of other rows, as one version.
+   * This value with changes to other rows, as one version.
    *
    * @param changes by the key column of this value
-   * @throws RowError, ClusterError as `merge`
+   * @throws RowError, ClusterError as thrown by `merge`
    */
   with(
     changes: readonly RowsChange[],
@@ -314,9 +318,9 @@ export class ShardValue {
   }
 
   /**
-   * The rows with these keys, as far as they are there: a result of `encodeBatches`.
+   * The rows with these keys, as far as they exist: a result of `encodeBatches`.
    *
-   * @throws RowError as `merge`
+   * @throws RowError as thrown by `merge`
    */
   find(keys: readonly KeyValue[], keyColumn: string, key: string): Uint8Array {
     return aboutRows(() => encodeBatches([findRows(this.decode(), keys, keyColumn, key)]));
@@ -332,7 +336,7 @@ export class ShardValue {
   }
 
   /**
-   * The value as Arrow streams alone, as clients get it. Chunks with dictionaries are combined here, because
+   * The value as plain Arrow streams, as sent to clients. Chunks with dictionaries are combined here, because
    * released clients cannot widen them.
    */
   rows(): readonly Uint8Array[] {
@@ -341,7 +345,7 @@ export class ShardValue {
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
     const streams = this.#streamsOfDeclared();
     if (streams !== undefined) return streams;
-    // A table keeps the batch that combines its rows, which would be a second copy of a large one.
+    // A table caches the batch that combines its rows, which would be a second copy of a large one.
     const isCombined = this.byteLength <= CACHED_BYTES_MAX || this.#usesDictionaries();
     const rows = this.#rows ?? encodeBatches(isCombined ? [toBatch(this.decode())] : chunksOf(this.decode()));
     if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
@@ -357,7 +361,7 @@ export class ShardValue {
     return areAsStored && (streams.length === 1 || !this.#usesDictionaries()) ? streams : undefined;
   }
 
-  /** The chunks that follow those of `older`, if appends or changes made this value from it. */
+  /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
   chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
     let at: Chunks | undefined = this.#chunks;
     while (at !== undefined && at.count > older.chunkCount) at = at.before;
@@ -365,7 +369,8 @@ export class ShardValue {
   }
 
   /**
-   * The changes of rows that made this value from the version before. Undefined: the value was written whole.
+   * The row changes that produced this value from the previous version. Undefined: the value was written as a
+   * whole.
    */
   changes(): readonly RowsChange[] | undefined {
     if (this.#changedFrom === undefined) return undefined;
@@ -378,7 +383,9 @@ export class ShardValue {
     return this.#changedKeys;
   }
 
-  /** The keys of the rows in which this value differs from `older`, if only changes by key lie between. */
+  /**
+   * The keys of the rows in which this value differs from `older`, if only changes by key lie between them.
+   */
   keysChangedFrom(older: ShardValue | undefined): ReadonlySet<KeyValue> | undefined {
     const chunks = older === undefined ? this.chunks() : this.chunksBehind(older);
     const isByKey =
@@ -388,14 +395,16 @@ export class ShardValue {
     return isByKey ? keysIn(chunks.map(readChange)) : undefined;
   }
 
-  /** The rows. They are decoded once and kept. */
+  /** The rows. They are decoded once and cached. */
   decode(): StoredValue {
     this.#decoded ??= this.#decodeFromBefore();
     this.#before = undefined;
     return this.#decoded;
   }
 
-  /** As `decode`, but a value that was only written keeps nothing, because decoded rows take memory. */
+  /**
+   * Like `decode`, but caches nothing for a value that was only written, because decoded rows take memory.
+   */
   peek(): StoredValue {
     const isKept = this.#decoded !== undefined || this.isTable;
     return isKept ? this.decode() : this.#decodeAfresh();
@@ -418,10 +427,10 @@ export class ShardValue {
       return withChunks(base === undefined ? undefined : base.#decoded, chunks);
     } catch (error) {
       // If the bytes are still those that were logged, every replica finds the same fault in them. Otherwise
-      // only this replica is damaged.
+      // only this replica is corrupt.
       if (hashOf(chunks, base?.hash) !== this.hash)
         throw violated("TX-2", "the bytes of a value have changed");
-      // Replicas that have kept the decoded rows would vote differently from this one.
+      // Replicas that have cached the decoded rows would vote differently from this one.
       if (this.isTable && isKhonsuError(error)) {
         throw violated("TX-41", `rows that were accepted cannot be combined again: ${error.message}`);
       }
@@ -449,7 +458,7 @@ export class ShardValue {
     return this;
   }
 
-  /** This value, or the same as `table` chunks if there are many changes. */
+  /** This value, or its compaction into `table` chunks if there are many changes. */
   #withoutManyChanges(rules: RowRules): ShardValue {
     const isMany =
       this.#changesBytes >= CHANGES_BYTES_MIN &&
@@ -483,13 +492,13 @@ export class ShardValue {
   }
 }
 
-/** Decoded rows, and their dictionaries by the earlier rules if these are followed. */
+/** Decoded rows, and their dictionaries under the earlier feature versions, if those apply. */
 interface Decoded {
   readonly rows: StoredValue | undefined;
   readonly released: ReleasedDictionaries | undefined;
 }
 
-/** The leading Arrow streams of a value are combined at once, which is faster with dictionaries. */
+/** The leading Arrow streams of a value are combined in one step, which is faster with dictionaries. */
 function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): StoredValue {
   const leading: RecordBatch[] = [];
   let definition: string | undefined;
@@ -584,13 +593,13 @@ function plainDefinition(chunk: Uint8Array): string | undefined {
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {
   const read = readTableChunk(chunk);
-  if (read?.kind !== "table") throw violated("TX-2", "a whole table has chunks of a table alone");
+  if (read?.kind !== "table") throw violated("TX-2", "a whole table consists only of table chunks");
   return read.rows;
 }
 
 function readChange(chunk: Uint8Array): RowsChange {
   const read = readTableChunk(chunk);
-  if (read?.kind !== "change") throw violated("TX-2", "rows are changed by chunks with changes");
+  if (read?.kind !== "change") throw violated("TX-2", "row changes consist only of change chunks");
   return read;
 }
 
@@ -608,7 +617,7 @@ function hashOf(chunks: readonly Uint8Array[], start: number | undefined): numbe
   );
 }
 
-/** The key column to merge by. A default column counts only if both sides have it. */
+/** The key column to merge by. A default column is used only if both sides have it. */
 function keyColumnFor(
   by: MergeBy | undefined,
   rows: StoredValue,
@@ -619,7 +628,7 @@ function keyColumnFor(
   return has(rows) && (base === undefined || has(base)) ? by.keyColumn : undefined;
 }
 
-/** Runs an action on rows that came from a client. @throws RowError if they are at fault */
+/** Runs an action on rows that came from a client. @throws RowError if they are invalid */
 export function aboutRows<T>(action: () => T): T {
   try {
     return action();

@@ -1,7 +1,7 @@
 /**
  * A hash of a shard's state. Replicas that have applied the same entries have the same hash, whatever they
  * have purged, and whether or not they started from a checkpoint. It covers everything in a checkpoint, with
- * the hash of each value in place of its bytes.
+ * the hash of each value instead of its bytes.
  *
  * With 32 bits it detects faults and accidents. It does not resist deliberate collisions.
  */
@@ -13,8 +13,8 @@ import { migrationState } from "../wire/migration-codec.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 
 /**
- * The hash, as an unsigned integer of 32 bits. The time depends on the number of keys and outcomes, not on
- * the size of values.
+ * The hash, as an unsigned 32-bit integer. The time depends on the number of keys and outcomes, not on the
+ * size of values.
  */
 export function stateHash(shard: ShardStateMachine): number {
   const { clock, gcFloor, table, resolved, rules, shifting, fragments = [], entries } = shard.checkpoint();

@@ -26,7 +26,7 @@ test.each([
   expect(textIn(newest(shard, "k"))).toBe(value);
 });
 
-test("a write since a snapshot conflicts with what is newer, and a blind one with nothing", () => {
+test("a write based on a snapshot conflicts with newer versions, and a blind write with none", () => {
   const shard = new ShardDriver(0);
   shard.commit({ puts: { k: "old" } });
   const { clock } = shard.machine;
@@ -47,7 +47,7 @@ test("a write since a snapshot conflicts with what is newer, and a blind one wit
   expect(textIn(newest(shard, "k"))).toBe("blind");
 });
 
-test("a conflict under append merges rows, by the key column where there is one", () => {
+test("a conflict under append merges rows, by the key column if there is one", () => {
   const shard = new ShardDriver(0);
   shard.commit({ batches: { k: [1, 2] } });
   shard.commit({
@@ -61,7 +61,7 @@ test("a conflict under append merges rows, by the key column where there is one"
   expect(idsIn(newest(shard, "k"))).toEqual([1, 2, 3, 3, 4]);
 });
 
-test("without a conflict a put under append replaces what it was based on", () => {
+test("without a conflict a put under append replaces its baseline version", () => {
   const shard = new ShardDriver(0);
   shard.commit({ batches: { k: [1] } });
   shard.commit({ batches: { k: [2] }, onConflict: "append" });
@@ -84,14 +84,18 @@ test("rows are merged in the order of their steps, and into an absent key", () =
 
 test.each([
   ["a delete cannot append", { deletes: ["k"], onConflict: "append" as const }, "write-write"],
-  ["what is ensured cannot be resolved", { ensures: ["k"], onConflict: "replace" as const }, "write-write"],
+  [
+    "a conflict on an ensured key cannot be resolved",
+    { ensures: ["k"], onConflict: "replace" as const },
+    "write-write",
+  ],
   [
     "compare-and-set is not resolved",
     { puts: { k: "x" }, onConflict: "replace" as const, isConditional: true },
     "version",
   ],
   [
-    "nor is what was read back",
+    "a conflict on a write that was read back cannot be resolved",
     { puts: { k: "x" }, onConflict: "replace" as const, readBack: ["k"] },
     "write-write",
   ],
@@ -104,14 +108,14 @@ test.each([
   expect(textIn(newest(shard, "k"))).toBe("theirs");
 });
 
-test("what was read back may be resolved under weaker levels", () => {
+test("a write that was read back may be resolved under weaker levels", () => {
   const shard = new ShardDriver(0);
   shard.commit({ puts: { k: "theirs" } });
   const weaker = { isolation: "repeatable-read", readBack: ["k"], onConflict: "replace" } as const;
   expect(shard.commit({ puts: { k: "mine" }, ...weaker, ...CONFLICT }).kind).toBe("committed");
 });
 
-test("rows that do not fit are a no with a code, and nothing changes", () => {
+test("mismatched rows get a no vote with a code, and change nothing", () => {
   const shard = new ShardDriver(0);
   shard.commit({ puts: { k: "no rows at all" } });
   const status = shard.commit({ rows: { k: [1] } });
@@ -121,7 +125,7 @@ test("rows that do not fit are a no with a code, and nothing changes", () => {
   expect(shard.machine.clock).toBe(1);
 });
 
-test("an ensure conflicts like a write, and says that nothing has changed", () => {
+test("an ensure conflicts like a write, and reports that nothing has changed", () => {
   const shard = new ShardDriver(0);
   shard.commit({ puts: { k: "v" } });
   const id = { birth: 7, random: 0, home: 0 };
@@ -137,7 +141,7 @@ test("an ensure conflicts like a write, and says that nothing has changed", () =
   expect(shard.commit({ puts: { k: "w" }, baselines: { k: 1 } }).kind).toBe("aborted");
 });
 
-/** TX-8: a decision below what was promised would put a commit under reads that were served. */
+/** TX-8: a decision below the prepare timestamp would put a commit below reads that were served. */
 test("a decision below the prepare timestamp, or above the limit, stops the replica before anything changes", () => {
   const shard = new ShardDriver(0);
   shard.machine.apply({ kind: "advance", timestamp: 10 as CommitTimestamp });
@@ -150,7 +154,7 @@ test("a decision below the prepare timestamp, or above the limit, stops the repl
 });
 
 /** TX-28. */
-test("the watermark is below whatever is prepared, and at the clock otherwise", () => {
+test("the watermark is below every prepared transaction, and at the clock otherwise", () => {
   const shard = new ShardDriver(0);
   const id = { birth: 1, random: 0, home: 0 };
   shard.prepare({ puts: { k: "v" }, id });
@@ -160,11 +164,8 @@ test("the watermark is below whatever is prepared, and at the clock otherwise", 
   expect(shard.machine.watermark).toBe(20);
 });
 
-/**
- * A fault in the first version: keys at the front that cannot be purged yet kept all others from being looked
- * at.
- */
-test("purging comes to every key, a few at a time", () => {
+/** Regression: keys at the front that could not be purged yet kept all others from being examined. */
+test("purging reaches every key, a few at a time", () => {
   const shard = new ShardDriver(0);
   const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
   for (const key of keys) shard.commit({ puts: { [key]: "old" } });
@@ -183,11 +184,8 @@ test("purging comes to every key, a few at a time", () => {
   );
 });
 
-/**
- * A fault in the first version: an idle cluster wrote an entry to each shard's log every few seconds, for
- * ever.
- */
-test("what floors let go is all that they have a reason to move for", () => {
+/** Regression: an idle cluster wrote an entry to each shard's log every few seconds, forever. */
+test("the thresholds advance only if that lets something be removed", () => {
   const shard = new ShardDriver(0);
   expect(shard.machine.versions.hasSuperseded).toBe(false);
   expect(shard.machine.outcomeCount).toBe(0);

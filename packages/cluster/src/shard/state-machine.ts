@@ -1,8 +1,8 @@
 /**
  * The state machine of a shard: its versions, clock, prepared transactions and outcomes, all computed from
- * the log. Replicas that have applied the same entries have the same state and have given the same answers. A
- * new leader therefore has nothing to rebuild, and an old one can do no harm.
- * docs/internals/spec/transactions.md numbers the rules.
+ * the log. Replicas that have applied the same entries have the same state and have given the same responses.
+ * A new leader therefore has nothing to rebuild, and an old one can do no harm.
+ * docs/internals/spec/transactions.md numbers the invariants.
  */
 import {
   type Change,
@@ -40,7 +40,10 @@ import { type RestoredVersion, Versions } from "./versions.ts";
 
 export type ShardStatus = Status<Commitment, Refusal>;
 
-/** A prepared transaction: what it will install, its timestamp, and the locks that it holds. @internal */
+/**
+ * A prepared transaction: the values that it will install, its timestamp, and the locks that it holds.
+ * @internal
+ */
 export interface Prepared {
   readonly id: TransactionId;
   /** All shards that take part, ascending. */
@@ -48,7 +51,7 @@ export interface Prepared {
   readonly timestamp: CommitTimestamp;
   readonly transaction: ShardTransaction;
   readonly installs: readonly Install[];
-  /** Keys whose conflict was resolved at the prepare. The versions do not tell this later. */
+  /** Keys whose conflict was resolved at the prepare. The versions do not show this later. */
   readonly conflicts: readonly string[];
   /** Rows that the resolution of a conflict has dropped. */
   readonly dropped: readonly DroppedRows[];
@@ -66,7 +69,9 @@ interface Voted {
 export interface Applied {
   /** The status of the entry's transaction; undefined if the entry has none. */
   readonly status: ShardStatus | undefined;
-  /** The values that became visible, all at `timestamp`, and the shards that the transaction is in. */
+  /**
+   * The values that became visible, all at `timestamp`, and the shards that participate in the transaction.
+   */
   readonly installed:
     | {
         readonly timestamp: CommitTimestamp;
@@ -85,20 +90,20 @@ export interface ShardCheckpoint {
   readonly clock: CommitTimestamp;
   readonly gcFloor: CommitTimestamp;
   readonly table: TableSnapshot<ShardTransaction, Commitment, Refusal>;
-  /** The resolved conflicts of prepared transactions that have some, in the order of the table. */
+  /** The resolved conflicts of prepared transactions that have any, in the order of the table. */
   readonly resolved: readonly ResolvedConflicts[];
   /** Undefined: `MERGE_VERSION`. */
   readonly rules?: number | undefined;
-  /** Undefined: no key of the shard was ever shifted. @internal */
+  /** Undefined: no key of the shard was ever migrated. @internal */
   readonly shifting?: ShardMigrationState | undefined;
   /** The leading bytes of a chunk that is arriving. Undefined: none. */
   readonly fragments?: readonly Uint8Array[] | undefined;
-  /** The pieces of uploads, rising. Undefined: none. */
+  /** The pieces of uploads, in ascending order. Undefined: none. */
   readonly uploads?: readonly UploadPiece[] | undefined;
   readonly entries: readonly CheckpointEntry[];
 }
 
-/** A checkpoint whose entries are taken one by one. @internal */
+/** A checkpoint whose entries are consumed one by one. @internal */
 export interface ShardCapture extends Omit<ShardCheckpoint, "entries"> {
   readonly entries: Iterable<CheckpointEntry>;
 }
@@ -110,7 +115,7 @@ export interface ResolvedConflicts {
   readonly rows?: readonly DroppedRows[] | undefined;
 }
 
-/** A version of a key. Entries are in the order of keys, then of timestamps. */
+/** A version of a key. Entries are ordered by key, then by timestamp. */
 export type CheckpointEntry = RestoredVersion;
 
 /** A commit that ignored no key is stored as its timestamp alone. */
@@ -140,12 +145,12 @@ export class ShardStateMachine {
   #certified: Certified | undefined = undefined;
 
   /**
-   * @param versions those of the checkpoint, if they are restored already. Then its `entries` are not read.
-   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint is of another shard
+   * @param versions the checkpoint's versions, if they are already restored. Its `entries` are then not read.
+   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint belongs to another shard
    */
   constructor(shard: number, checkpoint?: ShardCheckpoint, versions?: Versions) {
     if (checkpoint !== undefined && checkpoint.shard !== shard) {
-      const message = `Cannot restore shard ${shard}: the checkpoint is of shard ${checkpoint.shard}`;
+      const message = `Cannot restore shard ${shard}: the checkpoint belongs to shard ${checkpoint.shard}`;
       throw new ClusterError("KHONSU_CHECKPOINT_CORRUPT", message);
     }
     this.shard = shard;
@@ -166,17 +171,23 @@ export class ShardStateMachine {
     this.#holdAgain(checkpoint?.resolved ?? []);
   }
 
-  /** At or above every timestamp that was assigned or installed here. Invariant: it never falls. */
+  /** At or above every timestamp that was assigned or installed here. Invariant: it never decreases. */
   get clock(): CommitTimestamp {
     return this.#clock;
   }
 
-  /** The feature version, which selects the rules and what the log may hold (TX-38). It never falls. */
+  /**
+   * The feature version, which selects the merge rules and the entries that the log may hold (TX-38). It
+   * never decreases.
+   */
   get rules(): number {
     return this.#rules;
   }
 
-  /** Ids born at or before this have expired unless an outcome is recorded. */
+  /**
+   * The id expiry threshold: ids with a start timestamp at or below it have expired unless an outcome is
+   * recorded.
+   */
   get idFloor(): number {
     return this.#table.floor;
   }
@@ -186,7 +197,7 @@ export class ShardStateMachine {
     return this.#table.size;
   }
 
-  /** TX-28: nothing will be installed at or below this any more. Invariant: it never falls. */
+  /** TX-28: nothing more will be installed at or below this. Invariant: it never decreases. */
   get watermark(): CommitTimestamp {
     let watermark: number = this.#clock;
     for (const { timestamp } of this.#prepared.values()) watermark = Math.min(watermark, timestamp - 1);
@@ -210,7 +221,9 @@ export class ShardStateMachine {
     return this.#table.unfinished();
   }
 
-  /** No transaction that was born later has committed here. It passes over all recorded outcomes. */
+  /**
+   * No transaction with a later start timestamp has committed here. Computing it scans all recorded outcomes.
+   */
   lastCommittedBirth(): number {
     let birth = Math.max(0, this.#table.floor);
     for (const { id, state } of this.#table.snapshot().entries) {
@@ -219,10 +232,10 @@ export class ShardStateMachine {
     return birth;
   }
 
-  /** The prepared transaction that holds something which `transaction` needs. @internal */
+  /** The prepared transaction that holds a lock which `transaction` needs. @internal */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     if (this.locks.isEmpty) return undefined;
-    // Uploaded rows are not decoded for this estimate: their tables count as written whole.
+    // Uploaded rows are not decoded for this estimate: their tables count as written as a whole.
     const writes =
       transaction.uploads === undefined
         ? transaction.writes
@@ -246,7 +259,7 @@ export class ShardStateMachine {
    * Applies the next entry of the log.
    *
    * @throws ClusterError `KHONSU_INVARIANT_VIOLATED`, or `InvariantViolation` of `@khonsu/2pc`, if a correct
-   *   log cannot hold the entry. The state is unchanged then, and the replica has to stop.
+   * log cannot contain the entry. The state is then unchanged, and the replica has to stop.
    */
   apply(command: Command): Applied {
     switch (command.kind) {
@@ -255,8 +268,8 @@ export class ShardStateMachine {
         if (command.timestamp <= TIMESTAMP_MAX) this.#raiseClock(command.timestamp);
         return NOTHING;
       case "floors":
-        // A floor above the clock could pass a version before it is installed. Only prepared transactions may
-        // install below the floor.
+        // A GC threshold above the clock could pass a version before it is installed. Only prepared
+        // transactions may install below the threshold.
         this.versions.raiseFloor(Math.min(command.gcFloor, this.#clock) as CommitTimestamp);
         this.#table.raiseFloor(command.idFloor);
         return NOTHING;
@@ -290,8 +303,8 @@ export class ShardStateMachine {
   }
 
   /**
-   * As `checkpoint`, but the caller takes the entries over time. Commands that are applied meanwhile do not
-   * change them. The caller has to end or close the iteration of `entries`.
+   * Like `checkpoint`, but the caller consumes the entries lazily. Commands that are applied meanwhile do not
+   * change them. The caller has to finish or close the iteration of `entries`.
    * @internal
    */
   capture(): ShardCapture {
@@ -324,13 +337,13 @@ export class ShardStateMachine {
   }
 
   /**
-   * Prepared transactions keep their votes. Their values are made again, so that they have the chunks that a
-   * replica makes when it restores them from a later checkpoint (TX-41).
+   * Prepared transactions keep their votes. Their values are rebuilt, so that they have the chunks that a
+   * replica creates when it restores them from a later checkpoint (TX-41).
    */
   #switchFeatureVersion(version: number): void {
     if (version <= this.#rules) return;
     if (version > LATEST_VERSION) {
-      const message = `Cannot apply: the shard switches to feature version ${version}, this node knows ${LATEST_VERSION}`;
+      const message = `Cannot apply: the shard switches to feature version ${version}, but this node knows only ${LATEST_VERSION}`;
       throw new ClusterError("KHONSU_ENTRY_UNSUPPORTED", message);
     }
     this.#rules = version;
@@ -363,8 +376,8 @@ export class ShardStateMachine {
         break;
       case "take":
         if (!shifting.take(command)) break;
-        // SH-9: commits are above everything that the source shard has answered, and reads above all that it
-        // purged.
+        // SH-9: commits are above everything that the source shard has served, and reads above everything
+        // that it purged.
         this.#raiseClock(command.clock);
         versions.raiseFloor(command.gcFloor);
         versions.takeNews(this.#clock);
@@ -394,7 +407,7 @@ export class ShardStateMachine {
     if (!shifting.receive(shift, attempt, piece, layout, upTo)) return;
     if (piece === 1) {
       versions.sort(shifting.standings());
-      // SH-6: nothing may be left of an earlier attempt, or of the time when the shard had these keys.
+      // SH-6: nothing may remain from an earlier attempt, or of the time when the shard owned these keys.
       versions.removeOthers();
     }
     for (const version of this.#fragments.take(command)) versions.receive(version);
@@ -409,7 +422,7 @@ export class ShardStateMachine {
     const request = record.kind === "commit" ? record.request : this.#prepared.get(record.id)?.transaction;
     const { status, change } = this.#table.apply(record);
     const installed = this.#carryOut(record, change);
-    // UP-3: after a refusal or an abort the pieces stay for the next attempt.
+    // UP-3: after a refusal or an abort the pieces are kept for the next attempt.
     if (installed !== undefined && request?.uploads !== undefined) {
       for (const { id } of request.uploads) this.#dropUpload(id);
     }
@@ -452,7 +465,7 @@ export class ShardStateMachine {
     }
   }
 
-  /** @param participants of a transaction that was not prepared */
+  /** @param participants the participants of a transaction that was not prepared */
   #install(
     id: TransactionId,
     participants: readonly number[],
@@ -483,10 +496,11 @@ export class ShardStateMachine {
   }
 
   /**
-   * @param votes of the other participants if this shard is the home; the commit is at or above them (TX-11)
+   * @param votes the votes of the other participants if this shard is home; the commit is at or above them
+   * (TX-11)
    */
   #certify(transaction: ShardTransaction, votes: Commitment | undefined): Vote<Commitment, Refusal> {
-    // SH-2: the table has looked for the id before, so a commit that is sent again keeps its outcome.
+    // SH-2: the outcome table has already looked up the id, so a resent commit keeps its outcome.
     if (!this.shifting.serves(transaction)) return { kind: "no", reason: { kind: "moved" } };
     if (transaction.snapshot < this.versions.floor) {
       return { kind: "no", reason: { kind: "snapshot-too-old", floor: this.versions.floor } };
@@ -515,7 +529,10 @@ export class ShardStateMachine {
 
   #hold({ id, participants, request, value: { timestamp } }: Voted, certified: Certified | undefined): void {
     if (certified === undefined)
-      throw violated("TX-7", `nothing under a prepared transaction changes: ${formatTransactionId(id)}`);
+      throw violated(
+        "TX-7",
+        `the data under a prepared transaction must not change: ${formatTransactionId(id)}`,
+      );
     const transaction = this.#withUploads(request);
     this.locks.hold(id, footprintOf(transaction, this.versions));
     const { installs, conflicts, dropped } = certified;

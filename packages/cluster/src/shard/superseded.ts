@@ -1,15 +1,16 @@
 /**
- * Deletions and overwritten versions, to be purged once the floor has passed them. They are in the order in
- * which they were superseded. This is the order of timestamps, except for late decisions of two-phase commit.
+ * Deletions and overwritten versions, to be purged once the GC threshold has passed them. They are in the
+ * order in which they were superseded. This is timestamp order, except for late decisions of two-phase
+ * commit.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
 
 export class Superseded {
   #versions: Version<ShardValue>[] = [];
-  /** What each version has added to `byteLength`. Its value may change afterwards (TX-39). */
+  /** The bytes that each version has added to `byteLength`. Its value may change afterwards (TX-39). */
   #sizes: number[] = [];
-  /** The position of the first version that is not taken. */
+  /** The position of the first version that has not been taken. */
   #next = 0;
   #byteLength = 0;
 
@@ -17,7 +18,7 @@ export class Superseded {
     return this.#next === this.#versions.length;
   }
 
-  /** The size of the values that were replaced whole. Other values share their bytes with later ones. */
+  /** The size of the values that were replaced as a whole. Other values share their bytes with later ones. */
   get byteLength(): number {
     return this.#byteLength;
   }
@@ -33,7 +34,7 @@ export class Superseded {
     this.#byteLength += size;
   }
 
-  /** Brings versions into order that came in the order of keys. */
+  /** Sorts versions that were added in key order. */
   sort(): void {
     const versions = this.#versions.slice(this.#next).sort((a, b) => supersededAt(a) - supersededAt(b));
     this.#versions = [];
@@ -48,11 +49,12 @@ export class Superseded {
     return !this.isEmpty && supersededAt(this.#versions[this.#next]!) <= floor;
   }
 
-  /** Takes the first version, which must be there. */
+  /** Removes and returns the first version, which must exist. */
   take(): Version<ShardValue> {
     const version = this.#versions[this.#next]!;
     this.#byteLength -= this.#sizes[this.#next++]!;
-    // Once a quarter of the list is used, the rest is copied. That copies three items for each taken one.
+    // Once a quarter of the list is consumed, the rest is copied. That copies three items for each consumed
+    // one.
     if (4 * this.#next >= this.#versions.length) {
       this.#versions = this.#versions.slice(this.#next);
       this.#sizes = this.#sizes.slice(this.#next);
@@ -68,8 +70,8 @@ function hasOtherChunks(value: ShardValue | undefined, next: ShardValue): boolea
 }
 
 /**
- * The time from which no read needs the version: when it was overwritten, or its own time if it is a
- * deletion.
+ * The timestamp from which no read needs the version: when it was overwritten, or its own timestamp if it is
+ * a deletion.
  */
 function supersededAt(version: Version<ShardValue>): number {
   return version.overwrittenAt === 0 ? version.timestamp : version.overwrittenAt;

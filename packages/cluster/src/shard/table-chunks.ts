@@ -1,12 +1,12 @@
 /**
  * The chunks of a table whose rows are changed by key. A value is a list of chunks. Most are Arrow IPC bytes,
- * whose rows follow each other. Four other kinds begin with a mark that no Arrow stream begins with:
+ * whose rows follow each other. Four other kinds begin with a marker that no Arrow stream begins with:
  *
  * - A change has the rows that one commit put and the keys that it deleted.
- * - A merge has rows that replace those with their keys, and counts as a write of the whole value.
+ * - A merge has rows that replace those with the same keys, and counts as a write of the whole value.
  * - A definition declares the table, or changes its definition. It counts as a write of the whole value.
- * - A table has rows of the chunks whose place it took, and their hash. Replicas may write its rows in
- *   different bytes, so the hash cannot be computed from them. A large table has several such chunks.
+ * - A table has the rows of the chunks that it replaced, and their hash. Replicas may encode its rows
+ *   differently, so the hash cannot be computed from them. A large table has several such chunks.
  */
 import { xxHash32 } from "@khonsu/core/values";
 import { bytes, type Codec, fixed32, nested, optional, presentBytes, record, uint } from "../wire/codec.ts";
@@ -21,7 +21,7 @@ export interface WholeTable {
   readonly rows: Uint8Array;
   /** The logical size of the rows in bytes, equal on every replica. 0 before `WIDENING_VERSION`. */
   readonly size: number;
-  /** Of a declared table. */
+  /** Set for a declared table. */
   readonly definition?: string | undefined;
 }
 
@@ -29,7 +29,9 @@ export interface WholeTable {
 export interface DefinitionChunk {
   readonly keyColumn: string;
   readonly definition: string;
-  /** With `columns`, the result of `encodeTableChange` that led to it. Undefined: the columns stay. */
+  /**
+   * With `columns`, the result of `encodeTableChange` that led to it. Undefined: the columns are unchanged.
+   */
   readonly change: string | undefined;
   readonly columns: Uint8Array;
 }
@@ -92,8 +94,8 @@ export function tableChunk(value: WholeTable): Uint8Array {
 }
 
 /**
- * What the chunk is; undefined if it holds the rows of an Arrow stream. Clients may write any bytes, so that
- * a chunk that cannot be read is taken for an Arrow stream, which is found to be none later.
+ * Parses the chunk; undefined if it holds the rows of an Arrow stream. Clients may write any bytes, so a
+ * chunk that cannot be parsed is treated as an Arrow stream and found to be invalid later.
  */
 export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   if (chunk[0] !== CHANGE_MARK[0] || chunk[3] === undefined) return undefined;
@@ -109,7 +111,7 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   return undefined;
 }
 
-/** The hash of a value that ends with this chunk. @param before that of the chunks before it */
+/** The hash of a value that ends with this chunk. @param before the hash of the chunks before it */
 export function hashWith(
   before: number | undefined,
   bytes: Uint8Array,

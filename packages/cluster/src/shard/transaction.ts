@@ -1,7 +1,7 @@
 /**
- * The part of a transaction that a shard certifies. It is complete, so that certification and recovery need
- * only the log (docs/internals/spec/transactions.md, TX-2). Values are Arrow IPC bytes, which are decoded
- * only to merge rows.
+ * The part of a transaction that a shard certifies. It is self-contained, so that certification and recovery
+ * need only the log (docs/internals/spec/transactions.md, TX-2). Values are Arrow IPC bytes, which are
+ * decoded only to merge rows.
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -16,16 +16,16 @@ export interface PointRead {
   readonly version: VersionIdentity;
 }
 
-/** Rows of a table that were read by a key column, there or not. */
+/** Rows of a table that were read by a key column, whether or not they exist. */
 export interface RowsRead {
   /** The key of the table. */
   readonly key: string;
   readonly keyColumn: string;
-  /** Each once. At least one, unless there is a query. */
+  /** No duplicates. At least one, unless there is a query. */
   readonly rows: readonly KeyValue[];
   /**
-   * From `TABLES_VERSION` on. A result of `encodeQuery` reads a range of an index. The empty text reads the
-   * definition of the table, and `rows` if there are some.
+   * From `TABLES_VERSION` on. A result of `encodeQuery` reads an index range. The empty string reads the
+   * definition of the table, and `rows` if there are any.
    */
   readonly query?: string | undefined;
   /** Whether only the number of rows in the range is wanted. */
@@ -64,7 +64,7 @@ export type Operation =
   | { readonly kind: "merge"; readonly steps: readonly MergeStep[] }
   /** Conflicts like a write, but keeps the value of the key. */
   | { readonly kind: "ensure" }
-  /** Single rows, found by a key column, in at least one step. No row is in two steps. */
+  /** Individual rows, identified by a key column, in at least one step. No row is in two steps. */
   | { readonly kind: "rows"; readonly keyColumn: string; readonly steps: readonly RowsStep[] };
 
 /** The resolutions that a shard applies itself. The client calls resolver functions. */
@@ -78,8 +78,8 @@ export interface MergeBy {
 }
 
 /**
- * The version that a write replaces. "snapshot" is the version at the transaction's snapshot, so that any
- * newer one conflicts. Undefined is the version at the time of the commit, so that nothing conflicts.
+ * The version that a write replaces. "snapshot" is the version at the transaction's snapshot, so any newer
+ * one conflicts. Undefined is the version at the time of the commit, so nothing conflicts.
  */
 export type Baseline = VersionIdentity | "snapshot" | undefined;
 
@@ -90,21 +90,21 @@ export interface Write {
   readonly baseline: Baseline;
   /** For a put that `append` resolves. Undefined: all rows are added. */
   readonly mergeBy: MergeBy | undefined;
-  /** Compare-and-set: the committed version must be `baseline`, whatever the resolution is. */
+  /** Compare-and-set: the committed version must be `baseline`, regardless of the resolution. */
   readonly isConditional: boolean;
   /** For a put: the definition that the table gets, or "" for none. Undefined: it keeps its own (TB-2). */
   readonly definition?: string | undefined;
 }
 
 /**
- * The version of the rules for merging rows. A shard that does not know the version of an entry stops.
+ * The first feature version, which defines how rows are merged. A shard that does not know the version of an
+ * entry stops.
  * @internal
  */
 export const MERGE_VERSION = 1;
 
 /**
- * The version of transactions that change single rows. They go into the log of a shard once all nodes know
- * this version.
+ * The feature version of row-level transactions. They enter a shard's log once all nodes know this version.
  * @internal
  */
 export const ROWS_VERSION = 2;
@@ -132,7 +132,7 @@ export function mergesRows({ writes }: ShardTransaction): boolean {
   );
 }
 
-/** Whether the transaction has a part that only shards from `TABLES_VERSION` on know. */
+/** Whether the transaction has a part that only shards from `TABLES_VERSION` on support. */
 export function usesTables({ rows = [], uploads, writes }: ShardTransaction): boolean {
   if (uploads !== undefined) return true;
   const isNewStep = (step: Partial<MergeStep & RowsStep>) =>
@@ -149,13 +149,13 @@ export function versionOf({ knowsTables, rows, writes }: ShardTransaction): numb
     : MERGE_VERSION;
 }
 
-/** Names the pieces that carry payloads of a transaction (docs/internals/spec/uploads.md). */
+/** Identifies the pieces that carry payloads of a transaction (docs/internals/spec/uploads.md). */
 export interface UploadReference {
   readonly id: number;
   readonly pieces: number;
   /** The result of `hashOfUpload`. */
   readonly hash: number;
-  /** The size of the pieces, from which clients and coordinators estimate the time of the commit. */
+  /** The size of the pieces, from which clients and coordinators estimate the duration of the commit. */
   readonly bytes: number;
   /** The payloads that the parts belong to, in their order. Positions are those of `mapPayloads`. */
   readonly payloads: readonly { readonly position: number; readonly parts: number }[];
@@ -169,17 +169,22 @@ export interface ShardTransaction {
   readonly proposed: CommitTimestamp;
   /** The largest timestamp that the transaction or its session has seen. */
   readonly observed: CommitTimestamp;
-  /** Rising by key, each once. Empty unless serializable. */
+  /** Sorted by key, without duplicates. Empty unless serializable. */
   readonly reads: readonly PointRead[];
   /** Ranges that were read at `snapshot`. Empty unless serializable. */
   readonly ranges: readonly KeyRange[];
-  /** Single rows that were read at `snapshot`. Undefined: none, as always unless serializable. */
+  /**
+   * Individual rows that were read at `snapshot`. Undefined: none, which is always the case unless
+   * serializable.
+   */
   readonly rows?: readonly RowsRead[] | undefined;
-  /** Rising by key, each once. */
+  /** Sorted by key, without duplicates. */
   readonly writes: readonly Write[];
-  /** Keys that the transaction read after writing them, so that the writes are not blind. Rising. */
+  /**
+   * Keys that the transaction read after writing them, so that the writes are not blind. In ascending order.
+   */
   readonly readBack: readonly string[];
-  /** The edition of the shard in the client's map (SH-1). Default: 0. */
+  /** The shard epoch in the client's map (SH-1). Default: 0. */
   readonly edition?: number | undefined;
   /** Whether the client knows that the shard has `TABLES_VERSION` and expects its rules. */
   readonly knowsTables?: boolean | undefined;
@@ -190,7 +195,7 @@ export interface ShardTransaction {
 /** The content of a vote and of a commit decision. */
 export interface Commitment {
   readonly timestamp: CommitTimestamp;
-  /** Keys whose writes `ignore` dropped, rising. */
+  /** Keys whose writes `ignore` dropped, in ascending order. */
   readonly ignored: readonly string[];
 }
 

@@ -1,8 +1,8 @@
 /**
- * Validation of strict transactions that only read (TX-21). The order of timestamps is a serialization order,
- * but not the order in real time: a reader at a timestamp could see a later commit and miss an earlier one.
- * If everything that it read is still the newest after its last read, then it was the newest at one moment,
- * and the reader takes its place there.
+ * Validation of strict read-only transactions (TX-21). Timestamp order is a serialization order, but not the
+ * real-time order: a reader at a timestamp could see a later commit and miss an earlier one. If everything
+ * that it read is still the newest after its last read, then it was all the newest at one moment, and the
+ * reader is serialized there.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -18,9 +18,9 @@ export interface Validation {
   readonly reads: readonly PointRead[];
   /** The parts of ranges that were read. */
   readonly ranges: readonly KeyRange[];
-  /** Undefined: no single rows. */
+  /** Undefined: no individual rows. */
   readonly rows?: readonly RowsRead[] | undefined;
-  /** The edition of the shard in the client's map (SH-1). Default: 0. */
+  /** The shard epoch in the client's map (SH-1). Default: 0. */
   readonly edition?: number | undefined;
 }
 
@@ -29,8 +29,8 @@ export type ValidationResult =
   | { readonly kind: "valid" }
   | EpochRefusal
   /**
-   * Something has a newer version, or the snapshot is below the floor. The client reads again at or above
-   * `clock`.
+   * Something has a newer version, or the snapshot is below the GC threshold. The client reads again at or
+   * above `clock`.
    */
   | { readonly kind: "outdated"; readonly clock: CommitTimestamp }
   /** The reads are valid unless one of these transactions has committed. */
@@ -40,9 +40,8 @@ export type ValidationResult =
  * Whether everything that was read is still the newest. The caller has taken a read index at the leader after
  * the last read in any shard, and `shard` has applied everything up to it.
  *
- * @param homeResponse what the home of a blocking transaction has answered, behind a read index taken after
- * the
- *   validation began
+ * @param homeResponse the response from the home shard of a blocking transaction, after a read index taken
+ * after the validation began
  * @internal
  */
 export function validate(

@@ -1,7 +1,7 @@
 /**
- * The committed versions of a shard, and the floor below which they may be purged (TX-3). Replicas may have
- * purged different versions, but must give the same answers. At or below the floor, a deletion therefore
- * equals an absent key.
+ * The MVCC store of a shard: its committed versions, and the GC threshold below which they may be purged
+ * (TX-3). Replicas may have purged different versions, but must give the same responses. At or below the
+ * threshold, a deletion therefore equals an absent key.
  */
 
 import {
@@ -37,23 +37,23 @@ export class Versions {
   readonly #superseded = new Superseded();
   #floor: CommitTimestamp;
   readonly #news = new RecentChanges();
-  /** Those that are being taken. */
+  /** The captures in progress. */
   readonly #captures = new Set<Capture>();
-  /** Undefined if all keys are the shard's own. */
+  /** Undefined if the shard owns all its keys. */
   #standing: ((key: string) => Standing) | undefined;
-  /** Whether keys of other shards may come, so that `#standing` stays. */
+  /** Whether keys of other shards may arrive, in which case `#standing` is kept. */
   #isExpecting = false;
-  /** Whether there may be keys that are not the shard's own. */
+  /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
   #byteLength = 0;
-  /** Goes over all keys to remove those that are gone. */
+  /** Scans all keys to remove those that are gone. */
   #removing: { readonly cursor: KeyCursor<ShardValue>; hasKept: boolean } | undefined;
 
   constructor(floor: CommitTimestamp) {
     this.#floor = floor;
   }
 
-  /** Reads below this are refused. Invariant: it never falls. */
+  /** The GC threshold. Reads below it are rejected. Invariant: it never decreases. */
   get floor(): CommitTimestamp {
     return this.#floor;
   }
@@ -62,12 +62,12 @@ export class Versions {
     return this.#store.size;
   }
 
-  /** The size of the newest values, including those of keys that are not the shard's own. */
+  /** The size of the newest values, including those of keys that the shard does not own. */
   get byteLength(): number {
     return this.#byteLength;
   }
 
-  /** About the size of the older values that are not purged yet. */
+  /** The approximate size of the older values that are not purged yet. */
   get supersededBytes(): number {
     return this.#superseded.byteLength;
   }
@@ -78,7 +78,7 @@ export class Versions {
     this.#news.forget(floor);
   }
 
-  /** Whether a higher floor would release a version. */
+  /** Whether a higher GC threshold would release a version. */
   get hasSuperseded(): boolean {
     return !this.#superseded.isEmpty;
   }
@@ -92,27 +92,27 @@ export class Versions {
     return this.identityOf(this.newest(key));
   }
 
-  /** The version of `key` at `timestamp`, which must not be below the floor. */
+  /** The version of `key` at `timestamp`, which must not be below the GC threshold. */
   at(key: string, timestamp: CommitTimestamp): Version<ShardValue> | undefined {
     const version = visible(this.newest(key), timestamp);
     return version === undefined || version.timestamp === BEFORE_ANY ? undefined : version;
   }
 
-  /** The identity of a version. It is 0 for no version, and for a deletion at or below the floor. */
+  /** The identity of a version. It is 0 for no version, and for a deletion at or below the GC threshold. */
   identityOf(version: Version<ShardValue> | undefined): VersionIdentity {
     if (version === undefined) return BEFORE_ANY;
     const isPassedTombstone = version.value === undefined && version.timestamp <= this.#floor;
     return isPassedTombstone ? BEFORE_ANY : version.timestamp;
   }
 
-  /** The chains of versions of the shard's own keys in `range`, in order, including those of absent keys. */
+  /** The version chains of the shard's own keys in `range`, in order, including those of absent keys. */
   *chainsIn(range: KeyRange, isReverse = false): Generator<VersionChain<ShardValue>> {
     for (const chain of this.#allIn(range, isReverse)) {
       if (this.#isOwn(chain)) yield chain;
     }
   }
 
-  /** The news may still have versions of a key that was given away and removed. */
+  /** The recent changes may still have versions of a key that was migrated away and removed. */
   #isOwn({ isForgotten, key }: VersionChain<ShardValue>): boolean {
     return !isForgotten && (this.#standing === undefined || this.#standing(key) === "own");
   }
@@ -135,8 +135,8 @@ export class Versions {
   }
 
   /**
-   * The versions in `range` above `timestamp`, which must not be below the floor. It looks at no more than
-   * was installed since, unless that was before a restart or before keys began to come.
+   * The versions in `range` above `timestamp`, which must not be below the GC threshold. It examines only the
+   * versions installed since, unless `timestamp` is from before a restart or before keys began to arrive.
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
     const news = this.#news.after(timestamp);
@@ -157,8 +157,8 @@ export class Versions {
   }
 
   /**
-   * The versions above `after` of keys for which `isWanted` is true, whatever their standing is, with those
-   * of one key in order. Later commits may or may not show.
+   * The versions above `after` of keys for which `isWanted` is true, regardless of ownership, with the
+   * versions of each key in order. Later commits may or may not be included.
    */
   *everythingAfter(
     after: CommitTimestamp,
@@ -182,12 +182,12 @@ export class Versions {
     return this.#news.commits();
   }
 
-  /** All keys, whatever their standing is. Keys may come and go meanwhile. */
+  /** All keys, regardless of ownership. Keys may be added and removed meanwhile. */
   *allKeys(): Generator<string, void> {
     for (const { key } of this.#allIn(EVERYTHING, false)) yield key;
   }
 
-  /** Sets what keys are to the shard, after a step of a shift. */
+  /** Sets the ownership status of the keys after a migration step. */
   sort({ isExpecting, hasGiven, standing }: Standings): void {
     this.#isExpecting = isExpecting;
     if (!isExpecting) this.#news.expect(undefined);
@@ -196,17 +196,19 @@ export class Versions {
     this.#removing = this.#hasOthers ? { cursor: this.#store.ascend(""), hasKept: false } : undefined;
   }
 
-  /** Notes the end of the first pass. Watches that come from the source shard ask for what follows it. */
+  /**
+   * Records the end of the first pass. Watches that come from the source shard request the commits after it.
+   */
   expectNews(after: CommitTimestamp): void {
     this.#news.expect(after);
   }
 
-  /** Makes news of the versions that have come. @param clock at or above their timestamps */
+  /** Adds the received versions to the recent changes. @param clock at or above their timestamps */
   takeNews(clock: CommitTimestamp): void {
     this.#news.take(clock);
   }
 
-  /** Takes a version from another shard, or more chunks of it. One that has come before changes nothing. */
+  /** Stores a version from another shard, or more chunks of it. A duplicate changes nothing. */
   receive({ behind, chunks, key, timestamp }: ReceivedVersion): void {
     const newest = this.#newestReceived(key, timestamp);
     if (newest !== undefined && newest.timestamp > timestamp) return;
@@ -220,10 +222,10 @@ export class Versions {
       this.#byteLength += sizeOf(newest) - before;
       return;
     }
-    // SH-19: the key was deleted after this version, and both are purged. The deletion is sent again too.
+    // SH-19: the key was deleted after this version, and both are purged. The deletion is resent too.
     if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;
     const base = behind === 0 ? undefined : newest?.value;
-    if ((base?.chunkCount ?? 0) !== behind) throw violated("SH-7", `the value before ${key} has not come`);
+    if ((base?.chunkCount ?? 0) !== behind) throw violated("SH-7", `the value before ${key} has not arrived`);
     const value = chunks === undefined ? undefined : ShardValue.ofChunks(chunks, base);
     this.#hasOthers = true;
     const version = this.#install(key, timestamp, value);
@@ -232,8 +234,8 @@ export class Versions {
   }
 
   /**
-   * The newest version of a key of which `timestamp` is received. Other replicas may have purged a later
-   * deletion at or below the floor, so this one does the same first (SH-19).
+   * The newest version of a key for which the version at `timestamp` is being received. Other replicas may
+   * have purged a later deletion at or below the GC threshold, so this one does the same first (SH-19).
    */
   #newestReceived(key: string, timestamp: CommitTimestamp): Version<ShardValue> | undefined {
     const newest = this.newest(key);
@@ -244,7 +246,7 @@ export class Versions {
     return undefined;
   }
 
-  /** Removes at once all keys that are not the shard's own. */
+  /** Immediately removes all keys that the shard does not own. */
   removeOthers(): void {
     this.#news.expect(undefined);
     if (!this.#hasOthers) return;
@@ -257,14 +259,14 @@ export class Versions {
     this.#removing = undefined;
   }
 
-  /** Invariant TX-8: the timestamps of a key strictly rise. */
+  /** Invariant TX-8: the timestamps of a key are strictly increasing. */
   install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined): void {
     const version = this.#install(key, timestamp, value);
     this.#news.add(version);
     for (const capture of this.#captures) capture.installed(version);
   }
 
-  /** Installs a version of a checkpoint. They come in the order of keys. */
+  /** Installs a version from a checkpoint. Versions arrive in key order. */
   restore({ key, timestamp, value }: RestoredVersion): void {
     this.#install(key, timestamp, value);
   }
@@ -273,10 +275,10 @@ export class Versions {
    * To be called once all versions of a checkpoint are restored.
    *
    * @param clock at or above the timestamps of the shard's own keys
-   * @param standings those of the checkpoint
+   * @param standings the ownership status in the checkpoint
    */
   restored(floor: CommitTimestamp, clock: CommitTimestamp, standings: Standings): void {
-    // Some of the keys that are expected may have come before the checkpoint.
+    // Some of the keys that are expected may have arrived before the checkpoint.
     this.#hasOthers = standings.isExpecting;
     this.sort(standings);
     this.#superseded.sort();
@@ -285,8 +287,8 @@ export class Versions {
   }
 
   /**
-   * Changes single rows of a table as of `timestamp` (TX-39). Others may have changed other rows since then.
-   * The changes also show in all later versions.
+   * Changes individual rows of a table as of `timestamp` (TX-39). Others may have changed other rows since
+   * then. The changes also appear in all later versions.
    *
    * @returns the value of the version at `timestamp`
    */
@@ -305,7 +307,7 @@ export class Versions {
     }
     const above: Version<ShardValue>[] = [];
     for (; below !== undefined && below.timestamp > timestamp; below = below.older) above.push(below);
-    // No read sees a version that was overwritten below the floor, and replicas may have purged it.
+    // No read sees a version that was overwritten below the GC threshold, and replicas may have purged it.
     const oldest = above.findIndex(({ timestamp: at }) => at <= this.#floor);
     let base: Version<ShardValue>;
     if (oldest >= 0 || below?.timestamp === timestamp) {
@@ -363,7 +365,7 @@ export class Versions {
     if (old.timestamp >= timestamp) {
       throw violated(
         "TX-8",
-        `timestamps of a key rise: ${key} is at ${old.timestamp}, not below ${timestamp}`,
+        `timestamps of a key must increase: ${key} is at ${old.timestamp}, not below ${timestamp}`,
       );
     }
     const version = new Version<ShardValue>(chain, timestamp, value, old);
@@ -377,14 +379,14 @@ export class Versions {
     return version;
   }
 
-  /** Whether `purge` has nothing to do before the floor rises. */
+  /** Whether `purge` has nothing to do until the GC threshold advances. */
   get isPurged(): boolean {
     return this.#removing === undefined && !this.#superseded.hasPassed(this.#floor);
   }
 
   /**
-   * Removes up to `versionsMax` versions that no read at or above the floor can see, the oldest ones first.
-   * Does nothing while somebody takes a `capture`.
+   * Removes up to `versionsMax` versions that no read at or above the GC threshold can see, the oldest ones
+   * first. Does nothing while a `capture` is in progress.
    */
   purge(versionsMax: number): void {
     if (this.#captures.size > 0) return;
@@ -396,9 +398,9 @@ export class Versions {
   }
 
   /**
-   * The versions that reads at or above the floor can see, in the order of keys, then of timestamps. Replicas
-   * that have applied the same entries have the same ones. The caller may take them over time, and has to end
-   * or close the iteration. Until then nothing is purged.
+   * The versions that reads at or above the GC threshold can see, ordered by key, then by timestamp. Replicas
+   * that have applied the same entries have the same ones. The caller may consume them lazily, and has to
+   * finish or close the iteration. Until then nothing is purged.
    */
   capture(): Capture {
     const capture = new Capture(this.#remaining(this.#standing), this.#floor, () =>
@@ -408,17 +410,17 @@ export class Versions {
     return capture;
   }
 
-  /** As `capture`, all at once. */
+  /** Like `capture`, but all at once. */
   retained(): Version<ShardValue>[] {
     return [...this.capture()];
   }
 
-  /** The chains that are not gone, by `standing`. The standings may change before the first is taken. */
+  /** The chains that are not gone, by `standing`. Ownership may change before the first chain is consumed. */
   *#remaining(standing: Standings["standing"]): Generator<VersionChain<ShardValue>> {
     for (const chain of this.#allIn(EVERYTHING, false)) if (standing?.(chain.key) !== "gone") yield chain;
   }
 
-  /** Looks at up to `keysMax` keys, and removes those that are gone. */
+  /** Examines up to `keysMax` keys, and removes those that are gone. */
   #removeGone(keysMax: number): void {
     const removing = this.#removing;
     if (removing === undefined) return;
@@ -443,7 +445,7 @@ export class Versions {
 
   #removeChain(chain: VersionChain<ShardValue>): void {
     this.#byteLength -= sizeOf(chain.newest);
-    // The store removes the chains of absent keys alone.
+    // The store only removes the chains of absent keys.
     this.#store.install(new Version<ShardValue>(chain, chain.newest.timestamp, undefined, undefined));
     chain.isForgotten = true;
     this.#store.remove(chain);

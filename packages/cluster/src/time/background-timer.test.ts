@@ -12,7 +12,7 @@ test("short pauses are exact, and long ones end together", async () => {
   expect(times).toEqual([100, 750, 750]);
 });
 
-test("only the last chore runs, and none after the timer is closed", async () => {
+test("only the last task runs, and none after the timer is closed", async () => {
   const runtime = new ManualRuntime();
   const timer = new BackgroundTimer(runtime);
   const ran: string[] = [];

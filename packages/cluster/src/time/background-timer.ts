@@ -1,11 +1,14 @@
 /**
- * The timer of work that a node repeats until it closes. A timer that outlived the node would keep its
- * process from ending.
+ * The timer for a background task that a node repeats until it closes. A timer that outlived the node would
+ * keep its process from exiting.
  */
 import type { Runtime } from "@khonsu/core";
 import { untilBeat } from "./pause.ts";
 
-/** Pauses from this length on end at a multiple of it, so that an idle node wakes once for several chores. */
+/**
+ * Pauses of at least this length end at a multiple of it, so that an idle node wakes once for several
+ * background tasks.
+ */
 const BEAT_MS = 250;
 
 export class BackgroundTimer {
@@ -21,7 +24,7 @@ export class BackgroundTimer {
     return this.#cancel !== undefined;
   }
 
-  /** Calls `run` after about `milliseconds`, in place of what was set before. Does nothing after `close`. */
+  /** Calls `run` after about `milliseconds`, replacing any earlier call. Does nothing after `close`. */
   set(milliseconds: number, run: () => void): void {
     if (this.#isClosed) return;
     this.#cancel?.();

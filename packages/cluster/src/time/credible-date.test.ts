@@ -1,4 +1,4 @@
-/** Tests which dates of a node's clock are passed over (TX-29). Timestamps are whole days here. */
+/** Tests which readings of a node's wall clock are ignored (TX-29). Timestamps are whole days here. */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { CredibleDate } from "./credible-date.ts";
@@ -11,7 +11,7 @@ function openDate() {
   return { clock, date };
 }
 
-test("a date more than a year ahead of the logs is passed over, and time continues from the logs", () => {
+test("a date more than a year ahead of the logs is ignored, and time continues from the logs", () => {
   const { clock, date } = openDate();
   expect(date.of(1000 + YEAR + 1, 1000)).toBe(1000);
   clock.days = 20;
@@ -20,7 +20,7 @@ test("a date more than a year ahead of the logs is passed over, and time continu
   expect(date.of(1400, 1500)).toBe(1400);
 });
 
-test("a clock that jumps again and again comes no further than its latest date and a year", () => {
+test("a clock that jumps repeatedly gets no further than a year past its latest credible date", () => {
   const { clock, date } = openDate();
   expect(date.of(1000 + YEAR, 1000)).toBe(1000 + YEAR);
   for (let i = 0; i < 3; i++) expect([date.of(9000, 1000), date.of(2, 1000)]).toEqual([1000 + YEAR, 2]);
@@ -28,7 +28,7 @@ test("a clock that jumps again and again comes no further than its latest date a
   expect(date.of(1001 + 2 * YEAR, 1000)).toBe(1001 + 2 * YEAR);
 });
 
-test("the right date is believed however long nothing is written", () => {
+test("a correct date is accepted however long nothing is written", () => {
   const { clock, date } = openDate();
   for (const days of [0, 300, 600, 5000]) {
     clock.days = days;
@@ -36,7 +36,7 @@ test("the right date is believed however long nothing is written", () => {
   }
 });
 
-test("a new cluster begins with any date, unless no timestamp has it", () => {
+test("a new cluster starts with any date that a timestamp can represent", () => {
   const { date } = openDate();
   expect(date.of(TIMESTAMP_MAX, 0)).toBe(TIMESTAMP_MAX);
   expect(date.of(TIMESTAMP_MAX + 1, 0)).toBe(0);

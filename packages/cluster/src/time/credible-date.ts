@@ -1,10 +1,10 @@
 /**
- * The date of a node's clock, as far as it can be right. What comes into a log never falls. A clock that is
- * centuries ahead would use up all timestamps, and the cluster would never write again.
+ * Filters a node's wall clock to the dates that can be correct. Timestamps in a log never decrease. A clock
+ * that is centuries ahead would use up all timestamps, and the cluster could never write again.
  *
- * A node knows how late it is at most: by the timestamps of the logs, and by the time that has passed since
- * it learned of them. A date that is more than a year above that is passed over, and time continues from
- * there.
+ * A node derives an upper bound on the current time from the timestamps of the logs and the time that has
+ * passed since it learned of them. A date more than a year above that bound is ignored, and time continues
+ * from the bound.
  */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 
@@ -17,8 +17,8 @@ export class CredibleDate {
   #at = 0;
 
   /**
-   * @param elapsed milliseconds by a clock that does not jump
-   * @param aheadMaxMs how far ahead of what is known a date may be, in milliseconds
+   * @param elapsed milliseconds by a monotonic clock
+   * @param aheadMaxMs how far ahead of the known time a date may be, in milliseconds
    */
   constructor(elapsed: () => number, unitsPerMillisecond: number, aheadMaxMs: number) {
     this.#elapsed = elapsed;
@@ -27,11 +27,11 @@ export class CredibleDate {
   }
 
   /**
-   * @param reading of the node's clock, as a timestamp
+   * @param reading the reading of the node's clock, as a timestamp
    * @param logged the highest timestamp of a log that the node knows of; 0 if there is none
    */
   of(reading: number, logged: number): number {
-    // A new cluster begins with any date that has a timestamp.
+    // A new cluster starts with any date that a timestamp can represent.
     if (logged === 0) return reading > TIMESTAMP_MAX ? 0 : reading;
     const now = this.#elapsed();
     const passed = Math.floor((now - this.#at) * this.#unitsPerMillisecond);

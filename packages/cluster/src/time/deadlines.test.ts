@@ -1,9 +1,9 @@
-/** Tests that deadlines fall due in order, and that cancelled ones are forgotten. */
+/** Tests that deadlines fall due in order, and that cancelled ones are discarded. */
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { Deadlines } from "./deadlines.ts";
 
-test("each deadline comes when its time is up, in order, unless it was cancelled", async () => {
+test("each deadline fires on time and in order, unless it was cancelled", async () => {
   const runtime = new ManualRuntime();
   const deadlines = new Deadlines(runtime, 100);
   const due: number[] = [];
@@ -26,7 +26,7 @@ test("each deadline comes when its time is up, in order, unless it was cancelled
   expect(due).toEqual([0, 2, 3, 4, 5]);
 });
 
-test("thousands that were cancelled are let go, and what is added while one is due comes later", async () => {
+test("thousands of cancelled deadlines are released, and one added during a callback fires later", async () => {
   const runtime = new ManualRuntime();
   const deadlines = new Deadlines(runtime, 100);
   let due = 0;
@@ -43,7 +43,7 @@ test("thousands that were cancelled are let go, and what is added while one is d
   expect(due).toBe(2);
 });
 
-test("a clock that comes to a deadline but for a rounding error does not stand still", () => {
+test("a clock that misses a deadline by a rounding error does not stall", () => {
   let now = 0;
   const timers: (() => void)[] = [];
   const runtime = {
@@ -51,7 +51,7 @@ test("a clock that comes to a deadline but for a rounding error does not stand s
     random: () => 0,
     schedule: (milliseconds: number, run: () => void) => {
       timers.push(() => {
-        // What is too little for the clock to show is lost.
+        // Increments below the clock's resolution are lost.
         now += milliseconds < 1e-6 ? 0 : milliseconds - 1e-9;
         run();
       });

@@ -5,11 +5,11 @@
 import type { Runtime } from "@khonsu/core";
 import { EarliestTimer } from "./earliest-timer.ts";
 
-/** The used part of the list is cut off once it has this many items, and is the larger part. */
+/** The consumed part of the list is dropped once it has this many items and is the larger part. */
 const USED_MAX = 64;
 
 interface Deadline {
-  /** By the clock of the runtime. */
+  /** According to the runtime's clock. */
   readonly at: number;
   /** Undefined once the deadline has passed or was cancelled. */
   onDue: (() => void) | undefined;
@@ -23,7 +23,7 @@ export class Deadlines {
   #list: Deadline[] = [];
   #next = 0;
 
-  /** @param milliseconds from adding a deadline until it is due */
+  /** @param milliseconds the time from adding a deadline until it is due */
   constructor(runtime: Runtime, milliseconds: number) {
     this.#runtime = runtime;
     this.#milliseconds = milliseconds;
@@ -40,7 +40,7 @@ export class Deadlines {
 
   cancel(deadline: Deadline): void {
     deadline.onDue = undefined;
-    // Most deadlines are cancelled in order, and should not outlive a collection of young objects.
+    // Most deadlines are cancelled in order, and should not outlive a young-generation garbage collection.
     const list = this.#list;
     while (this.#next < list.length && list[this.#next]!.onDue === undefined) this.#next++;
     if (this.#next < Math.max(USED_MAX, list.length / 2)) return;

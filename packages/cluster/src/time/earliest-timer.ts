@@ -6,7 +6,7 @@ import type { Runtime } from "@khonsu/core";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** A timer for less than the clock can show would fire again and again at the same time. In milliseconds. */
+/** In milliseconds. A timer shorter than the clock's resolution would fire repeatedly at the same time. */
 const SHORTEST_MS = 1;
 
 /** @internal */
@@ -26,7 +26,7 @@ export class EarliestTimer {
     this.#onDue = onDue;
   }
 
-  /** Makes the timer fire at `at` by the clock of the runtime, or earlier. */
+  /** Makes the timer fire at `at` by the runtime's clock, or earlier. */
   setFor(at: number): void {
     if (at >= this.#at) return;
     this.#cancel();

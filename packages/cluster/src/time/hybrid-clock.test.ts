@@ -1,13 +1,13 @@
-/** Tests that timestamps rise even if the node's clock is wrong, stands still or is set back. */
+/** Tests that timestamps increase even if the node's clock is wrong, stands still or is set back. */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { HybridClock } from "./hybrid-clock.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
-/** Units of a timestamp in a millisecond. */
+/** Timestamp units per millisecond. */
 const UNITS = 2048;
 
-test("timestamps rise, also when the clock stands still or goes back", () => {
+test("timestamps increase even when the clock stands still or goes back", () => {
   let milliseconds = 1000;
   const clock = new HybridClock(() => milliseconds);
   expect(clock.next()).toBe(1000 * UNITS);
@@ -18,7 +18,7 @@ test("timestamps rise, also when the clock stands still or goes back", () => {
   expect(clock.next()).toBe(2000 * UNITS);
 });
 
-test("timestamps stay above what was merged, and at the hard limit", () => {
+test("timestamps stay above merged ones, and are capped at the hard limit", () => {
   const clock = new HybridClock(() => 5);
   clock.merge(at(7_000_000));
   expect(clock.next()).toBe(7_000_001);
@@ -27,7 +27,7 @@ test("timestamps stay above what was merged, and at the hard limit", () => {
 });
 
 /** TX-29. */
-test("a timestamp from nowhere is admitted a little ahead of the own clock, of the shard's, and of what the logs have", () => {
+test("a timestamp that is in no log is admitted only slightly ahead of the node's clock, the shard's clock and the logs", () => {
   const clock = new HybridClock(() => 1000, 10_000);
   expect(clock.admits(at(11_000 * UNITS), at(0))).toBe(true);
   expect(clock.admits(at(11_000 * UNITS + 1), at(0))).toBe(false);
@@ -38,7 +38,7 @@ test("a timestamp from nowhere is admitted a little ahead of the own clock, of t
   expect(clock.admits(at(80_000 * UNITS + 1), at(0))).toBe(false);
 });
 
-test("a moment before now is counted from the latest that is known, and not before 1970", () => {
+test("a past moment is counted from the latest known time, and is never before 1970", () => {
   const clock = new HybridClock(() => 1000);
   expect(clock.before(400)).toBe(600 * UNITS);
   clock.merge(at(5000 * UNITS));
@@ -46,18 +46,18 @@ test("a moment before now is counted from the latest that is known, and not befo
   expect(clock.before(9000)).toBe(0);
 });
 
-test("tells whole milliseconds, never negative", () => {
+test("returns whole milliseconds, never negative", () => {
   expect(new HybridClock(() => 1234.9).milliseconds()).toBe(1234);
   expect(new HybridClock(() => -5).milliseconds()).toBe(0);
 });
 
-test("clients that follow a node are told no time below the timestamps of the logs", () => {
+test("clients that follow a node get no time below the timestamps of the logs", () => {
   const clock = new HybridClock(() => 1000);
   clock.merge(at(5000 * UNITS + 1));
   expect(clock.milliseconds()).toBe(5001);
 });
 
-test("after a clock was set back by far, timestamps continue from the logs", () => {
+test("after a clock was set far back, timestamps continue from the logs", () => {
   let milliseconds = 1e12;
   const clock = new HybridClock(() => milliseconds, 10_000);
   clock.merge(at(1000 * UNITS));
@@ -66,7 +66,7 @@ test("after a clock was set back by far, timestamps continue from the logs", () 
   expect(clock.next()).toBe(2000 * UNITS);
 });
 
-test("a clock that a shard has refused is passed over for a minute", () => {
+test("a clock that a shard has rejected is ignored for a minute", () => {
   let elapsed = 0;
   const clock = new HybridClock(
     () => 1e12,

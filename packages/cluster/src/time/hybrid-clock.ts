@@ -1,31 +1,33 @@
 /**
  * Hybrid logical time (Kulkarni et al. 2014) in one safe integer. The upper part counts 1/2048 milliseconds
  * since 1970 by the node's clock. The lower part keeps a new timestamp above all timestamps of the logs. The
- * format holds until the year 2109.
+ * format lasts until the year 2109.
  *
- * A wrong clock costs freshness. It decides nothing about data, and it stops no service: a timestamp that is
- * in a log is accepted everywhere, and a node whose clock is refused continues from the timestamps of the
- * logs.
+ * A wrong clock only costs freshness. It affects neither data nor availability: a timestamp that is in a log
+ * is accepted everywhere, and a node whose clock is rejected continues from the timestamps of the logs.
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { CredibleDate } from "./credible-date.ts";
 
 const UNITS_PER_MILLISECOND = 2048;
 
-/** How far ahead of all that a clock knows a timestamp may be that comes from no log, in milliseconds. */
+/**
+ * How far a timestamp that comes from no log may be ahead of the latest time known to the clock, in
+ * milliseconds.
+ */
 export const MAX_AHEAD_DEFAULT_MS = 10_000;
 
 /**
- * The same for the clock of a node: a year. A clock of another node that is wrong by less is followed, which
- * costs nothing. The bound keeps a single reading from using up the timestamps that there are.
+ * The same for the clock of a node: a year. Another node's clock that is wrong by less is followed, which
+ * costs nothing. The bound keeps a single reading from using up the available timestamps.
  * @internal
  */
 export const NODE_MAX_AHEAD_MS = 365 * 86_400_000;
 
-/** How long the node's clock is passed over after a shard has refused a timestamp, in milliseconds. */
+/** How long the node's clock is ignored after a shard has rejected a timestamp, in milliseconds. */
 const DOUBT_MS = 60_000;
 
-/** Whether a timestamp is so late that the next ones may come to the hard limit. */
+/** Whether a timestamp is so late that the next ones may reach the hard limit. */
 export function isNearLimit(timestamp: number): boolean {
   return timestamp >= TIMESTAMP_MAX - NODE_MAX_AHEAD_MS * UNITS_PER_MILLISECOND;
 }
@@ -39,17 +41,15 @@ export class HybridClock {
   /** The highest timestamp of a log that this node knows of. */
   #merged = 0;
   #given = 0;
-  /**
-   * The readings that are passed over: those above `limit`, until `until` by the clock that does not jump.
-   */
+  /** The readings that are ignored: those above `limit`, until `until` by the monotonic clock. */
   #doubted: { readonly limit: number; readonly until: number } | undefined = undefined;
 
   /**
    * @param milliseconds since 1970, by this node's clock; may be wrong and may jump.
-   * @param maxAheadMs how far ahead of all that this node knows a timestamp may be that comes from no log.
-   *   Default: 10 s.
-   * @param elapsed milliseconds by a clock that does not jump. A node has one, and passes over dates that
-   *   cannot be right. Default: no time passes by it, and all dates are believed.
+   * @param maxAheadMs how far a timestamp that comes from no log may be ahead of the latest time known to
+   * this node. Default: 10 s.
+   * @param elapsed milliseconds by a monotonic clock. A node has one, and ignores dates that cannot be
+   * correct. Default: a clock that never advances, and all dates are accepted.
    */
   constructor(
     milliseconds: () => number,
@@ -63,8 +63,8 @@ export class HybridClock {
   }
 
   /**
-   * A timestamp above every one that was merged before, and above every one that was given. Only a clock that
-   * was set back by more than `maxAheadMs` makes it fall, but never below what was merged.
+   * A timestamp above every one that was merged or returned before. Only a clock that was set back by more
+   * than `maxAheadMs` makes it decrease, and never below a merged timestamp.
    */
   next(): CommitTimestamp {
     const reading = this.#reading();
@@ -90,7 +90,7 @@ export class HybridClock {
 
   /**
    * The timestamp of the moment `milliseconds` before the latest one known here, by the node's clock or by
-   * what was merged.
+   * the merged timestamps.
    */
   before(milliseconds: number): CommitTimestamp {
     const latest = Math.max(this.#merged, this.#reading());
@@ -102,7 +102,7 @@ export class HybridClock {
     return Math.max(this.before(0) - timestamp, 0) / UNITS_PER_MILLISECOND;
   }
 
-  /** Notes a timestamp that is in a log or was admitted. */
+  /** Records a timestamp that is in a log or was admitted. */
   merge(timestamp: CommitTimestamp): void {
     if (timestamp > this.#merged) this.#merged = timestamp;
   }
@@ -113,15 +113,15 @@ export class HybridClock {
   }
 
   /**
-   * A shard has refused a timestamp as too far ahead. This node's clock may be wrong, so it is passed over
-   * for a while.
+   * A shard has rejected a timestamp as too far ahead. This node's clock may be wrong, so it is ignored for a
+   * while.
    */
   doubt(): void {
     this.#doubted = { limit: this.#merged + this.#maxAhead, until: this.#elapsed() + DOUBT_MS };
     if (this.#given > this.#doubted.limit) this.#given = 0;
   }
 
-  /** The node's clock, unless it was refused lately. */
+  /** The node's clock, unless it was rejected recently. */
   #reading(): number {
     const physical = this.#physical();
     if (this.#doubted === undefined || physical <= this.#doubted.limit) return physical;

@@ -1,11 +1,11 @@
-/** Tells for how long conditions have held in every round of a chore. */
+/** Tracks how long conditions have held across consecutive rounds of a background task. */
 export class Lasting {
-  /** Since when each condition has held, as of the round before and of this one. */
+  /** Since when each condition has held, as of the previous round and of this one. */
   #before = new Map<string, number>();
   #since = new Map<string, number>();
   #now = 0;
 
-  /** A condition that was not noted in the last round begins again. */
+  /** A condition that was not recorded in the last round starts over. */
   beginRound(now: number): void {
     this.#before = this.#since;
     this.#since = new Map();

@@ -1,6 +1,4 @@
-/**
- * Pauses of fixed, random and growing length, and time limits for promises. All use the clock of the runtime.
- */
+/** Pauses of fixed, random and growing length, and timeouts for promises. All use the runtime's clock. */
 import type { Runtime } from "@khonsu/core";
 
 /** @internal */
@@ -10,19 +8,20 @@ export function pause(runtime: Runtime, milliseconds: number): Promise<void> {
 
 /**
  * The milliseconds until the clock shows the next whole multiple of `everyMs`. Work that a node repeats at
- * such times shares the wake-ups of the node's other work, also with the ticks of consensus.
+ * such times shares the wake-ups of the node's other work, including the consensus ticks.
  * @internal
  */
 export function untilBeat(runtime: Pick<Runtime, "now">, everyMs: number): number {
-  // Timers count whole milliseconds and may fire early. A beat that is less than a millisecond away has come.
+  // Timers count whole milliseconds and may fire early. A beat that is less than a millisecond away counts as
+  // reached.
   const now = runtime.now();
   const next = Math.ceil((now + 1) / everyMs) * everyMs;
   return Math.ceil(next - now);
 }
 
 /**
- * A random time from a tenth of `milliseconds` to all of it, so that many who wait for one event do not act
- * at once.
+ * A random time from a tenth of `milliseconds` to all of it, so that many waiters for one event do not act at
+ * the same time.
  */
 export function jittered(runtime: Runtime, milliseconds: number): number {
   return milliseconds * (0.1 + 0.9 * runtime.random());
@@ -32,16 +31,19 @@ export function jittered(runtime: Runtime, milliseconds: number): number {
  * How long to wait before another attempt, in milliseconds: random, and up to twice as long after each
  * failure.
  *
- * @param failures how many attempts have failed so far, from 0
- * @param firstMs the longest pause after the first failure
- * @param maxMs the longest pause of all
+ * @param failures how many attempts have failed so far, starting at 0
+ * @param firstMs the maximum delay after the first failure
+ * @param maxMs the overall maximum delay
  * @internal
  */
 export function backoff(runtime: Runtime, failures: number, firstMs: number, maxMs: number): number {
   return jittered(runtime, Math.min(maxMs, firstMs * 2 ** failures));
 }
 
-/** What `promise` resolves with, or `otherwise()` after `milliseconds`. The promise then goes on unheard. */
+/**
+ * The result of `promise`, or of `otherwise()` after `milliseconds`. The promise then keeps running, and its
+ * result is ignored.
+ */
 export function within<T>(
   runtime: Runtime,
   milliseconds: number,

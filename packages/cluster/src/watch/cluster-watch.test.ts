@@ -35,7 +35,7 @@ async function take(watch: ClusterWatch, count: number): Promise<ClusterCommitEv
   return events;
 }
 
-/** The events that come after a later one of their shard. */
+/** The events that arrive after a later event of their shard. */
 function late(events: readonly ClusterCommitEvent[]): readonly ClusterCommitEvent[] {
   return events.filter(({ shard, timestamp }, at) =>
     events.slice(0, at).some((before) => before.shard === shard && before.timestamp > timestamp),
@@ -53,7 +53,7 @@ async function createLargeTable(session: ClusterSession): Promise<void> {
 test.each([
   ["an ensure", false],
   ["a response that assumes a table which the watch lacks", true],
-])("a watch reports all changes of rows after %s", (_, isMisled) =>
+])("a watch reports all row changes after %s", (_, isMisled) =>
   inWorld(async (world, session) => {
     await createLargeTable(session);
     const fromTimestamp = session.observed;
@@ -70,7 +70,7 @@ test.each([
     };
     const events = await take(session.watch({ fromTimestamp }), 4);
     expect(events.map(({ changes }) => changes[0]!.key)).toEqual(["accounts", "accounts", "accounts", "end"]);
-    // Released clients lose commits if they have to ask for whole values.
+    // Released clients lose commits if they have to request whole values.
     if (!isMisled) expect(events[0]!.changes[0]!.rows?.put.numRows).toBe(1);
   }),
 );
@@ -95,13 +95,13 @@ test.each([
     await world.move(0, 1, UPPER_HALF);
     const watch = session.watch();
     await watch.started;
-    // A floor rises only if a key was overwritten.
+    // The GC threshold advances only if a key was overwritten.
     for (const shard of [first, first, second, second]) {
       await session.transact((tx) => tx.write(keyIn(world, shard), amount(1)));
       await take(watch, 1);
     }
     const next = isWaiting ? watch.next() : undefined;
-    // The lease of the first migration ends, and the floors reach the clocks.
+    // The lease of the first migration expires, and the GC thresholds reach the clocks.
     await world.pause(40_000);
     await world.move(1, 0);
     await session.transact((tx) => tx.write("next", amount(1)));
@@ -200,8 +200,8 @@ test.each(Array.from({ length: howMany(3, 60) }, (_, index) => index + 1))(
         await session.transact((tx) => tx.write("end", amount(0)));
         await reading;
         expect(reported).toEqual(written);
-        // The position of an idle shard moves only when a poll ends, so a resume needs a retention above
-        // that.
+        // The position of an idle shard moves only when a poll ends, so a resume needs a retention time
+        // longer than a poll.
       },
       seed,
       60_000,

@@ -1,10 +1,10 @@
 /**
- * A watch over a cluster: the commits of each shard after a timestamp, in the order of their timestamps.
- * Shards are independent. A transaction over two shards appears as two events with one timestamp, in either
- * order. Invariant: the watch still has to report every commit after its position, and none up to it.
+ * A watch over a cluster: the commits of each shard after a timestamp, in timestamp order. Shards are
+ * independent. A transaction over two shards appears as two events with one timestamp, in either order.
+ * Invariant: the watch still has to report every commit after its position, and none up to it.
  *
- * A slow consumer needs no buffer. Each shard is asked again when its last answer is consumed, and keeps its
- * commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
+ * A slow consumer needs no buffer. Each shard is polled again when its last response is consumed, and keeps
+ * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
 import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -33,24 +33,24 @@ export type ClusterWatchOptions = KeySelection &
 export interface ClusterChange {
   readonly key: string;
   readonly kind: "put" | "delete";
-  /** The key's rows as of the commit, decoded when asked for; undefined after a delete. */
+  /** The key's rows as of the commit, decoded on demand; undefined after a delete. */
   readonly batch: RecordBatch | undefined;
-  /** The rows that the commit has changed, if it changed single rows of a table. */
+  /** The rows that the commit has changed, if it changed individual rows of a table. */
   readonly rows?: ChangedRows | undefined;
 }
 
-/** What a transaction committed in one shard. */
+/** The changes that a transaction committed in one shard. */
 export interface ClusterCommitEvent {
   readonly shard: number;
   readonly timestamp: CommitTimestamp;
-  /** At least one, keys rising. */
+  /** At least one, sorted by key. */
   readonly changes: readonly ClusterChange[];
 }
 
 /**
  * The iteration ends with one of these errors:
  *
- * - ClusterError `KHONSU_WATCH_TOO_OLD` if the next commits are not kept any more.
+ * - ClusterError `KHONSU_WATCH_TOO_OLD` if the next commits are no longer retained.
  * - ClusterError `KHONSU_ABORTED` after an abort of `signal`.
  * - ClusterError `KHONSU_UNAVAILABLE` while a shard cannot be reached. A new watch can resume from
  *   `position`.
@@ -62,7 +62,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   readonly #shards = new Set<ShardWatch>();
   /** Keys that have moved, and wait for other keys that have the same new owner. */
   #moved: readonly Cursor[] = [];
-  /** Responses in the order of their arrival, at most one for each shard. */
+  /** Responses in arrival order, at most one for each shard. */
   readonly #responses: (readonly [ShardWatch, Changes])[] = [];
   /** The highest reported timestamp, by shard. */
   readonly #reported = new Map<number, CommitTimestamp>();
@@ -78,7 +78,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   readonly started: Promise<void>;
 
   /**
-   * @param runtime of the session. Without it the watch tells no rows.
+   * @param runtime the session's runtime. Without it the watch reports no row changes.
    * @throws KhonsuError `KHONSU_INVALID_RANGE`; ClusterError `KHONSU_INVALID_OPTION`.
    */
   constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {
@@ -121,7 +121,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     await this.return();
   }
 
-  /** Asks each shard for its present time, and again if keys have moved meanwhile. */
+  /** Queries each shard for its current timestamp, and again if keys have moved meanwhile. */
   async #beginNow(): Promise<void> {
     const range = this.#range;
     for (;;) {
@@ -168,8 +168,9 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   }
 
   /**
-   * Keys of the shard have moved, so they are watched at their new owners, from the same time on. An owner is
-   * asked once all its keys have left their former shards, so that it has one stream of commits (SH-18).
+   * Keys of the shard have moved, so they are watched at their new owners, from the same timestamp on. An
+   * owner is polled once all its keys have left their former shards, so that it has one stream of commits
+   * (SH-18).
    */
   #relocate(moved: ShardWatch): Promise<void> {
     const { placement } = this.#access;

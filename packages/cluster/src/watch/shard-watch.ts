@@ -48,12 +48,12 @@ export class ShardWatch {
     return this.#cursors;
   }
 
-  /** Notes that the consumer has all commits up to `timestamp`. */
+  /** Records that the consumer has all commits up to `timestamp`. */
   advance(timestamp: CommitTimestamp): void {
     this.#cursors = advanced(this.#cursors, timestamp);
   }
 
-  /** The shard that had the key when the watch last reported everything about it. */
+  /** The shard that owned the key when the watch last reported everything about it. */
   originOf(key: string): number {
     return this.#cursors.find(({ part }) => holds(part, key))?.origin ?? this.shard;
   }
@@ -106,7 +106,7 @@ export class ShardWatch {
 }
 
 interface ChangesRequest {
-  /** Undefined: the response has no commits, and its `upTo` is the present. */
+  /** Undefined: the response has no commits, and its `upTo` is the current timestamp. */
   readonly after: CommitTimestamp | undefined;
   readonly range: KeyRange;
   readonly edition: number | undefined;
@@ -115,7 +115,7 @@ interface ChangesRequest {
 }
 
 /**
- * @returns undefined if keys of the shard have moved. The placement knows their new owners then.
+ * @returns undefined if keys of the shard have moved. The placement then knows their new owners.
  * @throws ClusterError `KHONSU_WATCH_TOO_OLD`, `KHONSU_UNAVAILABLE`
  */
 export async function requestChanges(
@@ -126,7 +126,7 @@ export async function requestChanges(
   const response = await access.ask(shard, { kind: "changes", ...request }, WATCH_TIMEOUT_MS);
   if (response.kind === "changes") return response;
   if (response.kind === "snapshot-too-old") {
-    const message = `Cannot watch from ${request.after}: commits up to ${response.floor} are not kept any more`;
+    const message = `Cannot watch from ${request.after}: commits up to ${response.floor} are no longer retained`;
     throw new ClusterError("KHONSU_WATCH_TOO_OLD", message, { detail: { floor: response.floor } });
   }
   if (response.kind !== "moved") throw new Error(`Invariant: changes are answered, not ${response.kind}`);

@@ -1,4 +1,4 @@
-/** The positions of watches: where one is in each shard, and where another one can continue. */
+/** Watch positions: how far a watch has come in each shard, and where another one can resume. */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
@@ -8,18 +8,18 @@ import { holds, type Part, partitionedBy, partOf, partsOf } from "../session/par
 
 /**
  * For each shard, the timestamp up to which the watch has reported everything. It is plain JSON that can be
- * stored, for a later watch to resume from. Where keys have moved between shards, it names their hashes in
- * place of the shard.
+ * stored, for a later watch to resume from. Where keys have moved between shards, it names their hashes
+ * instead of the shard.
  */
 export type WatchPosition = Readonly<Record<string, CommitTimestamp>>;
 
 export interface WatchStart {
   /**
-   * Begins with the commits after this timestamp in every shard. Excludes `resume`. Default: the commits from
-   * now on.
+   * Starts with the commits after this timestamp in every shard. Cannot be combined with `resume`. Default:
+   * the commits from now on.
    */
   readonly fromTimestamp?: CommitTimestamp | undefined;
-  /** Continues from the position of another watch, which covered the same keys or more. */
+  /** Resumes from the position of another watch, which covered the same keys or more. */
   readonly resume?: WatchPosition | undefined;
 }
 
@@ -41,7 +41,7 @@ export function cursorsOf(
   const parts = partsOf(placement, range);
   if (resume === undefined)
     return fromTimestamp === undefined ? undefined : parts.map((part) => ({ part, after: fromTimestamp }));
-  if (fromTimestamp !== undefined) throw invalid("resume and fromTimestamp exclude each other");
+  if (fromTimestamp !== undefined) throw invalid("resume and fromTimestamp cannot be combined");
   const { keys } = placement;
   const names = Object.keys(resume);
   if (keys === undefined || (keys.shifts.length === 0 && names.every(isShardNumber))) {
@@ -61,7 +61,7 @@ export function cursorsOf(
   return cursors;
 }
 
-/** The cursors that replace `cursor` by the present map of keys. */
+/** The cursors that replace `cursor` according to the current key map. */
 export function relocated(placement: KeyPlacement, range: KeyRange, cursor: Cursor): Cursor[] {
   const { after, part, origin = part.shard } = cursor;
   return partitionedBy(placement, part)
@@ -69,7 +69,10 @@ export function relocated(placement: KeyPlacement, range: KeyRange, cursor: Curs
     .map((each) => ({ part: each, after, origin }));
 }
 
-/** The cursors of one shard once it has reported everything up to `timestamp`. Those that meet become one. */
+/**
+ * The cursors of one shard once it has reported everything up to `timestamp`. Cursors that reach the same
+ * position are merged.
+ */
 export function advanced(cursors: readonly Cursor[], timestamp: CommitTimestamp): readonly Cursor[] {
   const { part } = cursors[0]!;
   if (cursors.some(({ after }) => after > timestamp))
@@ -102,14 +105,16 @@ function timestampIn(resume: WatchPosition, name: string): CommitTimestamp {
 }
 
 function notCovered(shard: number | string): ClusterError {
-  return invalid(`resume takes the position of a watch of these keys: it says nothing of shard ${shard}`);
+  return invalid(
+    `resume needs the position of a watch of these keys, but this position lacks shard ${shard}`,
+  );
 }
 
 function lengthOf(spans: readonly Span[]): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0);
 }
 
-/** A shard at the foundation by its number, and other keys by their hashes. */
+/** Names a shard as of bootstrap by its number, and other keys by their hashes. */
 function nameOf({ keys, shard, spans }: Part): string {
   if (keys === undefined || (keys.shifts.length === 0 && spans === undefined)) return String(shard);
   const each = (spans ?? keys.spansOf(shard)).map(

@@ -1,6 +1,6 @@
 /**
- * The tables of which a watch is told only the changed rows. Each is told whole once, and the watch keeps it,
- * so that it can show the whole table with every change.
+ * The tables for which a watch receives only the changed rows. Each is sent in full once, and the watch
+ * caches it so that it can show the whole table with every change.
  */
 import type { ChangedRows } from "@khonsu/core";
 import { columnsOfKey } from "@khonsu/core/tables";
@@ -13,7 +13,7 @@ import { ShardValue } from "../shard/shard-value.ts";
 export class WatchedTables {
   readonly #tables = new Map<string, ShardValue>();
 
-  /** Whether the tables are known whose rows were changed. */
+  /** Whether all tables with row changes are known. */
   canFollow(commits: readonly ChangeSet[]): boolean {
     const known = new Set(this.#tables.keys());
     for (const { key, rows, value } of commits.flatMap(({ changes }) => changes)) {
@@ -42,7 +42,7 @@ export class WatchedTables {
   }
 }
 
-/** @param table after the changes, at least one */
+/** @param table the table after the changes, of which there is at least one */
 export function changedRows(table: ShardValue, changes: readonly RowsChange[]): ChangedRows {
   const put = changes.flatMap((change) =>
     change.put === undefined ? [] : [toBatch(decodeRows(change.put))],
@@ -57,7 +57,7 @@ export function changedRows(table: ShardValue, changes: readonly RowsChange[]): 
   };
 }
 
-/** A composite key is an array, as `tx.table` takes it. */
+/** A composite key is an array, as `tx.table` accepts it. */
 function plainKeysIn(batch: RecordBatch, keyColumn: string): unknown[] {
   const parts = columnsOfKey(keyColumn).map((name) => [...batch.getChild(name)!]);
   return parts.length === 1 ? parts[0]! : parts[0]!.map((_, row) => parts.map((part) => part[row]));

@@ -1,7 +1,7 @@
-/** Bytes that come in parts of any size and are taken in others. Nothing is copied unless it spans parts. */
+/** A byte queue that is filled and drained in parts of any size. Nothing is copied unless it spans parts. */
 export class ByteQueue {
   #parts: Uint8Array[] = [];
-  /** The position in `#parts` of the first part that is not used up, and how much of that part is. */
+  /** The index in `#parts` of the first part that is not fully consumed, and the offset within it. */
   #first = 0;
   #used = 0;
   #length = 0;
@@ -16,7 +16,7 @@ export class ByteQueue {
     this.#length += bytes.length;
   }
 
-  /** The next `length` bytes; undefined, and nothing is taken, if fewer are there. */
+  /** The next `length` bytes; undefined, without consuming any, if fewer are available. */
   take(length: number): Uint8Array | undefined {
     if (length > this.#length) return undefined;
     if (length === 0) return new Uint8Array();

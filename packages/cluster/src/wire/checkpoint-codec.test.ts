@@ -1,6 +1,4 @@
-/**
- * Tests that a shard restored from a checkpoint has the same state, and that damage to the bytes is found.
- */
+/** Tests that a shard restored from a checkpoint has the same state, and that corruption is detected. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -27,7 +25,7 @@ function bytesOf(machine: ShardStateMachine, chunkBytesMax = 256): Uint8Array[] 
   return [...encodeCheckpoint(machine.checkpoint(), chunkBytesMax)];
 }
 
-test("a restored shard has the same state, what is prepared included", () => {
+test("a restored shard has the same state, including prepared transactions", () => {
   const machine = sample();
   const chunks = bytesOf(machine);
   expect(chunks.length).toBeGreaterThan(3);
@@ -40,7 +38,7 @@ test("a restored shard has the same state, what is prepared included", () => {
   expect(Buffer.concat(bytesOf(restored))).toEqual(Buffer.concat(chunks));
 });
 
-test("bytes of a checkpoint may be cut anywhere", () => {
+test("the bytes of a checkpoint may be split anywhere", () => {
   const machine = sample();
   const whole = Buffer.concat(bytesOf(machine));
   fc.assert(
@@ -57,7 +55,7 @@ test("bytes of a checkpoint may be cut anywhere", () => {
   );
 });
 
-test("whatever is damaged, missing, repeated or out of order is found", () => {
+test("corrupt, missing, repeated and reordered bytes are detected", () => {
   const chunks = bytesOf(sample());
   const whole = Buffer.concat(chunks);
   const isCorrupt = (parts: Uint8Array[]) =>
@@ -73,7 +71,9 @@ test("whatever is damaged, missing, repeated or out of order is found", () => {
   isCorrupt([...chunks.slice(0, 2), ...chunks.slice(3)]);
   isCorrupt([chunks[0]!, chunks[2]!, chunks[1]!, ...chunks.slice(3)]);
   isCorrupt([...chunks, chunks.at(-1)!]);
-  expect(() => new ShardStateMachine(2, decodeCheckpoint(chunks))).toThrow("the checkpoint is of shard 1");
+  expect(() => new ShardStateMachine(2, decodeCheckpoint(chunks))).toThrow(
+    "the checkpoint belongs to shard 1",
+  );
 });
 
 test("a value that was appended to is stored once, however many versions of it are kept", () => {
@@ -85,7 +85,7 @@ test("a value that was appended to is stored once, however many versions of it a
   expect(two).toBeLessThan(2.1 * one);
 });
 
-test("an empty shard, and the floors", () => {
+test("an empty shard and its thresholds are restored", () => {
   const machine = new ShardStateMachine(3);
   machine.apply({ kind: "advance", timestamp: 9 as CommitTimestamp });
   machine.apply({ kind: "floors", gcFloor: 5 as CommitTimestamp, idFloor: 7 });

@@ -1,7 +1,8 @@
 /**
  * Encodes and decodes checkpoints of a shard, as a stream of records in frames of limited size. Equal shards
  * give equal bytes, except for tables whose rows were changed by key. A value that grew by appends is stored
- * as the rows that were appended to the version before, and such a table by the rows that were changed.
+ * as the rows that were appended to the previous version, and a table changed by key as the rows that were
+ * changed.
  */
 import { formatTransactionId } from "@khonsu/2pc";
 import type {
@@ -26,12 +27,12 @@ import { WireWriter } from "./wire-writer.ts";
 /** The format is the feature version of the shard. */
 export const FORMAT = LATEST_VERSION;
 
-/** Records are collected up to this many bytes before they are handed on. */
+/** Records are collected up to this many bytes before they are emitted. */
 const PIECE_BYTES = 16 * 1024;
 
 /**
- * The checkpoint as chunks of up to `chunkBytesMax` bytes, made one at a time, to be stored or sent in this
- * order. The caller takes all of them or closes the iteration.
+ * The checkpoint as chunks of up to `chunkBytesMax` bytes, produced one at a time, to be stored or sent in
+ * this order. The caller consumes all of them or closes the iteration.
  *
  * @throws RangeError if `chunkBytesMax` is below 64
  * @internal
@@ -43,15 +44,15 @@ export function encodeCheckpoint(
   return toFrames(records(checkpoint), chunkBytesMax);
 }
 
-/** The record of what is known of a transaction, as bytes: equal for equal knowledge. */
+/** The encoded record of a transaction's status. Equal statuses give equal bytes. */
 export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflicts): Uint8Array {
   return encode(outcomeRecord, toOutcomeRecord(entry, resolved));
 }
 
 /**
- * The checkpoint that `encodeCheckpoint` made, from its bytes in order, however they are cut into chunks.
+ * Decodes the output of `encodeCheckpoint` from its bytes in order, however they are split into chunks.
  *
- * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if it is damaged, cut short or out of order.
+ * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if it is corrupt, truncated or out of order.
  * @internal
  */
 export function decodeCheckpoint(chunks: Iterable<Uint8Array>): ShardCheckpoint {
@@ -61,7 +62,7 @@ export function decodeCheckpoint(chunks: Iterable<Uint8Array>): ShardCheckpoint 
   return { ...reader.end(), entries };
 }
 
-/** The records in pieces. The next piece overwrites the one before. */
+/** The records in pieces. Each piece overwrites the previous one. */
 function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
   try {
     yield* unclosedRecords(checkpoint);
@@ -104,7 +105,7 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
   let older: CheckpointEntry | undefined;
   for (const entry of entries) {
     for (const chunk of writeVersion(writer, entry, older)) {
-      // A large chunk is handed on as it is, without a copy.
+      // A large chunk is emitted directly, without a copy.
       if (writer.length + chunk.length > PIECE_BYTES) yield* piece(writer);
       if (chunk.length > PIECE_BYTES) yield chunk;
       else writer.raw(chunk);
@@ -129,7 +130,7 @@ function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
   writer.endPrefixed(start);
 }
 
-/** @returns the chunks that belong behind the record */
+/** @returns the chunks that follow the record */
 function writeVersion(
   writer: WireWriter,
   { key, timestamp, value }: CheckpointEntry,

@@ -21,7 +21,7 @@ export function corrupt(what: string, cause?: unknown): ClusterError {
  */
 export function* toFrames(pieces: Iterable<Uint8Array>, bytesMax: number): Generator<Uint8Array, undefined> {
   if (!Number.isSafeInteger(bytesMax) || bytesMax < 64) {
-    throw new RangeError(`A frame must have room for 64 bytes or more: bytesMax is ${bytesMax}`);
+    throw new RangeError(`A frame must have room for 64 bytes or more, but bytesMax is ${bytesMax}`);
   }
   let frame = new Uint8Array(bytesMax);
   let used = HEADER_BYTES;
@@ -49,33 +49,33 @@ function seal(frame: Uint8Array, index: number): Uint8Array {
   return frame;
 }
 
-/** Takes the stream from its frames, whose bytes come over time and are cut anywhere. */
+/** Reassembles the stream from its frames, whose bytes arrive incrementally and are split anywhere. */
 export class FrameReader {
-  /** What has come of the next frame. */
+  /** The bytes of the next frame received so far. */
   readonly #coming = new ByteQueue();
-  /** The payloads of whole frames, as far as they have not been taken. */
+  /** The payloads of complete frames that have not been consumed yet. */
   readonly #stream = new ByteQueue();
-  /** The length and the checksum of the next frame, once its header has come. */
+  /** The length and the checksum of the next frame, once its header has arrived. */
   #header: DataView | undefined;
   #index = 0;
 
-  /** @param bytes what comes next. It must not change afterwards, as what is taken may be a view of it. */
+  /** @param bytes the next bytes. They must not change afterwards, since `take` may return a view of them. */
   push(bytes: Uint8Array): void {
     this.#coming.push(bytes);
     while (this.#nextFrame());
   }
 
-  /** The next `length` bytes of the stream; undefined if they have not come yet. */
+  /** The next `length` bytes of the stream; undefined if they have not arrived yet. */
   take(length: number): Uint8Array | undefined {
     return this.#stream.take(length);
   }
 
-  /** Whether everything that has come was taken. */
+  /** Whether all received bytes were consumed. */
   get isEmpty(): boolean {
     return this.#stream.length + this.#coming.length === 0 && this.#header === undefined;
   }
 
-  /** Moves the payload of the next frame to the stream. @returns false if the frame has not come whole */
+  /** Moves the payload of the next frame to the stream. @returns false if the frame is incomplete */
   #nextFrame(): boolean {
     if (this.#header === undefined) {
       const header = this.#coming.take(HEADER_BYTES);

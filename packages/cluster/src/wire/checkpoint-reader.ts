@@ -1,4 +1,4 @@
-/** Reads the records of a checkpoint, and checks that all are there and in their order. */
+/** Reads the records of a checkpoint, and checks that all are present and in order. */
 import { compareTransactionIds } from "@khonsu/2pc";
 import { ShardValue } from "../shard/shard-value.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
@@ -17,13 +17,13 @@ import {
 } from "./checkpoint-records.ts";
 import { decode } from "./fields.ts";
 
-/** A version that is no deletion. The bytes of its value stand behind it. */
+/** A version that is not a deletion. The bytes of its value follow it. */
 type ValueRecord = VersionRecord & { readonly value: { readonly kind: "chunks" } };
 
 /** The checkpoint without its versions. */
 export type CheckpointRest = Omit<ShardCheckpoint, "entries">;
 
-/** Reads a checkpoint while its bytes come, and hands on each version as soon as it is whole. */
+/** Reads a checkpoint as its bytes arrive, and emits each version as soon as it is complete. */
 export class CheckpointReader {
   readonly #bytes = new FrameReader();
   readonly #format: number;
@@ -34,22 +34,22 @@ export class CheckpointReader {
   #header: HeaderRecord | undefined;
   #versions = 0;
   #last: CheckpointEntry | undefined;
-  /** The length of the next record, once it has come. */
+  /** The length of the next record, once it has arrived. */
   #length: number | undefined;
   /** A version that waits for the bytes of its value. */
   #waiting: ValueRecord | undefined;
   #isComplete = false;
 
-  /** @param format the highest one that is accepted */
+  /** @param format the highest format that is accepted */
   constructor(format: number, onVersion: (entry: CheckpointEntry) => void) {
     this.#format = format;
     this.#onVersion = onVersion;
   }
 
   /**
-   * Takes the next bytes, however they are cut. They must not change afterwards.
+   * Accepts the next bytes, however they are split. They must not change afterwards.
    *
-   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if they are damaged or out of order
+   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if they are corrupt or out of order
    */
   push(bytes: Uint8Array): void {
     try {
@@ -67,7 +67,7 @@ export class CheckpointReader {
    */
   end(): CheckpointRest {
     if (this.#header === undefined || !this.#isComplete) throw corrupt("it is cut short");
-    if (!this.#bytes.isEmpty) throw corrupt("there is more behind its end");
+    if (!this.#bytes.isEmpty) throw corrupt("there is data after its end");
     const { format, shard, clock, gcFloor, idFloor = -1, shifting, fragments } = this.#header;
     return {
       shard,
@@ -82,7 +82,7 @@ export class CheckpointReader {
     };
   }
 
-  /** Reads the next record or value. @returns false if it has not come whole */
+  /** Reads the next record or value. @returns false if it is incomplete */
   #next(): boolean {
     if (this.#waiting !== undefined) return this.#takeValue(this.#waiting);
     if (this.#length === undefined) {
@@ -99,7 +99,7 @@ export class CheckpointReader {
 
   #takeRecord(record: CheckpointRecord): void {
     if ((record.kind === "header") !== (this.#header === undefined)) {
-      throw corrupt("its header is not where it belongs");
+      throw corrupt("its header is misplaced");
     }
     switch (record.kind) {
       case "header":
@@ -122,13 +122,13 @@ export class CheckpointReader {
 
   #takeHeader(record: HeaderRecord): void {
     if (record.format < MERGE_VERSION || record.format > this.#format) {
-      throw corrupt(`its format is ${record.format}, this version reads those up to ${this.#format}`);
+      throw corrupt(`its format is ${record.format}, and this version reads formats up to ${this.#format}`);
     }
     this.#header = record;
   }
 
   #takeOutcome(record: OutcomeRecord): void {
-    if (this.#versions > 0) throw corrupt("an outcome stands behind versions");
+    if (this.#versions > 0) throw corrupt("an outcome appears after versions");
     const { id, state } = record;
     const last = this.#outcomes.at(-1);
     if (last !== undefined && compareTransactionIds(last.id, id) >= 0) throw corrupt("outcomes do not rise");
@@ -156,7 +156,7 @@ export class CheckpointReader {
     let at = 0;
     const chunks = value.lengths.map((length) => {
       at += length;
-      // Copied, so that a value does not keep the whole piece that it came in.
+      // Copied, so that a value does not retain the whole chunk in which it arrived.
       return new Uint8Array(bytes.subarray(at - length, at));
     });
     this.#hand({ key, timestamp, value: ShardValue.ofChunks(chunks, base) });

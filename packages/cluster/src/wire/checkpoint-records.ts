@@ -1,5 +1,5 @@
 /**
- * Defines the records of a checkpoint, in the order in which a checkpoint has them, and their codecs
+ * Defines the records of a checkpoint, in the order in which they are stored, and their codecs
  * (proto/khonsu/shard/v1/checkpoint.proto).
  */
 import type { Entry, TransactionId } from "@khonsu/2pc";
@@ -51,7 +51,7 @@ export interface HeaderRecord {
   readonly fragments: readonly Uint8Array[];
 }
 
-/** What is known of a transaction. */
+/** The status of a transaction. */
 export interface OutcomeRecord {
   readonly kind: "outcome";
   readonly id: TransactionId;
@@ -72,14 +72,14 @@ type OutcomeState =
   | { readonly kind: "committed"; readonly value: Commitment; readonly unacknowledged: readonly number[] }
   | { readonly kind: "aborted"; readonly reason: Extract<TableEntry, { state: "aborted" }>["reason"] };
 
-/** A version of a key. The chunks of its value stand behind the record. */
+/** A version of a key. The chunks of its value follow the record. */
 export interface VersionRecord {
   readonly kind: "version";
   readonly key: string;
   readonly timestamp: CommitTimestamp;
   readonly value:
     | { readonly kind: "tombstone" }
-    /** The value is that of the version before with these chunks added, or these chunks alone. */
+    /** The value is that of the previous version with these chunks added, or these chunks alone. */
     | { readonly kind: "chunks"; readonly isBehindOlder: boolean; readonly lengths: readonly number[] };
 }
 
@@ -181,7 +181,7 @@ export const checkpointRecord: Codec<CheckpointRecord> = oneOf<CheckpointRecord>
   piece: nested(5, uploadPiece),
 });
 
-/** @param resolved of a prepared transaction, if there are some */
+/** @param resolved the resolved conflicts of a prepared transaction, if there are any */
 export function toOutcomeRecord(entry: TableEntry, resolved?: ResolvedConflicts): OutcomeRecord {
   const { id } = entry;
   switch (entry.state) {

@@ -1,6 +1,7 @@
 /**
- * Describes a message once, for both directions. `record` makes the codec of a type from its fields and their
- * numbers, `oneOf` makes that of a union from its cases. The bytes are those of protobuf (`wire-writer.ts`).
+ * Describes a message once, for both directions. `record` builds the codec of a type from its fields and
+ * their numbers, `oneOf` builds that of a union from its cases. The bytes are those of protobuf
+ * (`wire-writer.ts`).
  *
  * Reading is strict. An unknown field, a field that occurs twice and a missing field are errors, because a
  * replica that skips a part of a message forks the log (WIRE-11).
@@ -15,7 +16,7 @@ export interface Codec<T> {
 
 /** One property of a message. */
 export interface Field<T> {
-  /** Rising. A union has one number for each case, a constant has none. */
+  /** In ascending order. A union has one number for each case, a constant has none. */
   readonly numbers: readonly number[];
   /** The value of a field that is absent. */
   readonly absent: T | undefined;
@@ -27,7 +28,7 @@ export interface Field<T> {
   readonly isOmitted?: boolean;
   write(writer: WireWriter, value: T): void;
   /**
-   * @param before what the field has so far, for lists
+   * @param before the items read so far, for lists
    * @param number the one of `numbers` that was found
    */
   read(reader: WireReader, before: T, number: number): T;
@@ -36,7 +37,7 @@ export interface Field<T> {
 export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 
 /**
- * The value of every absent list. `append` makes a new list from it. It is not frozen, since a loop that
+ * The value of every absent list. `append` creates a new list from it. It is not frozen, since a loop that
  * meets a frozen list becomes slow for all lists.
  */
 export const NO_ITEMS: readonly never[] = [];
@@ -52,7 +53,7 @@ export function uint<T extends number = number>(number: number): Field<T> {
   };
 }
 
-/** An integer of 32 bits. */
+/** A 32-bit integer. */
 export function uint32(number: number): Field<number> {
   return { ...uint(number), read: (reader) => reader.uint32() };
 }
@@ -114,7 +115,7 @@ export function bytes(number: number): Field<Uint8Array> {
   };
 }
 
-/** Bytes that are written even if there are none, because their presence has a meaning. */
+/** Bytes that are written even if empty, because their presence has a meaning. */
 export function presentBytes(number: number): Field<Uint8Array> {
   return { ...required(bytes(number)), write: (writer, value) => writer.presentBytes(number, value) };
 }
@@ -128,12 +129,12 @@ export function string(number: number): Field<string> {
   };
 }
 
-/** A text that is written even if it is empty, because its presence has a meaning. */
+/** A string that is written even if it is empty, because its presence has a meaning. */
 export function presentString(number: number): Field<string> {
   return { ...required(string(number)), write: (writer, value) => writer.presentString(number, value) };
 }
 
-/** One of `values`, by its position. Position 0 stands for no value in protobuf and stays free. */
+/** One of `values`, by its position. Position 0 means no value in protobuf and is left unused. */
 export function enumeration<T extends string>(
   number: number,
   values: readonly [undefined, ...T[]],
@@ -176,7 +177,10 @@ export function writeNested<T>(writer: WireWriter, number: number, codec: Codec<
 /** The longest message whose length takes two bytes. */
 const WITH_ROWS_BYTES = 0x3fff;
 
-/** As `writeNested`, for a message that mostly has rows. They need not move to make room for its length. */
+/**
+ * Like `writeNested`, for a message that usually has rows. They need not be moved to make room for its
+ * length.
+ */
 export function writeWithRows<T>(writer: WireWriter, number: number, codec: Codec<T>, value: T): void {
   const start = writer.begin(number, WITH_ROWS_BYTES);
   codec.write(writer, value);
@@ -206,8 +210,8 @@ export function required<T>(field: Field<T>): Field<T> {
 }
 
 /**
- * `field` any number of times. Each item is written even if it is 0 or empty, so `field` must be a present
- * one.
+ * `field` any number of times. Each item is written even if it is 0 or empty, so `field` must be one of the
+ * `present` kinds.
  */
 export function repeated<T>(field: Field<T>): Field<readonly T[]> {
   const [number] = field.numbers as [number];
@@ -236,7 +240,7 @@ export function uints<T extends number>(number: number): Field<readonly T[]> {
   );
 }
 
-/** A packed list of integers of 32 bits. */
+/** A packed list of 32-bit integers. */
 export function uint32s(number: number): Field<readonly number[]> {
   return packed(
     number,
@@ -245,7 +249,7 @@ export function uint32s(number: number): Field<readonly number[]> {
   );
 }
 
-/** A packed list of fixed integers of 64 bits. */
+/** A packed list of fixed 64-bit integers. */
 export function fixed64s<T extends number>(number: number): Field<readonly T[]> {
   return packed(
     number,
@@ -277,10 +281,10 @@ function packed<T extends number>(
   };
 }
 
-/** Adds an item to a list that is being read. A first `push` would make room for 17. */
+/** Adds an item to a list that is being read. A first `push` would allocate room for 17. */
 export function append<T>(before: readonly T[], item: T): readonly T[] {
   if (before === NO_ITEMS) return [item];
-  // The list was made here, by the line above, so no one else has it yet.
+  // The list was created by the line above, so no other code references it yet.
   (before as T[]).push(item);
   return before;
 }
@@ -292,7 +296,7 @@ export function constant<T>(value: T): Field<T> {
 
 export type Tagged<T, K extends string, P extends string> = { readonly kind: K } & { readonly [key in P]: T };
 
-/** A case that has one property beside its kind. The field of the property is the field of the case. */
+/** A case that has one property besides its kind. The field of the property is the field of the case. */
 export function single<K extends string, P extends string, T>(
   kind: K,
   property: P,
@@ -315,8 +319,7 @@ export function empty<K extends string>(number: number, kind: K): Field<{ readon
 }
 
 /**
- * One of several cases, told apart by `kind`. Each case has a field number of its own, in the order of
- * `cases`.
+ * One of several cases, distinguished by `kind`. Each case has its own field number, in the order of `cases`.
  */
 export function union<T extends { readonly kind: string }>(
   cases: Readonly<Record<T["kind"], Field<T>>>,
@@ -337,7 +340,7 @@ export function union<T extends { readonly kind: string }>(
 /**
  * The codec of a message that is one of several cases and nothing else.
  *
- * @param name of the message, for errors
+ * @param name the name of the message, for errors
  */
 export function oneOf<T extends { readonly kind: string }>(
   name: string,
@@ -359,7 +362,7 @@ export function oneOf<T extends { readonly kind: string }>(
   };
 }
 
-/** @param name of the message, for errors */
+/** @param name the name of the message, for errors */
 export function record<T extends object>(name: string, fields: Fields<T>): Codec<T> {
   const keys = (Object.keys(fields) as (keyof T & string)[]).sort(
     (a, b) => (fields[a].numbers[0] ?? 0) - (fields[b].numbers[0] ?? 0),

@@ -1,6 +1,6 @@
 /**
- * Tests the encoding of log entries. Their bytes must stay the same in all versions, and damaged ones are
- * refused.
+ * Tests the encoding of log entries. Their bytes must stay the same in all versions, and corrupt ones are
+ * rejected.
  */
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -14,7 +14,7 @@ import { assertAddressed, decodeCommand, encodeCommand } from "./command-codec.t
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-test("every command comes back as it was, and with the same bytes", () => {
+test("every command round-trips with the same bytes", () => {
   fc.assert(
     fc.property(command, (before) => {
       const bytes = encodeCommand(before);
@@ -26,7 +26,7 @@ test("every command comes back as it was, and with the same bytes", () => {
   );
 });
 
-test("damaged and random bytes give an error with a code, or a command that is well-formed", () => {
+test("corrupt and random bytes give a coded error or a well-formed command", () => {
   const damaged = fc
     .tuple(command, fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 3 }), fc.nat())
     .map(([each, changes, cut]) => {
@@ -73,7 +73,7 @@ const [put] = request.writes;
 const id = { birth: 7, random: 8, home: 1 };
 const alone = { kind: "commit", id, participants: [1], votes: undefined } as const;
 
-/** The format of what is on disk: a change here is a new format. */
+/** The on-disk format: a change here is a new format. */
 test.each<readonly [string, Command, string]>([
   ["advance", { kind: "advance", timestamp: at(300) }, "2a0308ac02"],
   ["floors", { kind: "floors", gcFloor: at(1), idFloor: 2 }, "320408011002"],
@@ -104,13 +104,13 @@ test.each<readonly [string, Command, string]>([
     { kind: "decide", id, outcome: { kind: "committed", value: { timestamp: at(9), ignored: ["x"] } } },
     "1a110a060807100818011207" + "0a0508091201" + "78",
   ],
-])("the bytes of %s are what they were", (_, before, hex) => {
+])("the bytes of %s are unchanged", (_, before, hex) => {
   const golden = hex.replaceAll(" ", "");
   expect(Buffer.from(encodeCommand(before)).toString("hex")).toBe(golden);
   expect(decodeCommand(Uint8Array.from(Buffer.from(golden, "hex")))).toEqual(before);
 });
 
-test("what a later version added is an error of its own", () => {
+test("content added by a later version has its own error code", () => {
   const unknown = create(EntrySchema);
   unknown.$unknown = [{ no: 99, wireType: 0, data: Uint8Array.of(1) }];
   expect(() => decodeCommand(toBinary(EntrySchema, unknown))).toThrow(
@@ -119,10 +119,7 @@ test("what a later version added is an error of its own", () => {
 });
 
 test.each<readonly [string, Command]>([
-  [
-    "writes that do not rise",
-    { ...alone, request: { ...request, writes: [request.writes[0], request.writes[0]] } },
-  ],
+  ["unsorted writes", { ...alone, request: { ...request, writes: [request.writes[0], request.writes[0]] } }],
   ["reads under repeatable read", { ...alone, request: { ...request, isolation: "repeatable-read" } }],
   [
     "a conditional write without a version",
@@ -132,7 +129,7 @@ test.each<readonly [string, Command]>([
     },
   ],
   [
-    "a conditional write of what is there at the snapshot",
+    "a conditional write based on the snapshot",
     {
       ...alone,
       request: { ...request, writes: [{ ...put, isConditional: true, baseline: "snapshot" }] },
@@ -155,7 +152,7 @@ test.each<readonly [string, Command]>([
   ["home not among the participants", { kind: "prepare", id, participants: [0, 2], request }],
   ["votes without others", { ...alone, request, votes: { timestamp: at(9), ignored: [] } }],
   ["others without votes", { ...alone, participants: [0, 1], request }],
-  ["participants that do not rise", { kind: "acknowledge", id, participants: [2, 0] }],
+  ["unsorted participants", { kind: "acknowledge", id, participants: [2, 0] }],
   ["no participants", { kind: "acknowledge", id, participants: [] }],
 ])("refused: %s", (_, wrong) => {
   expect(() => decodeCommand(encodeCommand(wrong))).toThrow(
@@ -163,7 +160,7 @@ test.each<readonly [string, Command]>([
   );
 });
 
-test("a leader does not propose what is for another shard", () => {
+test("a leader does not propose a command for another shard", () => {
   expect(() => assertAddressed({ ...alone, request }, 1)).not.toThrow();
   expect(() => assertAddressed({ ...alone, request }, 0)).toThrow("for another shard");
   expect(() => assertAddressed({ kind: "prepare", id, participants: [1, 2], request }, 2)).not.toThrow();
@@ -173,7 +170,7 @@ test("a leader does not propose what is for another shard", () => {
   );
 });
 
-test("keys that UTF-8 cannot hold are refused before they are encoded", () => {
+test("keys that UTF-8 cannot represent are rejected before they are encoded", () => {
   expect(() => encodeCommand({ ...alone, request: { ...request, readBack: ["\uD800"] } })).toThrow(
     RangeError,
   );

@@ -34,11 +34,10 @@ export function encodeCommand(command: Command): Uint8Array {
 }
 
 /**
- * The command that the bytes stand for. Byte arrays in it are views of `bytes`, which must not change
- * afterwards.
+ * Decodes a command. Byte arrays in it are views of `bytes`, which must not change afterwards.
  *
- * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the bytes are no entry; `KHONSU_ENTRY_UNSUPPORTED` if a
- *   later version wrote them. Nothing else is thrown, whatever the bytes are.
+ * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the bytes are not an entry; `KHONSU_ENTRY_UNSUPPORTED` if
+ * a later version wrote them. Nothing else is thrown, whatever the bytes are.
  */
 export function decodeCommand(bytes: Uint8Array): Command {
   return decode(commandCodec, bytes);
@@ -85,7 +84,10 @@ const prepare: Codec<Kind<"prepare">> = checked(
 
 const participantsOfCommit = uint32s(3);
 
-/** By hand, because most entries are commits. One whose only participant is its home does not list it. */
+/**
+ * Hand-written, because most entries are commits. One whose only participant is its home shard does not list
+ * it.
+ */
 const commit: Codec<Kind<"commit">> = {
   write: (writer, { id, request, participants, votes }) => {
     writeNested(writer, 1, transactionId, id);
@@ -110,7 +112,7 @@ const commit: Codec<Kind<"commit">> = {
     if (id === undefined || request === undefined) throw malformed("a commit has no id or no request");
     const isAlone = listed.length === 0;
     if (isAlone !== (votes === undefined) || listed.length === 1) {
-      throw malformed("votes are those of the other participants");
+      throw malformed("votes must be present if and only if there are other participants");
     }
     if (!isAlone) checkParticipants(listed, id.home);
     return { kind: "commit", id, participants: isAlone ? [id.home] : listed, request, votes };
@@ -160,8 +162,8 @@ const floors: Codec<Kind<"floors">> = record("floors", {
 });
 
 /**
- * Nodes that know no more than rows accept any version and would continue by their own rules. They stop at a
- * field that they do not know.
+ * Nodes whose highest feature is rows accept any version and would continue with their own rules. They stop
+ * at a field that they do not know.
  */
 const rules: Codec<Kind<"rules">> = mapped(
   record<{ version: number; isMandatory: boolean }>("rules", { version: uint(1), isMandatory: bool(2) }),

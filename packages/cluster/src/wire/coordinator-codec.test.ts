@@ -1,4 +1,4 @@
-/** Tests the encoding of requests to a coordinator and of its results, with damaged bytes too. */
+/** Tests the encoding of requests to a coordinator and of its results, including corrupt bytes. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
@@ -11,7 +11,7 @@ import {
   encodeCoordinatorRequest,
 } from "./coordinator-codec.ts";
 
-test("every request comes back as it was, and with the same bytes", () => {
+test("every request round-trips with the same bytes", () => {
   const property = fc.property(coordinatorRequest, (before) => {
     const bytes = encodeCoordinatorRequest(before);
     const after = decodeCoordinatorRequest(bytes);
@@ -21,14 +21,14 @@ test("every request comes back as it was, and with the same bytes", () => {
   fc.assert(property, { numRuns: howMany(100, 1000) });
 });
 
-test("every result comes back as it was", () => {
+test("every result round-trips", () => {
   const property = fc.property(commitResult, (before) => {
     expect(decodeCommitResult(encodeCommitResult(before))).toEqual(before);
   });
   fc.assert(property, { numRuns: howMany(100, 1000) });
 });
 
-test("the order in which participants are given does not show in the bytes", () => {
+test("the order in which participants are given does not affect the bytes", () => {
   const property = fc.property(coordinatorRequest, (each) => {
     if (each.kind !== "commit") return;
     const reversed = { ...each, requests: new Map([...each.requests].reverse()) };
@@ -37,7 +37,7 @@ test("the order in which participants are given does not show in the bytes", () 
   fc.assert(property);
 });
 
-test("damaged and random bytes give one error, or a message that is well-formed", () => {
+test("corrupt and random bytes give the one malformed error or a well-formed message", () => {
   const noise = fc.uint8Array({ maxLength: 60 });
   const requests = fc
     .tuple(coordinatorRequest, damage)
@@ -55,7 +55,7 @@ const id = { birth: 1, random: 2, home: 3 };
 
 test.each([
   ["a recovery without home", { kind: "recover", id, participants: [1, 2] }],
-  ["participants that do not rise", { kind: "recover", id, participants: [3, 1] }],
+  ["unsorted participants", { kind: "recover", id, participants: [3, 1] }],
   ["a commit without parts", { kind: "commit", id, requests: new Map() }],
 ] as const)("refused: %s", (_, wrong) => {
   expect(() => decodeCoordinatorRequest(encodeCoordinatorRequest(wrong))).toThrow(

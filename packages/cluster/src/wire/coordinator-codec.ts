@@ -26,13 +26,13 @@ export type CoordinatorRequest =
   | {
       readonly kind: "commit";
       readonly id: TransactionId;
-      /** By participant, home included. */
+      /** By participant, including home. */
       readonly requests: ReadonlyMap<number, ShardTransaction>;
     }
   | {
       readonly kind: "recover";
       readonly id: TransactionId;
-      /** Rising, home included. */
+      /** In ascending order, including home. */
       readonly participants: readonly number[];
     };
 
@@ -46,11 +46,10 @@ export function encodeCoordinatorRequest(asked: CoordinatorRequest): Uint8Array 
 }
 
 /**
- * The request that the bytes stand for. Byte arrays in it are views of `bytes`, which must not change
- * afterwards.
+ * Decodes a request. Byte arrays in it are views of `bytes`, which must not change afterwards.
  *
- * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no request that this version knows, or
- *   home is no participant; nothing else
+ * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are not a request that this version knows, or
+ * home is not a participant; nothing else
  * @internal
  */
 export function decodeCoordinatorRequest(bytes: Uint8Array): CoordinatorRequest {
@@ -63,8 +62,8 @@ export function encodeCommitResult(value: CommitResult): Uint8Array {
 }
 
 /**
- * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no result that this version knows; nothing
- *   else
+ * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are not a result that this version knows;
+ * nothing else
  * @internal
  */
 export function decodeCommitResult(bytes: Uint8Array): CommitResult {
@@ -85,7 +84,7 @@ interface Part {
   readonly request: ShardTransaction;
 }
 
-// The codecs of a request are written by hand, because each commit of a client is one.
+// The request codecs are hand-written, because every client commit uses them.
 
 const part: Codec<Part> = {
   write: (writer, { shard, request }) => {
@@ -147,7 +146,7 @@ const request: Codec<CoordinatorRequest> = {
       else throw reader.unsupported(`a request has field ${field}`);
     }
     if (id === undefined) throw malformed("a request has no id");
-    if (requests !== undefined && participants !== undefined) throw malformed("a request is two things");
+    if (requests !== undefined && participants !== undefined) throw malformed("a request has two kinds");
     if (requests?.has(id.home)) return { kind: "commit", id, requests };
     if (!participants?.includes(id.home)) throw malformed("home is no participant");
     return { kind: "recover", id, participants: rising(participants, itself, "participants") };

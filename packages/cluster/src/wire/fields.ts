@@ -8,14 +8,14 @@ import { type Codec, type Field, presentString, presentUint, repeated, required 
 import { WireReader } from "./wire-reader.ts";
 import { WireWriter } from "./wire-writer.ts";
 
-/** The longest key, in UTF-16 code units, as in `@khonsu/core`. */
+/** The maximum key length, in UTF-16 code units, as in `@khonsu/core`. */
 const KEY_LENGTH_MAX = 4096;
 /** A writer that has grown beyond this many bytes is not kept. */
 const KEPT_BYTES_MAX = 256 * 1024;
 
 let writer = new WireWriter(4096);
 
-/** The bytes of `value` behind those of `prefix`, in a buffer of their own. */
+/** The bytes of `value` after those of `prefix`, in a separate buffer. */
 export function encode<T>(codec: Codec<T>, value: T, prefix?: Uint8Array): Uint8Array {
   writer.reset();
   if (prefix !== undefined) writer.raw(prefix);
@@ -27,7 +27,7 @@ export function encode<T>(codec: Codec<T>, value: T, prefix?: Uint8Array): Uint8
 }
 
 /**
- * The value that `bytes` stand for. Byte arrays in it are views of `bytes`.
+ * Decodes `bytes`. Byte arrays in it are views of `bytes`.
  *
  * @throws ClusterError `KHONSU_ENTRY_MALFORMED`, `KHONSU_ENTRY_UNSUPPORTED`
  */
@@ -36,9 +36,9 @@ export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
 }
 
 /**
- * Like `decode`, for bytes that came over a network: every error has one code.
+ * Like `decode`, for bytes that came over a network: every error has the same code.
  *
- * @param what the bytes should be
+ * @param what the kind of message that is expected, for errors
  * @throws ClusterError `KHONSU_REQUEST_MALFORMED`; nothing else
  */
 export function decodeSent<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
@@ -59,7 +59,7 @@ export function unsupported(what: string): ClusterError {
   return new ClusterError("KHONSU_ENTRY_UNSUPPORTED", `Cannot decode: ${what}`);
 }
 
-/** @throws RangeError if the text is not well-formed, because UTF-8 cannot hold it */
+/** @throws RangeError if the text is not well-formed, because UTF-8 cannot represent it */
 export function assertWellFormed(text: string): void {
   if (!text.isWellFormed())
     throw new RangeError(`Cannot encode text that is not well-formed: ${JSON.stringify(text)}`);
@@ -78,10 +78,10 @@ export function writeTexts(writer: WireWriter, number: number, texts: readonly s
 }
 
 /**
- * For codecs by hand: notes that a field was read which is no list.
+ * For hand-written codecs: records that a non-repeated field was read.
  *
  * @param seen the fields that were read before, as bits
- * @returns those and this one
+ * @returns those fields plus this one
  */
 export function once(reader: WireReader, seen: number, field: number, what: string): number {
   const bit = 1 << field;
@@ -89,7 +89,7 @@ export function once(reader: WireReader, seen: number, field: number, what: stri
   return seen | bit;
 }
 
-/** A text that is written even if it is empty. */
+/** A string that is written even if it is empty. */
 export function text(number: number): Field<string> {
   return {
     ...presentString(number),
@@ -166,7 +166,7 @@ function readBound(reader: WireReader): string {
 /** A timestamp that is written even if it is 0. */
 export const presentTimestamp: (number: number) => Field<CommitTimestamp> = presentUint;
 
-/** The items, whose keys rise strictly. */
+/** The items, whose keys must be strictly ascending. */
 export function rising<T>(
   items: readonly T[],
   keyOf: (item: T) => string | number,

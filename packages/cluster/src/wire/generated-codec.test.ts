@@ -36,7 +36,7 @@ function assertAlike<T>(
   fc.assert(property, { numRuns: howMany(200, 2000) });
 }
 
-describe("the bytes are those of the generated code", () => {
+describe("the bytes match the generated code", () => {
   test("commands", () => assertAlike(command, encodeCommand, commands.encodeCommand));
   test("requests", () => assertAlike(shardRequest, encodeShardRequest, requests.encodeShardRequest));
   test("answers", () => assertAlike(shardResponse, encodeShardResponse, requests.encodeShardResponse));
@@ -45,7 +45,7 @@ describe("the bytes are those of the generated code", () => {
   test("results", () => assertAlike(commitResult, encodeCommitResult, coordinator.encodeCommitResult));
 });
 
-test("the bytes of a checkpoint are those of the generated code, values larger than a piece among them", () => {
+test("the bytes of a checkpoint match the generated code, including values larger than a piece", () => {
   const shard = new ShardDriver(1);
   const commits = fc.array(
     fc.record({ key: fc.constantFrom("a", "b", "\u{1F600}"), size: fc.constantFrom(0, 40, 17_000, 40_000) }),
@@ -65,8 +65,10 @@ test("the bytes of a checkpoint are those of the generated code, values larger t
   fc.assert(property, { numRuns: 20 });
 });
 
-/** What generated code would merge, or take the last of: nobody is to read it in two ways. */
-test("a field that stands there twice is refused, wherever it stands", () => {
+/**
+ * Generated code would merge duplicate fields or take the last one. No message may be readable in two ways.
+ */
+test("a duplicate field is rejected at any position", () => {
   const twice = (bytes: readonly number[]) => Uint8Array.from([...bytes, ...bytes]);
   const advance = [0x2a, 2, 0x08, 1];
   const id = [0x0a, 2, 0x08, 1];

@@ -24,7 +24,7 @@ export function toInteger(value: bigint, what: string): number {
   return Number(value);
 }
 
-/** @throws RangeError if the text is not well-formed, because UTF-8 cannot hold it */
+/** @throws RangeError if the text is not well-formed, because UTF-8 cannot represent it */
 export function fromText(text: string): Uint8Array {
   assertWellFormed(text);
   return encoder.encode(text);

@@ -1,9 +1,9 @@
 /**
  * `@khonsu/cluster/wire`: the encoding of messages, in protobuf's format.
  *
- * `codec.ts` describes a message once for both directions, over `wire-writer.ts` and `wire-reader.ts`. The
- * messages of a shard are described in the files called `…-codec.ts`. The codecs of messages that each commit
- * sends are written by hand, because they then take half the time.
+ * `codec.ts` describes a message once for both directions, on top of `wire-writer.ts` and `wire-reader.ts`.
+ * The messages of a shard are described in the files called `…-codec.ts`. The codecs of messages that each
+ * commit sends are written by hand, because they then take half the time.
  */
 
 export type { Tagged } from "./codec.ts";

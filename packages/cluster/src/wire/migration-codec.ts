@@ -1,4 +1,4 @@
-/** Encodes and decodes layouts of keys and the steps of shifts (proto/khonsu/shard/v1/shift.proto). */
+/** Encodes and decodes key layouts and the steps of key migrations (proto/khonsu/shard/v1/shift.proto). */
 import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import type { Closing, Coming, ShardMigrationState } from "../shard/shard-migration.ts";
@@ -51,7 +51,7 @@ export const keyLayout: Codec<KeyLayout> = checked(
   (value) => {
     rising(value.shifts, ({ number }) => number, "shifts");
     if (value.shardCount === 0 || value.shardCount > 16_384)
-      throw malformed("a layout has no possible shards");
+      throw malformed("a layout has an invalid number of shards");
     return value;
   },
 );
@@ -66,9 +66,9 @@ export function decodeKeyLayout(bytes: Uint8Array): KeyLayout {
   return decodeSent("a layout of keys", keyLayout, bytes);
 }
 
-/** The layout after a shift, which is its last one. */
+/** The layout after a migration, which is the last one in it. */
 const migratedLayout: Codec<KeyLayout> = checked(keyLayout, (value) => {
-  if (value.shifts.length === 0) throw malformed("a layout has no shift");
+  if (value.shifts.length === 0) throw malformed("a layout has no key migration");
   return value;
 });
 

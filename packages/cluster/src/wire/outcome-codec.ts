@@ -47,7 +47,7 @@ const errorCode: Field<ErrorCode> = {
 const keyConflict = key(1);
 const rangeConflict = nested(2, range);
 
-/** What another transaction holds: a key or a range. */
+/** The lock that another transaction holds: a key or a range. */
 const obstacle: Field<string | KeyRange> = {
   numbers: [1, 2],
   absent: undefined,
@@ -111,7 +111,7 @@ export const abortReason: Codec<AbortReason<Refusal>> = oneOf<AbortReason<Refusa
 
 export type ShardOutcome = Outcome<Commitment, Refusal>;
 
-/** By hand, because most outcomes are commits. */
+/** Hand-written, because most outcomes are commits. */
 const committed: Codec<Extract<ShardOutcome, { kind: "committed" }>> = {
   write: (writer, { value }) => commitment.write(writer, value),
   read: (reader) => ({ kind: "committed", value: commitment.read(reader) }),

@@ -1,4 +1,4 @@
-/** Tests the encoding of requests to a shard and of its answers, with damaged bytes too. */
+/** Tests the encoding of requests to a shard and of its responses, including corrupt bytes. */
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
@@ -20,7 +20,7 @@ import {
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 const MALFORMED = expect.objectContaining({ code: "KHONSU_REQUEST_MALFORMED" });
 
-test("what is asked for the log goes there as it came, in a buffer of its own", () => {
+test("a command for the log is passed on unchanged, in a separate buffer", () => {
   fc.assert(
     fc.property(shardRequest, (request) => {
       if (request.kind !== "commit" || request.request.kind === "inquire") return;
@@ -35,7 +35,7 @@ test("what is asked for the log goes there as it came, in a buffer of its own", 
   );
 });
 
-test("every request comes back as it was, and with the same bytes", () => {
+test("every request round-trips with the same bytes", () => {
   const property = fc.property(shardRequest, (before) => {
     const bytes = encodeShardRequest(before);
     const after = decodeShardRequest(bytes);
@@ -45,7 +45,7 @@ test("every request comes back as it was, and with the same bytes", () => {
   fc.assert(property, { numRuns: howMany(200, 2000) });
 });
 
-test("every answer comes back as it was, and with the same bytes", () => {
+test("every response round-trips with the same bytes", () => {
   const property = fc.property(shardResponse, (before) => {
     const bytes = encodeShardResponse(before);
     const after = decodeShardResponse(bytes);
@@ -55,7 +55,7 @@ test("every answer comes back as it was, and with the same bytes", () => {
   fc.assert(property, { numRuns: howMany(200, 2000) });
 });
 
-test("damaged and random bytes give one error, or a message that is well-formed", () => {
+test("corrupt and random bytes give the one malformed error or a well-formed message", () => {
   const noise = fc.uint8Array({ maxLength: 60 });
   const requests = fc
     .tuple(shardRequest, damage)
@@ -71,7 +71,7 @@ test("damaged and random bytes give one error, or a message that is well-formed"
   ).toBeGreaterThan(0);
 });
 
-test("what a later version added is refused", () => {
+test("content added by a later version is rejected", () => {
   const request = create(ShardRequestSchema, { request: { case: "identities", value: { keys: [] } } });
   request.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
   expect(() => decodeShardRequest(toBinary(ShardRequestSchema, request))).toThrow(MALFORMED);
@@ -83,7 +83,7 @@ test("what a later version added is refused", () => {
 test.each([
   { kind: "advance", timestamp: at(3) },
   { kind: "floors", gcFloor: at(1), idFloor: 2 },
-] as const)("nobody asks a shard to move its clock or its floors: $kind", (command) => {
+] as const)("a request cannot advance a shard's clock or thresholds: $kind", (command) => {
   const entry = encodeCommand(command);
   const bytes = Uint8Array.of(0x0a, entry.length, ...entry);
   expect(() => decodeShardRequest(bytes)).toThrow(MALFORMED);
@@ -104,7 +104,7 @@ test.each<readonly [string, ShardRequest]>([
   ["an empty key", { kind: "identities", keys: [""] }],
   ["a key that is too long", { kind: "identities", keys: ["x".repeat(4097)] }],
   [
-    "reads that do not rise",
+    "unsorted reads",
     {
       kind: "validate",
       validation: {
@@ -152,6 +152,6 @@ test.each<readonly [string, ShardResponse]>([
   expect(() => decodeShardResponse(encodeShardResponse(wrong))).toThrow(MALFORMED);
 });
 
-test("keys that UTF-8 cannot hold are refused before they are encoded", () => {
+test("keys that UTF-8 cannot represent are rejected before they are encoded", () => {
   expect(() => encodeShardRequest({ kind: "identities", keys: ["\uD800"] })).toThrow(RangeError);
 });

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the requests to a shard and its answers (proto/khonsu/shard/v1/request.proto). The rows
- * in them stay encoded.
+ * Encodes and decodes the requests to a shard and its responses (proto/khonsu/shard/v1/request.proto). The
+ * rows in them stay encoded.
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -62,11 +62,10 @@ export function encodeShardRequest(request: ShardRequest): Uint8Array {
 }
 
 /**
- * The request that the bytes stand for. Byte arrays in it are views of `bytes`, which must not change
- * afterwards.
+ * Decodes a request. Byte arrays in it are views of `bytes`, which must not change afterwards.
  *
- * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no request that this version knows;
- *   nothing else
+ * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are not a request that this version knows;
+ * nothing else
  */
 export function decodeShardRequest(bytes: Uint8Array): ShardRequest {
   return decodeSent("a shard's request", shardRequest, bytes);
@@ -77,10 +76,10 @@ export function encodeShardResponse(value: ShardResponse): Uint8Array {
 }
 
 /**
- * The answer that the bytes stand for. Values in it are views of `bytes`, which must not change afterwards.
+ * Decodes a response. Values in it are views of `bytes`, which must not change afterwards.
  *
- * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are no answer that this version knows; nothing
- *   else
+ * @throws ClusterError `KHONSU_REQUEST_MALFORMED` if the bytes are not a response that this version knows;
+ * nothing else
  */
 export function decodeShardResponse(bytes: Uint8Array): ShardResponse {
   return decodeSent("a shard's answer", response, bytes);
@@ -89,7 +88,7 @@ export function decodeShardResponse(bytes: Uint8Array): ShardResponse {
 const inquiry = nested(2, transactionId);
 const entry = nested(1, commandCodec);
 
-/** Two-phase commit: an entry of the log, or an inquiry, which goes through no log. */
+/** Two-phase commit: a log entry, or an inquiry, which bypasses the log. */
 const commit: Field<CommitRequest> = {
   numbers: [1, 2],
   absent: undefined,
@@ -101,7 +100,7 @@ const commit: Field<CommitRequest> = {
     if (number === 2) return { kind: "inquire", id: reader.nested(transactionId.read) };
     const command = reader.nested(commandCodec.read);
     switch (command.kind) {
-      // Only the replicas of a shard move its clock and floors, and collect acknowledgements.
+      // Only the replicas of a shard advance its clock and thresholds, and collect acknowledgements.
       case "advance":
       case "floors":
       case "acknowledgements":
@@ -134,10 +133,10 @@ const rangeRequest: Codec<RangeRequest> = checked(
   },
 );
 
-/** By the number of the enumeration's value. */
+/** Indexed by enum value. */
 const TIMES: readonly (ReadTime["kind"] | undefined)[] = [undefined, "exact", "at-least", "newest"];
 
-/** By hand, because most requests are reads. */
+/** Hand-written, because most requests are reads. */
 const read: Codec<Kind<"read">> = {
   write: (writer, { time, isFresh, request, edition }) => {
     writer.uint(1, TIMES.indexOf(time.kind));
@@ -185,7 +184,7 @@ const identities: Codec<Kind<"identities">> = record("identities", {
   edition: optional(uint32(2)),
 } as Fields<Kind<"identities">>);
 
-const reach: Codec<Kind<"reach">> = record("a question for the reach", {
+const reach: Codec<Kind<"reach">> = record("a safe timestamp request", {
   kind: constant("reach"),
   since: uint(1),
   cut: uints(2),
@@ -215,14 +214,14 @@ const validation: Codec<Validation> = checked(
   },
 );
 
-const turn: Codec<AdvisoryLockRequest> = record("a question for a turn", {
+const turn: Codec<AdvisoryLockRequest> = record("an advisory lock request", {
   token: uint(1),
   since: uint(2),
   written: keys(3),
   read: keys(4),
 });
 
-const digest: Codec<DigestRequest> = record<DigestRequest>("a question for a digest", {
+const digest: Codec<DigestRequest> = record<DigestRequest>("a digest request", {
   shift: uint32(1),
 });
 
@@ -236,7 +235,7 @@ const rules: Codec<Kind<"rules">> = record("a question for rules", {
 
 const migrationEntry = optional(nested(1, commandCodec));
 
-const migration: Codec<Kind<"shift">> = record("a step of a shift", {
+const migration: Codec<Kind<"shift">> = record("a key migration step", {
   kind: constant("shift"),
   command: {
     ...migrationEntry,
@@ -250,7 +249,7 @@ const migration: Codec<Kind<"shift">> = record("a step of a shift", {
         case "forget":
           return command;
         default:
-          throw malformed(`a ${command.kind} is no step of a shift`);
+          throw malformed(`a ${command.kind} is not a key migration step`);
       }
     },
   } as Field<MigrationCommand | undefined>,

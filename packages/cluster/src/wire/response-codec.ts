@@ -1,4 +1,4 @@
-/** Encodes and decodes the answers of a shard (`ShardResponse` of proto/khonsu/shard/v1/request.proto). */
+/** Encodes and decodes the responses of a shard (`ShardResponse` of proto/khonsu/shard/v1/request.proto). */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ShardResponse } from "../ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
@@ -70,7 +70,7 @@ const value: Codec<ShardValue> = {
   },
 };
 
-/** By hand, like the ranges and rows below: most answers are those of reads, with many entries each. */
+/** Hand-written, like the ranges and rows below: most responses are for reads, with many entries each. */
 const entry: Codec<ReadEntry> = {
   write: (writer, { key, version, value: written }) => {
     pointRead.write(writer, { key, version });
@@ -131,7 +131,8 @@ const rangeResult: Codec<RangeResult> = {
     if (covered === undefined) throw malformed("a range has no bounds");
     if (hasSummaries) return { entries, covered, isCut, summaries };
     if (entries.some((each) => each.value === undefined)) throw malformed("a range has an absent key");
-    // The client asks for the rest from the last entry on. Without one it would ask for the same forever.
+    // The client requests the rest starting after the last entry. Without an entry it would repeat the same
+    // request forever.
     if (isCut && entries.length === 0) throw malformed("a range was cut before its first key");
     return { entries, covered, isCut };
   },
@@ -196,7 +197,7 @@ const reach: Codec<Kind<"reach">> = record("a reach", {
   takenUpTo: optional(uint<CommitTimestamp>(3)),
 });
 
-const migration: Codec<Kind<"shifting">> = record("how far shifts have come", {
+const migration: Codec<Kind<"shifting">> = record("the progress of key migrations", {
   kind: constant("shifting"),
   edition: uint32(1),
   state: nested(2, migrationState),

@@ -19,7 +19,7 @@ import { assertWellFormed, flag, key, malformed, text } from "./fields.ts";
 import type { WireReader } from "./wire-reader.ts";
 import type { WireWriter } from "./wire-writer.ts";
 
-/** By hand, because each read of a row has one. There is one way to write a key. */
+/** Hand-written, because every row read has one. Each key has exactly one encoding. */
 const rowKey: Codec<KeyValue> = {
   write: (writer, value) => {
     if (typeof value === "string") {
@@ -63,7 +63,7 @@ function canonical<T extends KeyValue>(value: T, isRight: (value: T) => boolean)
 }
 
 function toBigint(digits: string): bigint {
-  if (!/^-?[1-9]\d{0,80}$/.test(digits)) throw malformed("a row key is no integer");
+  if (!/^-?[1-9]\d{0,80}$/.test(digits)) throw malformed("a row key is not an integer");
   return canonical(BigInt(digits), (value) => !Number.isSafeInteger(Number(value)));
 }
 

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes transactions, commitments, ranges and ids (proto/khonsu/shard/v1/transaction.proto).
- * Most of these codecs are written by hand, because each commit sends them in several messages. Those made
+ * Most of these codecs are written by hand, because each commit sends them in several messages. Those built
  * with `record` take about twice the time.
  */
 
@@ -36,7 +36,7 @@ import { rowsRead } from "./row-codec.ts";
 import { uploadReference } from "./upload-codec.ts";
 import { write } from "./write-codec.ts";
 
-/** By the number of the enumeration's value. */
+/** Indexed by enum value. */
 const ISOLATIONS: readonly (IsolationLevel | undefined)[] = [
   undefined,
   "read-committed",
@@ -187,7 +187,7 @@ export const transaction: Codec<ShardTransaction> = {
 };
 
 function otherMergeVersion(version: number): ClusterError {
-  const text = `Cannot apply: rows are to be merged by version ${version} of the rules, this version knows ${TABLES_VERSION}`;
+  const text = `Cannot apply: the entry needs feature version ${version}, but this version knows only ${TABLES_VERSION}`;
   return new ClusterError("KHONSU_ENTRY_UNSUPPORTED", text);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads protobuf's wire format from bytes of any origin. It never reads beyond the end, and rejects integers
- * that are not safe and fields of an unexpected type. Byte strings are views of the input and not copies. The
+ * Reads protobuf's wire format from untrusted bytes. It never reads beyond the end, and rejects integers that
+ * are not safe and fields of an unexpected type. Byte strings are views of the input and not copies. The
  * caller provides the errors.
  */
 import { FIXED32, FIXED64, LENGTH_DELIMITED, VARINT } from "./wire-writer.ts";
@@ -11,10 +11,10 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Up to this length, ASCII text is read faster byte by byte than by the decoder. */
 const SHORT = 32;
-/** A list of each length, for the characters of the text that is being read. */
+/** One list for each length, for the characters of the text that is being read. */
 const CODES = Array.from({ length: SHORT + 1 }, (_, length) => Array.from({ length }, () => 0));
 
-/** Makes the error for bytes that are not what they should be. */
+/** Creates the error for malformed bytes. */
 export type OnMalformed = (what: string, cause?: unknown) => Error;
 
 export class WireReader {
@@ -26,8 +26,8 @@ export class WireReader {
   #type = VARINT;
 
   /**
-   * @param malformed makes the errors of this reader
-   * @param unsupported makes the error for what only a later version can read. Default: `malformed`
+   * @param malformed creates the errors of this reader
+   * @param unsupported creates the error for content that only a later version can read. Default: `malformed`
    */
   constructor(bytes: Uint8Array, malformed: OnMalformed, unsupported = malformed) {
     this.#bytes = bytes;
@@ -36,7 +36,7 @@ export class WireReader {
     this.#end = bytes.length;
   }
 
-  /** The error for a message that is not what it should be. */
+  /** The error for a malformed message. */
   malformed(what: string): Error {
     return this.#malformed(what);
   }
@@ -67,7 +67,7 @@ export class WireReader {
     return this.#varint();
   }
 
-  /** An integer of 32 bits. */
+  /** A 32-bit integer. */
   uint32(): number {
     const value = this.uint();
     if (value >= TWO_32) throw this.#malformed("an integer has more than 32 bits");
@@ -101,7 +101,7 @@ export class WireReader {
     return value;
   }
 
-  /** Like `bytes`, but a copy. A view that is kept would keep the whole message. */
+  /** Like `bytes`, but a copy. A retained view would retain the whole message. */
   ownBytes(): Uint8Array {
     const end = this.#delimited();
     const value = Uint8Array.prototype.slice.call(this.#bytes, this.#at, end);
@@ -121,7 +121,7 @@ export class WireReader {
     try {
       return decoder.decode(this.bytes());
     } catch (cause) {
-      throw this.#malformed("a text is not UTF-8", cause);
+      throw this.#malformed("a string is not valid UTF-8", cause);
     }
   }
 
@@ -153,7 +153,7 @@ export class WireReader {
         this.#fixed32();
         return;
       default:
-        throw this.#malformed(`a field has wire type ${this.#type}, which there is not`);
+        throw this.#malformed(`a field has the invalid wire type ${this.#type}`);
     }
   }
 
@@ -163,7 +163,7 @@ export class WireReader {
     else this.nested(() => this.#all(into, () => this.#varint()));
   }
 
-  /** Like `uints`, for integers of 32 bits. */
+  /** Like `uints`, for 32-bit integers. */
   uint32s(into: number[]): void {
     const start = into.length;
     this.uints(into);
@@ -191,7 +191,7 @@ export class WireReader {
     const length = this.#varint();
     const end = this.#at + length;
     if (end > this.#end)
-      throw this.#malformed(`${length} bytes are announced and ${this.#end - this.#at} are there`);
+      throw this.#malformed(`${length} bytes are announced and ${this.#end - this.#at} are available`);
     return end;
   }
 
@@ -219,7 +219,7 @@ export class WireReader {
         return high * 0x1000_0000 + low;
       }
     }
-    throw this.#malformed(`an integer at byte ${this.#at} of ${bytes.length} is not a safe one`);
+    throw this.#malformed(`an integer at byte ${this.#at} of ${bytes.length} is not a safe integer`);
   }
 
   #byte(): number {
@@ -238,7 +238,7 @@ export class WireReader {
   #fixed64(): number {
     const low = this.#fixed32();
     const high = this.#fixed32();
-    if (high >= TWO_21) throw this.#malformed("an integer is not a safe one");
+    if (high >= TWO_21) throw this.#malformed("an integer is not a safe integer");
     return high * TWO_32 + low;
   }
 }

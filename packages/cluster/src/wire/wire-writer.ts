@@ -1,7 +1,7 @@
 /**
- * Writes protobuf's wire format directly into one growing buffer. Generated code is slower, because it takes
- * integers of 64 bits as bigints and builds a message object first. The bytes are the same: fields in the
- * order of their numbers, and none for a zero. Integers must be safe ones.
+ * Writes protobuf's wire format directly into one growing buffer. Generated code is slower, because it
+ * represents 64-bit integers as bigints and builds a message object first. The bytes are the same: fields are
+ * ordered by number, and zero values are omitted. Integers must be safe integers.
  */
 
 export const VARINT = 0;
@@ -30,7 +30,7 @@ export class WireWriter {
     return this.#buffer.length;
   }
 
-  /** Starts again in the same buffer, and overwrites the views that were handed out. */
+  /** Restarts in the same buffer, which overwrites the views that were handed out. */
   reset(): void {
     this.#length = 0;
   }
@@ -40,7 +40,7 @@ export class WireWriter {
     return this.#buffer.subarray(0, this.#length);
   }
 
-  /** The written bytes, in a buffer of their own. */
+  /** The written bytes, in a separate buffer. */
   copy(): Uint8Array {
     return this.#buffer.slice(0, this.#length);
   }
@@ -100,7 +100,7 @@ export class WireWriter {
     if (value.length > 0) this.presentBytes(field, value);
   }
 
-  /** Bytes that are written even if there are none. */
+  /** Bytes that are written even if empty. */
   presentBytes(field: number, value: Uint8Array): void {
     this.#reserve(16 + value.length);
     this.#tag(field, LENGTH_DELIMITED);
@@ -149,14 +149,14 @@ export class WireWriter {
     this.#length += value.length;
   }
 
-  /** Begins a part that has its length before it in 32 bits, little-endian. `endPrefixed` ends it. */
+  /** Begins a part that is prefixed with its length as 32 bits, little-endian. `endPrefixed` ends it. */
   beginPrefixed(): number {
     this.#reserve(4);
     this.#length += 4;
     return this.#length;
   }
 
-  /** @param start what `beginPrefixed` returned */
+  /** @param start the result of `beginPrefixed` */
   endPrefixed(start: number): void {
     const end = this.#length;
     this.#length = start - 4;
@@ -167,8 +167,8 @@ export class WireWriter {
   /**
    * Begins a nested message or a packed list. `end` ends it.
    *
-   * @param lengthMax the most bytes that it will have, if known. They decide how much room its length gets; a
-   *   wrong guess costs a copy.
+   * @param lengthMax its maximum size, if known. This determines how much room is reserved for its length; a
+   * wrong guess costs a copy.
    * @returns the first argument of `end`
    */
   begin(field: number, lengthMax = 127): number {
@@ -179,8 +179,8 @@ export class WireWriter {
   }
 
   /**
-   * @param start what `begin` returned
-   * @param lengthMax what `begin` was given
+   * @param start the result of `begin`
+   * @param lengthMax the value that was passed to `begin`
    */
   end(start: number, lengthMax = 127): void {
     const length = this.#length - start;
@@ -228,7 +228,7 @@ export function writeVarint(buffer: Uint8Array, at: number, value: number): numb
   let end = at;
   let rest = value;
   if (rest >= 0x1000_0000) {
-    // The lower 28 bits go first, so that the rest has 32 at most. A remainder of doubles would be slow.
+    // The lower 28 bits go first, so that the rest has 32 at most. A floating-point modulo would be slow.
     const low = rest & 0x0fff_ffff;
     buffer[end++] = low | 0x80;
     buffer[end++] = (low >>> 7) | 0x80;

@@ -36,7 +36,7 @@ test("integers", () => {
   );
 });
 
-test("a nested message is right however much room was left for its length", () => {
+test("a nested message is correct however much room was reserved for its length", () => {
   const size = fc.oneof(fc.nat(300), fc.constantFrom(127, 128, 16_383, 16_384, 40_000));
   fc.assert(
     fc.property(size, size, fc.nat(40), (length, lengthMax, before) => {
@@ -63,7 +63,7 @@ test("a nested message is right however much room was left for its length", () =
   );
 });
 
-test("a field of any type is passed over, and none that is cut short", () => {
+test("a field of any type is skipped, unless it is truncated", () => {
   const fields = [
     [0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01],
     [0x09, 1, 2, 3, 4, 5, 6, 7, 0xff],

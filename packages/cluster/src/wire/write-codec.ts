@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes the writes of a transaction (`Write` of proto/khonsu/shard/v1/transaction.proto). This
- * codec is written by hand, because each write is encoded and decoded several times on its way.
+ * codec is written by hand, because each write is encoded and decoded several times during a commit.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type {
@@ -44,7 +44,7 @@ import {
 type Merge = Extract<Operation, { kind: "merge" }>;
 type Rows = Extract<Operation, { kind: "rows" }>;
 
-/** By the number of the enumeration's value. */
+/** Indexed by enum value. */
 const RESOLUTIONS: readonly (NamedResolution | undefined)[] = [
   undefined,
   "fail",
@@ -111,7 +111,7 @@ const rows: Codec<Rows> = checked(
   },
 );
 
-/** `single` would make each operation with a computed key, which is slow. */
+/** `single` would create each operation with a computed key, which is slow. */
 const put: Field<Extract<Operation, { kind: "put" }>> = {
   numbers: [2],
   absent: undefined,
@@ -161,7 +161,7 @@ export const write: Codec<Write> = {
       seen = once(reader, seen, field, "a write");
       if (field === 1) key = reader.string();
       else if ((field >= 2 && field <= 5) || field === 11) {
-        if (operation !== undefined) throw malformed("a write is two things");
+        if (operation !== undefined) throw malformed("a write has two operations");
         operation = operations.read(reader, DELETE, field);
       } else if (field === 6) resolution = reader.uint();
       else if (field === 7) baseline = reader.uint() as CommitTimestamp;

@@ -19,8 +19,8 @@ type Content = pb.CheckpointRecord["content"];
 type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 
 /**
- * The checkpoint as chunks of up to `chunkBytesMax` bytes, made one at a time, to be stored or sent one
- * behind the other.
+ * The checkpoint as chunks of up to `chunkBytesMax` bytes, produced one at a time, to be stored or sent in
+ * this order.
  *
  * @throws RangeError if `chunkBytesMax` is below 64
  */
@@ -31,7 +31,7 @@ export function encodeCheckpoint(
   return toFrames(records(checkpoint), chunkBytesMax);
 }
 
-/** The record of what is known of a transaction, as bytes: equal for equal knowledge. */
+/** The encoded record of a transaction's status. Equal statuses give equal bytes. */
 export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflicts): Uint8Array {
   return toBinary(pb.OutcomeEntrySchema, fromTableEntry(entry, resolved));
 }

@@ -14,13 +14,13 @@ export type CoordinatorRequest =
   | {
       readonly kind: "commit";
       readonly id: TransactionId;
-      /** By participant, home included. */
+      /** By participant, including home. */
       readonly requests: ReadonlyMap<number, ShardTransaction>;
     }
   | {
       readonly kind: "recover";
       readonly id: TransactionId;
-      /** Rising, home included. */
+      /** In ascending order, including home. */
       readonly participants: readonly number[];
     };
 

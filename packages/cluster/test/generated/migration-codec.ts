@@ -1,4 +1,4 @@
-/** Makes the messages of shifts with the code generated from `proto/`. */
+/** Builds the messages of key migrations with the code generated from `proto/`. */
 import { create } from "@bufbuild/protobuf";
 import type { KeyLayout } from "../../src/ports/key-layout.ts";
 import type { MigrationCommand } from "../../src/shard/command.ts";

@@ -1,5 +1,5 @@
 /**
- * Encodes the answers of a shard with the code generated from `proto/`. The tests compare the bytes with
+ * Encodes the responses of a shard with the code generated from `proto/`. The tests compare the bytes with
  * those of `src/wire`.
  */
 import { create } from "@bufbuild/protobuf";

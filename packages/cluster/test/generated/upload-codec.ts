@@ -1,4 +1,4 @@
-/** The messages of uploads, made by the generated code. */
+/** The messages of uploads, built by the generated code. */
 import { create } from "@bufbuild/protobuf";
 import type { ShardRequest, ShardResponse } from "../../src/ports/messages.ts";
 import type { UploadPiece } from "../../src/shard/uploads/uploads.ts";

@@ -26,7 +26,7 @@ export interface Session {
 
 const ATTEMPTS = 4;
 
-/** One transaction. Each `yield` is a place where others continue. */
+/** One transaction. Each `yield` lets other clients run. */
 export class Client {
   readonly #world: World;
   readonly #plan: Plan;
@@ -54,9 +54,7 @@ export class Client {
     else yield* this.#runAtSnapshot();
   }
 
-  /**
-   * TX-20: the clock of a shard, or the session's token if that is larger; any clock reading will do as well.
-   */
+  /** TX-20: the clock of a shard, or the session's token if that is larger; any clock reading works too. */
   #begin(): void {
     this.#readFrom(Math.max(this.#session.observed, this.#reading()));
   }
@@ -93,7 +91,7 @@ export class Client {
     }
   }
 
-  /** Whether everything could be read. */
+  /** Returns whether everything could be read. */
   *#readAll(): Generator<void, boolean, undefined> {
     const { reads, scans } = this.#plan;
     for (const key of this.#world.random.shuffled(reads)) {
@@ -155,7 +153,7 @@ export class Client {
   }
 
   *#runReadCommitted(): Generator<void, void, undefined> {
-    // Nothing was read of these when they are written: what they replace is looked up at the beginning.
+    // These keys are written without being read, so their baselines are looked up at the start.
     for (const key of this.#plan.writes.keys()) {
       const { leader } = this.#world.shards[this.#world.shardOf(key)]!;
       const isLookedUp = !this.#plan.reads.includes(key) && this.#world.random.chance(60);
@@ -245,8 +243,9 @@ export class Client {
   }
 
   /**
-   * TX-25: of a key that was read the version read; otherwise what is there at the snapshot, or a look-up.
-   * Who has read nothing and is not told what was there may replace what is there when it is applied.
+   * TX-25: for a key that was read, the version read; otherwise the version at the snapshot, or a lookup. A
+   * transaction that has read nothing and is not told the previous value may replace whichever version is
+   * current when it is applied.
    */
   *#baselineOf(key: string, kind: WriteKind): Generator<void, Baseline | "unknown", undefined> {
     const { random } = this.#world;
@@ -283,7 +282,7 @@ export class Client {
       seen.reportedTimestamp = timestamp;
       this.#session.observed = Math.max(this.#session.observed, timestamp) as CommitTimestamp;
     } else if (status.kind === "aborted" || status.kind === "refused") {
-      // A refusal was not recorded: only where home is the one participant is nothing in flight any more.
+      // A refusal was not recorded, so nothing is in flight any more only if home is the sole participant.
       if (status.kind === "refused") return;
       seen.told = "not applied";
     } else if (status.kind === "expired") {

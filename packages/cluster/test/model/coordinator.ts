@@ -30,7 +30,7 @@ export function* commitAtOnce(
   }
 }
 
-/** Runs to the end side by side with its twins. */
+/** Runs to completion concurrently with its duplicate coordinators. */
 export function* commitInTwoPhases(
   world: World,
   id: TransactionId,
@@ -79,7 +79,7 @@ function* coordinate(
   if (status === undefined) return;
   yield;
   hear(status);
-  // What home has decided may stay unknown elsewhere for long.
+  // Home's decision may stay unknown to other shards for a long time.
   if (random.chance(35)) return;
   for (const shard of random.shuffled(participants)) {
     yield;

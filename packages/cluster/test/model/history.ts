@@ -18,10 +18,10 @@ import { VersionsOracle } from "./versions-oracle.ts";
 import { World } from "./world.ts";
 
 const SESSIONS = 3;
-/** Some hundreds are usual. */
+/** A few hundred are typical. */
 const STEPS_MAX = 20_000;
 
-/** @throws Violation with what was seen, if something cannot be */
+/** @throws Violation with the observations, if the history is impossible */
 export function checkHistory(seed: number): readonly Observation[] {
   const history = new History(seed);
   try {
@@ -61,7 +61,7 @@ class History {
       if (isWanted && free >= 0) this.#start(randomPlan(random, this.#isolation), free);
       else this.#stepOne();
       this.#trouble();
-      if (this.#world.step > STEPS_MAX) throw new Violation("does not come to an end");
+      if (this.#world.step > STEPS_MAX) throw new Violation("does not terminate");
     }
     heal(this.#world);
     this.#readAllAtTheEnd();
@@ -108,7 +108,7 @@ class History {
     if (random.chance(4)) this.#running.push({ steps: recoverOne(world), session: -1 });
   }
 
-  /** Once all is healed everything is read, so that what is lost or half-done is seen. */
+  /** Once all faults are healed, everything is read, so that lost or partial commits are detected. */
   #readAllAtTheEnd(): void {
     this.#world.step++;
     const scans = this.#world.shards.map((_, shard) => ({
@@ -128,7 +128,7 @@ class History {
       ...this.#world.shards.map(({ leader }) => leader.clock),
     ) as CommitTimestamp;
     for (let tries = 0; this.observations.at(-1)?.told !== "committed" || tries === 0; tries++) {
-      if (tries === 20) throw new Violation("nothing can be read when all is healed");
+      if (tries === 20) throw new Violation("nothing can be read after all faults are healed");
       this.#start(plan, 0);
       while (this.#running.length > 0) {
         this.#world.step++;
@@ -141,7 +141,7 @@ class History {
   check(): void {
     for (const seen of this.observations) this.#learnOutcome(seen);
     for (const { leader, follower } of this.#world.shards) {
-      if (leader.preparedCount > 0) throw new Violation("something is prepared for ever");
+      if (leader.preparedCount > 0) throw new Violation("a transaction stays prepared forever");
       if (this.#random.chance(10) && stateHash(leader) !== stateHash(follower))
         throw new Violation("replicas differ");
     }
@@ -151,7 +151,10 @@ class History {
     }
   }
 
-  /** The truth about a transaction, all or nothing, and whether the client was told it. */
+  /**
+   * Determines a transaction's true outcome, and checks that it is atomic and that the client was told the
+   * truth.
+   */
   #learnOutcome(seen: Observation): void {
     const { id, told } = seen;
     if (id === undefined) {
@@ -163,7 +166,7 @@ class History {
     if (told === "committed" && seen.timestamp !== seen.reportedTimestamp)
       throw new Violation(`T${seen.name} was told otherwise`);
     if (told === "not applied" && seen.timestamp !== undefined)
-      throw new Violation(`T${seen.name} was applied all the same`);
+      throw new Violation(`T${seen.name} was applied nevertheless`);
     if (seen.timestamp === undefined) return;
     const missing = [...seen.writes.keys()]
       .map((key) => this.#world.shardOf(key))

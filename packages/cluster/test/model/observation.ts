@@ -7,8 +7,8 @@ import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 
 /**
- * Of a put: what becomes of it when somebody else has written the key. `merge` adds the row to whatever is
- * there.
+ * For a put: its resolution if another transaction has written the key. `merge` adds the row to the current
+ * value.
  */
 export type WriteKind =
   | "put"
@@ -23,7 +23,7 @@ export interface ObservedRead {
   readonly key: string;
   /** The names in the value, "" for absent. */
   readonly value: string;
-  /** The step at which it was asked for. */
+  /** The step at which it was requested. */
   readonly step: number;
 }
 
@@ -34,33 +34,33 @@ export interface Observation {
   readonly session: number;
   readonly kind: ClientKind;
   readonly isolation: IsolationLevel;
-  /** Steps of the world's time. */
+  /** In steps of the model's time. */
   readonly begin: number;
-  /** Infinite where the client never heard. */
+  /** Infinite if the client never got a response. */
   end: number;
-  /** Where it read; under read committed where it began. */
+  /** The read timestamp; under read committed, the start timestamp. */
   snapshot: number;
-  /** The last attempt's. */
+  /** The reads of the last attempt. */
   reads: ObservedRead[];
   readonly writes: Map<string, WriteKind>;
   /**
-   * Whether something it writes replaces what is there when it is applied: it began then, for all that it
-   * knows.
+   * Whether one of its writes replaces whichever version is current when it is applied, so that it
+   * effectively began then.
    */
   isBlind: boolean;
   /** Keys that it has read back after it wrote them. */
   readonly readBack: Set<string>;
-  /** Keys that were dropped, in truth. */
+  /** The keys that were actually dropped. */
   ignored: readonly string[];
-  /** What the client was told. "expired" is unknown as well, with nothing in flight. */
+  /** The outcome that the client received. "expired" is also unknown, but with nothing in flight. */
   told: "nothing" | "committed" | "not applied" | "expired";
   reportedTimestamp: CommitTimestamp | undefined;
   id: TransactionId | undefined;
-  /** What became of it in truth, and where it stands by its timestamp. */
+  /** Its true outcome, and its position in timestamp order. */
   timestamp: CommitTimestamp | undefined;
 }
 
-/** Thrown where a history cannot be right. */
+/** Thrown when a history is invalid. */
 export class Violation extends Error {
   override readonly name = "Violation";
 }

@@ -16,7 +16,7 @@ export interface Plan {
   readonly readBack: readonly string[];
 }
 
-/** Of all keys of a shard. */
+/** A scan of all keys of a shard. */
 export interface PlannedScan {
   readonly shard: number;
   readonly isReverse: boolean;
@@ -31,7 +31,7 @@ export function wholeShard(shard: number): KeyRange {
   return { low: `${shard}`, high: `${shard + 1}`, isHighIncluded: false };
 }
 
-/** @param isolation of those that write */
+/** @param isolation the isolation level of writing transactions */
 export function randomPlan(random: Random, isolation: IsolationLevel): Plan {
   const roll = random.below(100);
   if (roll < 60) return writerPlan(random, isolation);

@@ -16,7 +16,7 @@ export class Random {
     return x >>> 0;
   }
 
-  /** 0 up to `bound`, excluded. */
+  /** From 0 up to but excluding `bound`. */
   below(bound: number): number {
     return this.next() % bound;
   }

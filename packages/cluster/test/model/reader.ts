@@ -1,6 +1,6 @@
 /**
  * The reads of the model's clients, from leaders and followers. The home shard of a prepared transaction may
- * answer late (TX-18 to TX-24).
+ * respond late (TX-18 to TX-24).
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -16,13 +16,13 @@ export type ReadSuccess = Extract<ReadResult, { kind: "read" }>;
 
 const TRIES = 12;
 
-/** What homes said, as long as one question lasts. */
+/** The responses of home shards, for the duration of one request. */
 class HomeResponses {
   readonly #responses = new Map<string, ShardStatus>();
 
   readonly of = (id: TransactionId): ShardStatus | undefined => this.#responses.get(formatTransactionId(id));
 
-  /** Asks the homes of what is in the way, one after the other. */
+  /** Queries the home shards of blocking transactions, one after the other. */
   *ask(world: World, holders: readonly TransactionId[]): Generator<void, void, undefined> {
     for (const id of holders) {
       yield;
@@ -32,7 +32,8 @@ class HomeResponses {
 }
 
 /**
- * Reads at `snapshot`, from leader or follower, helping what is in the way; undefined after too many tries.
+ * Reads at `snapshot` from the leader or follower, helping blocking transactions to finish; undefined after
+ * too many attempts.
  */
 export function* readAtSnapshot(
   world: World,
@@ -45,8 +46,8 @@ export function* readAtSnapshot(
   const responses = new HomeResponses();
   for (let tries = 0; tries < TRIES; tries++) {
     const replica = random.chance(60) ? replicas.leader : replicas.follower;
-    // At the clock of the shard, as the first reads of a transaction are: what stands at the snapshot as well
-    // will do.
+    // Reads at the shard's clock, like a transaction's first reads. The result is usable if it also holds at
+    // the snapshot.
     const atClock = random.chance(30) && readAt(replica, replica.clock, request, responses.of);
     if (atClock && atClock.kind === "read" && standsAt({ ...atClock, isNewest: false }, snapshot))
       return atClock;
@@ -66,8 +67,8 @@ export function* readAtSnapshot(
 }
 
 /**
- * Reads the newest at the leader. Only read committed asks homes about what is in the way (TX-24); others
- * wait (TX-22).
+ * Reads the newest versions at the leader. Only read committed queries home shards about blocking
+ * transactions (TX-24); other levels wait (TX-22).
  */
 export function* readNewestAtLeader(
   world: World,
@@ -88,8 +89,8 @@ export function* readNewestAtLeader(
 }
 
 /**
- * Validates a strict read-only transaction after its last read. Undefined: valid; otherwise where to read
- * again.
+ * Validates a strict read-only transaction after its last read. Returns undefined if it is valid, otherwise
+ * the timestamp at which to read again.
  */
 export function* validateAll(
   world: World,

@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 
 const ABORT = { kind: "aborted", reason: { kind: "recovery" } } as const;
 
-/** Asks home; if that has not decided, has it abort, now and then; tells `shard` what home said. */
+/** Queries home, occasionally makes it abort an undecided transaction, and passes the outcome to `shard`. */
 export function* help(world: World, id: TransactionId, shard: number): Generator<void, void, undefined> {
   const before = world.statusAtHome(id).kind;
   yield;
@@ -18,7 +18,7 @@ export function* help(world: World, id: TransactionId, shard: number): Generator
   yield* spread(world, id, shard);
 }
 
-/** Tells a participant what home has decided, if it has, and home that it was applied. */
+/** Sends home's decision, if there is one, to a participant, and acknowledges it to home. */
 export function* spread(world: World, id: TransactionId, shard: number): Generator<void, void, undefined> {
   if (shard === id.home) return;
   const outcome = world.statusAtHome(id);
@@ -35,7 +35,7 @@ export function* spread(world: World, id: TransactionId, shard: number): Generat
   );
 }
 
-/** Somebody looks after what is unfinished at a shard. */
+/** Runs recovery for the unfinished transactions of a shard. */
 export function* recoverOne(world: World): Generator<void, void, undefined> {
   const { leader } = world.random.pick(world.shards);
   const unfinished = [...leader.unfinished()];
@@ -45,7 +45,7 @@ export function* recoverOne(world: World): Generator<void, void, undefined> {
   else for (const shard of entry.unacknowledged) yield* spread(world, entry.id, shard);
 }
 
-/** Faults are over: everything that is unfinished anywhere is finished. */
+/** After the faults have stopped, finishes all unfinished transactions. */
 export function heal(world: World): void {
   for (const { leader } of world.shards) {
     for (const entry of [...leader.unfinished()]) {

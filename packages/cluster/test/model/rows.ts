@@ -7,7 +7,7 @@ import { tableFromArrays } from "apache-arrow";
 import type { ShardValue } from "../../src/shard/shard-value.ts";
 
 const bytesOfName = new Map<number, Uint8Array>();
-/** Chunks are recognised by identity where that is possible: decoding takes most of the time otherwise. */
+/** Chunks are recognised by identity where that is possible: otherwise decoding takes most of the time. */
 const namesInBytes = new WeakMap<Uint8Array, readonly number[]>();
 
 export function rowsOf(name: number): Uint8Array {

@@ -5,8 +5,9 @@
 import type { Observation } from "./observation.ts";
 
 /**
- * Whether there is an order of the committed transactions in which each saw what those before it had left,
- * that keeps to real time: who ended before another began comes first. Snapshot readers are exempt.
+ * Whether there is an order of the committed transactions in which each saw the state left by its
+ * predecessors, and which respects real time: a transaction that ended before another began comes first.
+ * Snapshot readers are exempt.
  */
 export function hasSerialOrder(observations: readonly Observation[]): boolean {
   // By timestamp first, since that order is nearly always the right one.
@@ -50,7 +51,10 @@ function explains(state: ReadonlyMap<string, string>, { reads }: Observation): b
   return reads.every(({ key, value }) => (state.get(key) ?? "") === value);
 }
 
-/** What the transaction may leave behind: a put that would append to what conflicts may have done either. */
+/**
+ * The states that the transaction may leave behind: a put that appends on conflict may have replaced or
+ * appended.
+ */
 function effects(state: ReadonlyMap<string, string>, seen: Observation): ReadonlyMap<string, string>[] {
   let results: Map<string, string>[] = [new Map()];
   for (const [key, kind] of seen.writes) {

@@ -1,8 +1,8 @@
 /**
  * Checks reads by their timestamps, at every isolation level. It rebuilds the versions of each key from the
  * commits alone, and compares them with what was read. Repeatable read and read committed have no other
- * check. The first must give one snapshot, and the first committer wins. The second must give no uncommitted
- * and no outdated reads, and lose no update.
+ * check. Repeatable read must give one snapshot, with first committer wins. Read committed must give no
+ * uncommitted or outdated reads, and lose no update.
  */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { type Observation, Violation } from "./observation.ts";
@@ -35,8 +35,8 @@ export class VersionsOracle {
   }
 
   /**
-   * The versions of a key in order. A put that would append may have done either; what was read of it
-   * decides.
+   * The versions of a key in order. A put that appends on conflict may have replaced or appended; the reads
+   * show which.
    */
   #versions(key: string): WrittenVersion[] {
     const versions = [FIRST];
@@ -54,14 +54,17 @@ export class VersionsOracle {
     return versions;
   }
 
-  /** Whether anybody has read this value of the key, or a longer one. */
+  /** Whether any transaction has read this value of the key, or a longer one. */
   #wasSeen(key: string, value: string): boolean {
     return this.#committed.some(({ reads }) =>
       reads.some((read) => read.key === key && (read.value === value || read.value.startsWith(`${value} `))),
     );
   }
 
-  /** It reads at or above whatever its session was told before; a read of the newest has no need to. */
+  /**
+   * A transaction reads at or above every timestamp that its session has seen; a read of the newest versions
+   * is exempt.
+   */
   #checkSession(seen: Observation): void {
     if (seen.kind === "single-shard reader") return;
     for (const before of this.#committed) {
@@ -91,7 +94,8 @@ export class VersionsOracle {
   }
 
   /**
-   * Nobody else has written between its snapshot and its commit what it writes and would not have resolved.
+   * No other transaction has written, between this one's snapshot and commit, a key that it writes without a
+   * resolution.
    */
   #checkFirstCommitterWins(seen: Observation): void {
     for (const [key, kind] of seen.writes) {
@@ -109,8 +113,8 @@ export class VersionsOracle {
       const versions = this.#versions(key);
       const candidates = versions.filter((version) => version.value === value);
       if (candidates.length === 0)
-        throw new Violation(`T${seen.name} read [${value}] of ${key}, which nobody committed`);
-      // What was acknowledged before the read was asked for is seen by it, or what came after it.
+        throw new Violation(`T${seen.name} read [${value}] of ${key}, which no transaction committed`);
+      // A read sees every commit that was acknowledged before it was requested, or a later version.
       const acknowledged = versions.findLast(
         ({ by }) => by !== undefined && by.told === "committed" && by.end < step,
       );
@@ -124,7 +128,7 @@ export class VersionsOracle {
     }
   }
 
-  /** What it wrote over is what it had read. */
+  /** The version that it overwrote is the one that it had read. */
   #checkLostUpdate(
     seen: Observation,
     key: string,

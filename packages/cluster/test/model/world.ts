@@ -1,8 +1,8 @@
 /**
  * The shards, clocks and network of the model. Each shard has an ideal log, a leader that has applied all of
- * it, and a follower that lags. Clocks may show any time, and the network loses, repeats and delays messages.
- * Both replicas remove old versions at random moments and restart from checkpoints. They must still give the
- * same answers.
+ * it, and a follower that lags. Clocks may show any time, and the network loses, duplicates and delays
+ * messages. Both replicas remove old versions at random moments and restart from checkpoints. They must still
+ * give the same responses.
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
@@ -40,7 +40,7 @@ export class ShardReplicas {
     this.#applyUpTo(this.#log.length);
   }
 
-  /** One of the replicas starts again, from a checkpoint of itself. */
+  /** One of the replicas restarts from its own checkpoint. */
   restart(random: Random): void {
     const isThroughBytes = random.chance(10);
     const again = (machine: ShardStateMachine) => {
@@ -70,12 +70,12 @@ function responseOf({ status, installed }: Applied): string {
 export class World {
   readonly shards: readonly ShardReplicas[];
   readonly random: Random;
-  /** The time of this world: one more with each step that anybody takes. */
+  /** The model's time, which increases by one with each step. */
   step = 0;
   #startTimes = 0;
-  /** Messages that were sent and will come again. */
+  /** Messages that were sent and will be delivered again. */
   readonly #late: { readonly shard: number; readonly command: Command }[] = [];
-  /** What was installed where: the truth about outcomes, which homes may forget. */
+  /** The transactions installed in each shard: the true outcomes, which home shards may discard. */
   readonly #installed = new Map<string, Map<number, CommitTimestamp>>();
   readonly #answered = new Map<string, Commitment>();
 
@@ -92,7 +92,7 @@ export class World {
     return Number(key[0]);
   }
 
-  /** Any clock of any node: right, behind, or far ahead. */
+  /** A clock reading from any node: correct, behind, or far ahead. */
   clockReading(): CommitTimestamp {
     const clocks = this.shards.map(({ leader }) => leader.clock);
     const base = this.random.pick([0, ...clocks]);
@@ -100,14 +100,15 @@ export class World {
   }
 
   newId(home: number): TransactionId {
-    // Nodes draw births from their own clocks: they do not rise from one transaction to the next.
+    // Nodes take start timestamps from their own clocks, so they need not increase from one transaction to
+    // the next.
     const birth = ++this.#startTimes + this.random.below(4);
     return { birth, random: this.random.below(1000) * 1000 + this.#startTimes, home };
   }
 
   /**
-   * A request to a shard: may get lost, its answer may, and it may come again later. Undefined: nothing was
-   * heard.
+   * Sends a request to a shard. It or its response may be lost, and it may be delivered again later.
+   * Undefined: no response.
    */
   send(shard: number, command: Command): ShardStatus | undefined {
     if (this.random.chance(4)) return undefined;
@@ -116,18 +117,20 @@ export class World {
     return this.random.chance(4) ? undefined : status;
   }
 
-  /** Asked by read index: the applied state of home's leader. */
+  /** The status in the applied state of the home shard's leader, as after a read index. */
   statusAtHome(id: TransactionId): ShardStatus {
     return this.shards[id.home]!.leader.statusOf(id);
   }
 
-  /** A message comes again. */
+  /** Delivers a message again. */
   repeatLate(): void {
     const message = this.#late.splice(this.random.below(this.#late.length), 1)[0];
     if (message !== undefined) this.#deliver(message.shard, message.command);
   }
 
-  /** Floors move up, outcomes and versions below them go, the latter on one of the replicas only. */
+  /**
+   * Advances the thresholds and removes the outcomes and versions below them, the latter on one replica only.
+   */
   raiseFloors(): void {
     const { random } = this;
     const shard = random.pick(this.shards);
@@ -137,7 +140,7 @@ export class World {
     random.pick([shard.leader, shard.follower]).versions.purge(100);
   }
 
-  /** The timestamp at which a transaction was installed, wherever it was; undefined if nowhere. */
+  /** The timestamp at which a transaction was installed, in any shard; undefined if it was not. */
   installedAt(id: TransactionId): CommitTimestamp | undefined {
     return this.#installed.get(formatTransactionId(id))?.values().next().value;
   }
@@ -147,7 +150,7 @@ export class World {
     return this.#answered.get(formatTransactionId(id))?.ignored ?? [];
   }
 
-  /** Where a transaction was installed. */
+  /** The shards in which a transaction was installed. */
   installedBy(id: TransactionId): readonly number[] {
     return [...(this.#installed.get(formatTransactionId(id))?.keys() ?? [])].sort((a, b) => a - b);
   }
@@ -164,7 +167,7 @@ export class World {
     return status;
   }
 
-  /** A transaction has one timestamp, whoever is asked, whenever (hard case 27). */
+  /** A transaction has one timestamp, in every response at any time (hard case 27). */
   #assertSame(name: string, response: Commitment): void {
     const before = this.#answered.get(name) ?? response;
     if (before.timestamp !== response.timestamp) {

@@ -1,7 +1,7 @@
 /**
  * Runs the directives of a scenario on shards. Each shard has a second replica that applies the same entries.
- * It restarts from a checkpoint after each entry, and removes old versions as early as possible. Its answers
- * and its state hash must equal those of the first replica at every index.
+ * It restarts from a checkpoint after each entry, and removes old versions as early as possible. Its
+ * responses and its state hash must equal those of the first replica at every index.
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
@@ -97,7 +97,7 @@ export class ScenarioWorld {
     return trace;
   }
 
-  /** `outcome=commit` with the merged votes, `outcome=abort`, or what home has decided. */
+  /** `outcome=commit` with the merged votes, `outcome=abort`, or home's decision. */
   #decide({ shard, tx, outcome }: Words): string[] {
     const id = this.#id(tx);
     if (outcome === "commit") {
@@ -269,7 +269,7 @@ function request({ keys, range }: Words) {
   return { keys: keys === undefined ? [] : keys.split(","), ranges };
 }
 
-/** `a..c`, the bound excluded; `..` for all. */
+/** `a..c`, with an exclusive upper bound; `..` for all. */
 function rangeOf(text: string): KeyRange {
   const [low = "", high = ""] = text.split("..");
   return high === "" ? { ...ALL, low } : { low, high, isHighIncluded: false };

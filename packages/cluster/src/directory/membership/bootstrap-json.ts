@@ -1,6 +1,6 @@
 /**
  * The bootstrap state as the node record stores it: protobuf's JSON mapping of `State`, in which a 64-bit
- * integer is a string and a field with its default value is left out. A bootstrap state has only active
+ * integer is a string and a field with its default value is omitted. A bootstrap state has only active
  * members, and no moves, key migrations or growth policy.
  */
 import { byNumber, type DirectoryState, type Member, type ReplicaIdentity } from "../state.ts";

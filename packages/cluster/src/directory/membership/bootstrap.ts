@@ -1,6 +1,6 @@
 /**
- * The state in which a cluster begins. One founder makes it while all founders can be reached and have empty
- * disks. Each founder stores it before it opens a replica (PL-8).
+ * The bootstrap state of a cluster. One bootstrap member creates it while all of them are reachable and have
+ * empty disks. Each of them stores it before it opens a replica (PL-8).
  */
 import { messageOf } from "@khonsu/core/errors";
 import { HashRing, placeShards } from "@khonsu/hash-ring";
@@ -11,7 +11,7 @@ import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../layout.
 import { directoryNodes } from "../rebalance/target.ts";
 import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type Member } from "../state.ts";
 
-/** The incarnation of founders and of their first replicas, and of no others. */
+/** The incarnation that is used only for bootstrap members and their first replicas. */
 export const FIRST_INCARNATION = 1;
 
 /** @throws ClusterError `KHONSU_INVALID_OPTION` */
@@ -48,7 +48,11 @@ export function bootstrapState(
     };
   } catch (cause) {
     const why = messageOf(cause);
-    throw new ClusterError("KHONSU_INVALID_OPTION", `A cluster cannot be founded so: ${why}`, { cause });
+    throw new ClusterError(
+      "KHONSU_INVALID_OPTION",
+      `Cannot bootstrap a cluster with these settings: ${why}`,
+      { cause },
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-/** Tests how new nodes found a cluster or join one (PL-8). */
+/** Tests how new nodes bootstrap a cluster or join one (PL-8). */
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
@@ -14,7 +14,7 @@ const greeting = (node: number, clusterId?: string): DirectoryResponse => ({
   founding: undefined,
 });
 
-/** Node 1 enrols; `responses` tells what the others say to each kind of question. */
+/** Node 1 enrols; `responses` gives the other nodes' response to each kind of request. */
 async function enrolling(
   responses: (node: number, kind: string) => DirectoryResponse | undefined,
   founders?: readonly number[],
@@ -48,7 +48,7 @@ async function enrolling(
   return { runtime, record, done, close };
 }
 
-test("PL-8: founds only while every founder answers that it has no cluster", async () => {
+test("PL-8: bootstraps only while every bootstrap member reports that it has no cluster", async () => {
   let isThere = false;
   const { runtime, record, done } = await enrolling(
     (node, kind) => (kind === "hello" && (node === 2 || isThere) ? greeting(node) : undefined),
@@ -63,7 +63,7 @@ test("PL-8: founds only while every founder answers that it has no cluster", asy
   expect(record.current.replicas).toHaveLength(3);
 });
 
-test("PL-8: founds nothing where a founder has a cluster, whoever else is fresh", async () => {
+test("PL-8: does not bootstrap if one bootstrap member has a cluster, even if the others are new", async () => {
   const { runtime, record, done, close } = await enrolling(
     (node, kind) => (kind === "hello" ? greeting(node, node === 2 ? "older" : undefined) : undefined),
     [1, 2, 3],
@@ -74,14 +74,14 @@ test("PL-8: founds nothing where a founder has a cluster, whoever else is fresh"
   await Promise.all([expect(done).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" }), runtime.pass(1000)]);
 });
 
-test("members of different clusters are a fault of the configuration", async () => {
+test("members of different clusters are a configuration error", async () => {
   const { done } = await enrolling((node, kind) =>
     kind === "hello" ? greeting(node, `cluster-${node}`) : undefined,
   );
   await expect(done).rejects.toMatchObject({ code: "KHONSU_CLUSTER_MISMATCH" });
 });
 
-test("a refusal that trying again cannot help ends the attempt with its code", async () => {
+test("a non-retryable rejection ends the attempt with its code", async () => {
   const refusal = { code: "KHONSU_NODE_ID_TAKEN", message: "taken", retryable: false } as const;
   const { done } = await enrolling((node, kind) =>
     kind === "hello" ? greeting(node, "cluster") : { kind: "refused", refusal },
@@ -89,7 +89,7 @@ test("a refusal that trying again cannot help ends the attempt with its code", a
   await expect(done).rejects.toMatchObject({ code: "KHONSU_NODE_ID_TAKEN" });
 });
 
-test("joins a cluster, under the incarnation that it gives", async () => {
+test("joins a cluster under the incarnation that the cluster assigns", async () => {
   const state = bootstrapped(3, 2);
   const member = { ...admissionOf(1), incarnation: 7, state: "active" as const };
   const joined = { ...state, version: 5, lastIncarnation: 7, members: new Map(state.members).set(1, member) };

@@ -1,7 +1,7 @@
 /**
- * How a new node gets into a cluster (PL-8). Founders wait until all are running and all have empty disks.
- * The one with the lowest number then makes the founding state and stores it, and the others fetch it. Any
- * other node asks an existing cluster to admit it, and so does a founder whose disk was emptied.
+ * How a new node enters a cluster (PL-8). Bootstrap members wait until all of them are running and have empty
+ * disks. The one with the lowest number then creates and stores the bootstrap state, and the others fetch it.
+ * Any other node asks an existing cluster to admit it, as does a bootstrap member whose disk was wiped.
  */
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../../errors.ts";
@@ -17,7 +17,8 @@ import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
 export interface EnrolmentOptions {
   readonly self: Admission;
   /**
-   * All founders including this node, the same list on each. Undefined if the node joins an existing cluster.
+   * All bootstrap members including this node; the list must be the same on each. Undefined if the node joins
+   * an existing cluster.
    */
   readonly founders: readonly number[] | undefined;
   /** Other nodes that may be members. */
@@ -26,7 +27,7 @@ export interface EnrolmentOptions {
   readonly record: NodeRecordKeeper;
   readonly runtime: Runtime;
   readonly ask: CallNode;
-  /** Draws a text that no cluster has had as its id. */
+  /** Generates a unique cluster id. */
   readonly drawId: () => string;
   readonly isClosed: () => boolean;
 }
@@ -39,7 +40,7 @@ const AGAIN_MS = 200;
  * Resolves with a state in which this node is a member, after storing it in the node's record.
  *
  * @throws ClusterError `KHONSU_CLUSTER_MISMATCH`, `KHONSU_INVALID_OPTION`, or the code with which the cluster
- *   refused the node
+ * rejected the node
  */
 export async function enrol(options: EnrolmentOptions): Promise<DirectoryState> {
   for (;;) {
@@ -88,14 +89,14 @@ async function greet({ ask, self }: EnrolmentOptions, node: number): Promise<Gre
   }
 }
 
-/** Stores the founding state and this node's replicas in it. The node may vote in them afterwards. */
+/** Stores the bootstrap state and this node's replicas in it. The node may vote in them afterwards. */
 async function becomeInitialMember(
   { record, self }: EnrolmentOptions,
   founding: DirectoryState,
 ): Promise<DirectoryState> {
   const member = founding.members.get(self.node);
   if (member?.nonce !== self.nonce)
-    throw new Error("Invariant PL-8: a founder is in the founding with its own nonce");
+    throw new Error("Invariant PL-8: a bootstrap member is in the bootstrap state with its own nonce");
   const replicas = [...founding.groups.values()].flatMap(({ group, replicas: all }): OpenedReplica[] =>
     all
       .filter(({ node }) => node === self.node)
@@ -106,7 +107,7 @@ async function becomeInitialMember(
   return founding;
 }
 
-/** Asks a member for admission. Resolves with undefined if there is no answer yet. */
+/** Asks a member for admission. Resolves with undefined if there is no response yet. */
 async function join(
   { ask, self, record }: EnrolmentOptions,
   through: number,
@@ -120,8 +121,8 @@ async function join(
     const state = fetched.kind === "state" ? fetched.state : undefined;
     const member = state?.members.get(self.node);
     if (state === undefined || member?.nonce !== self.nonce) return undefined;
-    // A late founder starts from the founding state, which another founder has. Its replicas may vote, and a
-    // node that joins could not have such replicas.
+    // A late bootstrap member starts from the bootstrap state, which another one has. Its replicas may vote,
+    // which those of a joining node could not.
     if (member.incarnation === FIRST_INCARNATION) return undefined;
     const cluster = { clusterId: state.clusterId, incarnation: member.incarnation };
     await record.change((current) => ({ ...current, cluster }));

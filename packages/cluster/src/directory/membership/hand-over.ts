@@ -1,6 +1,6 @@
 /**
- * Prepares a planned stop: hands the leadership of every group to another replica, so that no group has to
- * detect a lost leader.
+ * Prepares a planned stop: transfers the leadership of every group to another replica, so that no group has
+ * to detect a lost leader.
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../../ports/consensus.ts";
@@ -15,19 +15,19 @@ export interface HandOverOptions {
   readonly isClosed: () => boolean;
 }
 
-/** The number of rounds that look for groups to hand over, and the pause between two rounds. */
+/** The number of rounds that look for groups to transfer, and the pause between two rounds. */
 const ROUNDS_MAX = 5;
 const PAUSE_MS = 50;
 
 /**
- * Resolves once this node leads no group, or no other replica takes over. The node must accept no leadership
- * any more when this is called.
+ * Resolves once this node leads no group, or no other replica takes over. The node must already have stopped
+ * accepting leadership.
  */
 export async function handOver(options: HandOverOptions): Promise<void> {
   const { consensusOf, groups, isClosed, runtime } = options;
   for (let round = 0; round < ROUNDS_MAX && !isClosed(); round++) {
     await Promise.all(groups().map((group) => handOverOne(consensusOf(group), options.self)));
-    // A leader that asked earlier may still hand its group to this node.
+    // A leader that checked earlier may still transfer its group to this node.
     await pause(runtime, PAUSE_MS);
     if (!groups().some((group) => consensusOf(group)?.status().isLeader)) return;
   }
@@ -37,7 +37,7 @@ async function handOverOne(consensus: Consensus | undefined, self: number): Prom
   const others = consensus?.admin?.membership()?.voters.filter(({ node }) => node !== self) ?? [];
   for (const other of others) {
     if (!consensus?.status().isLeader) return;
-    // A replica that lags behind is refused. Another may do.
+    // A lagging replica is rejected, but another may be suitable.
     await consensus.admin?.handOver(other).catch(() => {});
   }
 }

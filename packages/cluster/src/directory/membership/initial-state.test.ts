@@ -6,7 +6,7 @@ import { fetchInitialState } from "./initial-state.ts";
 
 const CLUSTER = "c";
 
-/** A node that asks `nodes`, of which some answer with the state of a cluster. */
+/** A node that polls `nodes`, some of which respond with the state of a cluster. */
 function setUp(nodes: readonly number[]) {
   const runtime = new ManualRuntime();
   const asked: number[] = [];
@@ -40,7 +40,7 @@ function setUp(nodes: readonly number[]) {
   return world;
 }
 
-test("all others are asked, each once in a round, until one tells", async () => {
+test("each other node is polled once per round until one returns the state", async () => {
   const { asked, directory, known, runtime } = setUp([2, 1, 3, 2]);
   await runtime.pass(0);
   expect(asked.splice(0)).toEqual([2, 3]);
@@ -50,7 +50,7 @@ test("all others are asked, each once in a round, until one tells", async () => 
   expect(directory.state).toMatchObject({ clusterId: CLUSTER });
 });
 
-test("another cluster's directory is not believed", async () => {
+test("another cluster's directory is ignored", async () => {
   const world = setUp([2]);
   world.known.set(2, "another");
   await world.runtime.pass(1000);
@@ -60,7 +60,7 @@ test("another cluster's directory is not believed", async () => {
   expect(world.isDone).toBe(true);
 });
 
-test("a node that is closed asks no more", async () => {
+test("a closed node stops polling", async () => {
   const world = setUp([2]);
   await world.runtime.pass(0);
   world.isClosed = true;

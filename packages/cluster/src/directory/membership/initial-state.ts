@@ -1,6 +1,6 @@
 /**
- * A restarted node asks other nodes until one tells it the state of the directory. Before that it cannot
- * place keys.
+ * A restarted node polls other nodes until one returns the state of the directory. Until then it cannot place
+ * keys.
  */
 import type { Runtime } from "@khonsu/core";
 import { jittered, pause } from "../../time/pause.ts";
@@ -13,7 +13,7 @@ export interface InitialStateOptions {
   readonly self: number;
   /** Nodes that may know the state. Duplicates and this node itself do no harm. */
   readonly nodes: readonly number[];
-  /** Answers about another cluster are ignored. */
+  /** Responses about another cluster are ignored. */
   readonly clusterId: string;
   readonly directory: Pick<Directory, "learn" | "state">;
   readonly runtime: Runtime;

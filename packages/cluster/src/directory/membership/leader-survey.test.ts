@@ -1,5 +1,6 @@
 /**
- * Tests that the survey finds the leaders of other shards, and asks nobody while no status page is in use.
+ * Tests that the survey finds the leaders of other shards, and sends no requests while no status page is in
+ * use.
  */
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
@@ -9,7 +10,7 @@ import type { CallNode } from "../directory.ts";
 import { DIRECTORY_GROUP } from "../state.ts";
 import { LeaderSurvey } from "./leader-survey.ts";
 
-/** A fourth member, which has no replica yet, and what it asks the others. */
+/** A fourth member, which has no replica yet, and the requests that it sends. */
 function surveyOf(shards: number) {
   const { state } = applyCommand(bootstrapped(3, shards), { kind: "admit", admission: admissionOf(4) });
   const runtime = new ManualRuntime();
@@ -25,7 +26,7 @@ function surveyOf(shards: number) {
   return { runtime, survey, world };
 }
 
-test("leaders of shards elsewhere are known soon after somebody looks, and followed while somebody does", async () => {
+test("the leaders of remote shards are known soon after the first lookup, and tracked while lookups continue", async () => {
   const { runtime, survey, world } = surveyOf(3);
   expect(survey.leaderOf(0)).toBeUndefined();
   await runtime.pass(1);
@@ -39,7 +40,7 @@ test("leaders of shards elsewhere are known soon after somebody looks, and follo
   survey.close();
 });
 
-test("nobody is asked while nobody looks, nor for too many at a time", async () => {
+test("no requests are sent without lookups, and each round covers a limited number of shards", async () => {
   const { runtime, survey, world } = surveyOf(100);
   await runtime.pass(60_000);
   expect(world.asked).toBe(0);

@@ -1,5 +1,5 @@
 /**
- * Finds out which nodes lead the shards without a replica on this node, for status pages. It asks a few
+ * Finds out which nodes lead the shards without a replica on this node, for status pages. It queries a few
  * shards at a time, and only while a page is in use. The result may be a few seconds old, and no decision
  * depends on it.
  */
@@ -20,7 +20,7 @@ export interface LeaderSurveyOptions {
 /** How long the survey continues after it was last used, and the time between two rounds, in milliseconds. */
 const LOOKED_AT_MS = 10_000;
 const EVERY_MS = 1000;
-/** The most shards of a round. */
+/** The maximum number of shards per round. */
 const SHARDS_MAX = 64;
 
 /** @internal */
@@ -29,7 +29,7 @@ export class LeaderSurvey {
   readonly #timer: BackgroundTimer;
   readonly #groups: GroupAccess;
   readonly #leaders = new Map<number, number>();
-  /** By the clock of the runtime. */
+  /** According to the runtime's clock. */
   #lookedAt = Number.NEGATIVE_INFINITY;
   #isRunning = false;
   #isClosed = false;
@@ -52,7 +52,7 @@ export class LeaderSurvey {
     return this.#leaders.get(shard);
   }
 
-  /** Stops asking. */
+  /** Stops querying. */
   close(): void {
     this.#isClosed = true;
     this.#timer.close();

@@ -28,7 +28,7 @@ export function admit(state: DirectoryState, admission: Admission): Change {
     );
   }
   const incarnation = state.lastIncarnation + 1;
-  // A leaving member keeps leaving, even with an empty disk.
+  // A leaving member remains leaving, even with an empty disk.
   const member: Member = {
     ...admission,
     incarnation,
@@ -50,17 +50,17 @@ export function admit(state: DirectoryState, admission: Admission): Change {
 
 function problemOf({ node, nonce, address, weight }: Admission): string | undefined {
   if (!Number.isInteger(node) || node < 1 || node >= NODES)
-    return `A node is a number from 1 to ${NODES - 1}: it is ${node}`;
+    return `A node number must be from 1 to ${NODES - 1}, but is ${node}`;
   if (nonce === "" || nonce.length > 64) return "A nonce has 1 to 64 characters";
   if (address === "" || address.length > 512) return `An address has 1 to 512 characters: ${address}`;
   if (!(weight > 0 && weight <= WEIGHT_MAX))
-    return `A weight is above 0 and at most ${WEIGHT_MAX}: it is ${weight}`;
+    return `A weight must be above 0 and at most ${WEIGHT_MAX}, but is ${weight}`;
   return undefined;
 }
 
 /**
- * A group that has a sound majority in `before` and would lose it: in its present state, during its move, or
- * after it.
+ * A group that has an intact majority in `before` and would lose it: in its current state, during its move,
+ * or after it.
  */
 function groupWithoutMajority(after: DirectoryState, before: DirectoryState): number | undefined {
   for (const record of after.groups.values()) {
@@ -114,7 +114,10 @@ export function retire(state: DirectoryState, node: number): Change {
 export function setReplicas(state: DirectoryState, replicas: number): Change {
   if (replicas === state.replicas) return state;
   if (Number.isInteger(replicas) && replicas >= 1 && replicas <= REPLICAS_MAX) return { ...state, replicas };
-  return new Refused("KHONSU_INVALID_OPTION", `A shard has 1 to ${REPLICAS_MAX} replicas: it is ${replicas}`);
+  return new Refused(
+    "KHONSU_INVALID_OPTION",
+    `A shard must have 1 to ${REPLICAS_MAX} replicas, not ${replicas}`,
+  );
 }
 
 function unknown(node: number): Refused {

@@ -1,5 +1,6 @@
 /**
- * Tests that a node's record is saved whole and in order, and that a damaged or foreign record is refused.
+ * Tests that a node's record is saved atomically and in order, and that a damaged or foreign record is
+ * rejected.
  */
 import { expect, test, vi } from "vitest";
 import { bootstrapped } from "../../../test/directory-arbitraries.ts";
@@ -21,7 +22,7 @@ const record: NodeRecord = {
   addresses: { 1: "host-1:50051" },
 };
 
-/** A store whose saves end when they are told to. */
+/** A store whose saves complete when the test allows it. */
 class SlowStore implements RecordStore {
   text: string | undefined;
   readonly waiting: (() => void)[] = [];
@@ -40,13 +41,13 @@ class SlowStore implements RecordStore {
   }
 }
 
-test("a record comes back as it was", () => {
+test("a record round-trips", () => {
   expect(decodeRecord(encodeRecord(record))).toEqual(record);
   const fresh = { ...record, cluster: undefined, founding: undefined, replicas: [] };
   expect(decodeRecord(encodeRecord(fresh))).toEqual(fresh);
 });
 
-test("a record that was changed or cut is refused", () => {
+test("a modified or truncated record is rejected", () => {
   const text = encodeRecord(record);
   for (const damaged of [
     text.slice(0, -20),
@@ -60,14 +61,14 @@ test("a record that was changed or cut is refused", () => {
   }
 });
 
-test("changes are saved in order, each whole, and what came later is not lost", async () => {
+test("changes are saved atomically and in order, and later changes are not lost", async () => {
   const store = new SlowStore();
   store.text = encodeRecord(record);
   const keeper = await NodeRecordKeeper.open(store, 2, () => "unused");
   const first = keeper.change((current) => ({ ...current, version: 8 }));
   const second = keeper.change((current) => ({ ...current, addresses: {} }));
   await Promise.resolve().then(() => {});
-  // What is not on the disk yet is nobody else's business.
+  // A change that is not durable yet must not be visible to other nodes.
   expect(keeper.current.version).toBe(8);
   expect(keeper.durable.version).toBe(7);
   store.waiting.shift()!();
@@ -80,7 +81,7 @@ test("changes are saved in order, each whole, and what came later is not lost", 
   expect(decodeRecord(store.text)).toMatchObject({ version: 8, addresses: {} });
 });
 
-test("a record is settled once nothing more is written, also if the disk has failed", async () => {
+test("a record settles once no save is in progress, even if the disk has failed", async () => {
   const store = new SlowStore();
   store.text = encodeRecord(record);
   const keeper = await NodeRecordKeeper.open(store, 2, () => "unused");
@@ -98,7 +99,7 @@ test("a record is settled once nothing more is written, also if the disk has fai
   await keeper.settled();
 });
 
-test("the disk of another node is refused", async () => {
+test("the disk of another node is rejected", async () => {
   const store = new SlowStore();
   store.text = encodeRecord(record);
   await expect(NodeRecordKeeper.open(store, 3, () => "unused")).rejects.toMatchObject({

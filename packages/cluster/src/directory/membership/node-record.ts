@@ -1,6 +1,6 @@
 /**
  * The record of a node's identity: its number, its cluster and its replicas. The nonce identifies the disk. A
- * node whose disk was emptied has lost the promises of its replicas, and must not be taken for the former
+ * node whose disk was wiped has lost the promises of its replicas, and must not be mistaken for the former
  * node (PL-9). The record is written before a replica is opened, and after the data of a replica was deleted.
  */
 import { messageOf } from "@khonsu/core/errors";
@@ -10,12 +10,12 @@ import type { DirectoryState } from "../state.ts";
 import { type BootstrapJson, fromBootstrapJson, toBootstrapJson } from "./bootstrap-json.ts";
 import { type SeenStart, type Starts, startedAgain } from "./starts.ts";
 
-/** Stores one short text. */
+/** Stores one short string. */
 export interface RecordStore {
   /** Undefined if nothing was ever saved. */
   load(): Promise<string | undefined>;
   /**
-   * Replaces the text. Resolves once the new text would survive a loss of power. After a crash, the store has
+   * Replaces the text. Resolves once the new text would survive a power failure. After a crash, the store has
    * the old or the new one.
    */
   save(text: string): Promise<void>;
@@ -25,7 +25,7 @@ export interface RecordStore {
 export interface OpenedReplica {
   readonly group: number;
   readonly incarnation: number;
-  /** Whether the replica was one of the first voters of its group. */
+  /** Whether the replica was one of the initial voters of its group. */
   readonly isFounder: boolean;
   /** Whether the replica was opened before, so that its data must exist. */
   readonly isOpened: boolean;
@@ -34,11 +34,11 @@ export interface OpenedReplica {
 /** @internal */
 export interface NodeRecord {
   readonly node: number;
-  /** 1 to 64 characters, drawn at random when the record is made. */
+  /** 1 to 64 characters, generated randomly when the record is created. */
   readonly nonce: string;
   /** Undefined if the node belongs to no cluster yet. */
   readonly cluster: { readonly clusterId: string; readonly incarnation: number } | undefined;
-  /** The founding state of the cluster, for a founder. */
+  /** The cluster's bootstrap state, on a bootstrap member. */
   readonly founding: DirectoryState | undefined;
   readonly replicas: readonly OpenedReplica[];
   /** The version of the directory that `replicas` reflects. Older versions are ignored. */
@@ -47,7 +47,7 @@ export interface NodeRecord {
   readonly addresses: Readonly<Record<string, string>>;
   /** The starts of this node. Undefined if they are not counted, or an earlier version wrote the record. */
   readonly starts?: Starts | undefined;
-  /** The last start that this node has seen of each other one. */
+  /** The last start that this node has seen for each other node. */
   readonly seen?: Readonly<Record<string, SeenStart>> | undefined;
 }
 
@@ -76,7 +76,7 @@ export function decodeRecord(text: string): NodeRecord {
   try {
     const { checksum, ...contents } = JSON.parse(text) as Written;
     const expected = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
-    if (checksum !== expected) throw new Error("its checksum does not hold");
+    if (checksum !== expected) throw new Error("its checksum does not match");
     if (contents.format !== FORMAT) throw new Error(`its format is ${contents.format}`);
     const { founding, node, nonce, cluster, replicas, version, addresses, starts, seen } = contents;
     return {
@@ -92,7 +92,7 @@ export function decodeRecord(text: string): NodeRecord {
     };
   } catch (cause) {
     const why = messageOf(cause);
-    throw new ClusterError("KHONSU_IDENTITY_CORRUPT", `Cannot read who this node is: ${why}`, { cause });
+    throw new ClusterError("KHONSU_IDENTITY_CORRUPT", `Cannot read this node's identity: ${why}`, { cause });
   }
 }
 
@@ -110,9 +110,9 @@ export class NodeRecordKeeper {
   }
 
   /**
-   * Reads the record, or makes a new one on an empty disk.
+   * Reads the record, or creates a new one on an empty disk.
    *
-   * @param drawNonce draws 1 to 64 characters that no disk has had
+   * @param drawNonce generates a unique string of 1 to 64 characters
    * @throws ClusterError `KHONSU_IDENTITY_CORRUPT`; `KHONSU_IDENTITY_MISMATCH` if the disk belongs to another
    *   node
    */
@@ -144,7 +144,7 @@ export class NodeRecordKeeper {
     return this.#record;
   }
 
-  /** The record as a crash would leave it. Other nodes may be told of it. */
+  /** The record as a crash would leave it. It may be shared with other nodes. */
   get durable(): NodeRecord {
     return this.#durable;
   }
@@ -159,7 +159,7 @@ export class NodeRecordKeeper {
     return this.change((record) => ({ ...record, starts: startedAgain(record.starts, mark, wallClock) }));
   }
 
-  /** Remembers the start that was seen of another node. */
+  /** Records the start that was seen for another node. */
   remember(node: number, start: SeenStart): Promise<void> {
     return this.change((record) => ({ ...record, seen: { ...record.seen, [node]: start } }));
   }
@@ -172,7 +172,7 @@ export class NodeRecordKeeper {
     return this.#saving;
   }
 
-  /** Resolves once no change is being saved, whether or not the last ones could be. */
+  /** Resolves once no change is being saved, whether or not the last saves succeeded. */
   async settled(): Promise<void> {
     await this.#saving.catch(() => {});
   }

@@ -13,7 +13,7 @@ function seen({ count, marks }: Starts): SeenStart {
   return { incarnation: 2, count, mark: marks[0]! };
 }
 
-test("a restart is later than what was seen, however many starts nobody has seen", () => {
+test("a restart counts as later than the start that was seen, however many starts went unobserved", () => {
   const first = after([1]);
   expect(relationOf(first, 2, undefined)).toBe("later");
   expect(relationOf(first, 2, seen(first))).toBe("same");
@@ -23,7 +23,7 @@ test("a restart is later than what was seen, however many starts nobody has seen
   }
 });
 
-test("an old copy is stale, also after it was started again", () => {
+test("an old copy is stale, even after it was started again", () => {
   const copy = after([1, 2]);
   const original = after([3], copy);
   for (let starts = copy, mark = 4; mark < 30; mark++) {
@@ -33,7 +33,7 @@ test("an old copy is stale, also after it was started again", () => {
   expect(relationOf(copy, 2, seen(original))).toBe("stale");
 });
 
-test("a new disk, and one whose starts an earlier version has dropped, are no copies", () => {
+test("a new disk, and one whose starts an earlier version has dropped, are not copies", () => {
   const original = after([1, 2, 3]);
   expect(relationOf(after([9]), 3, seen(original))).toBe("later");
   expect(relationOf(original, 2, { ...seen(after([9])), incarnation: 3 })).toBe("stale");

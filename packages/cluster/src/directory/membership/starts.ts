@@ -1,12 +1,14 @@
 /**
- * WIRE-13: tells a node on its own disk from one on an old copy of it, and from a second process on a copy.
+ * WIRE-13: distinguishes a node on its own disk from one on an old copy of that disk, and from a second
+ * process on a copy.
  *
- * A node counts its starts on its disk, and draws a random mark for each. It shows the count and the latest
- * marks to other nodes, which remember the last start that they have seen. A later start has the mark of the
- * remembered one in its history. An old copy counts starts again that its node has had already, so its marks
- * differ.
+ * A node counts its starts on its disk, and generates a random mark for each. It shows the count and the
+ * latest marks to other nodes, which remember the last start that they have seen. A later start has the mark
+ * of the remembered one in its history. An old copy repeats start counts that its node has already used, so
+ * its marks differ.
  *
- * A copy without a later start of the original has the same history. It cannot be told from the original.
+ * A copy has the same history as the original if the original has not started since. The two then cannot be
+ * distinguished.
  */
 
 /** The starts of a node on its disk. */
@@ -24,16 +26,16 @@ export interface SeenStart {
   readonly mark: number;
 }
 
-/** More marks let a node be away for more starts of another one, and still recognize an old copy. */
+/** With more marks, a node can be away for more starts of another node and still recognize an old copy. */
 const MARKS_MAX = 32;
 
 /**
- * The starts with one more.
+ * The starts after one more start.
  *
  * @param before undefined on a new disk, and on one that an earlier version has written
  * @param mark a random integer of 32 bits
  * @param wallClock in milliseconds. An earlier version does not keep the starts of a later one. A count of
- *   seconds is then higher than all that other nodes remember.
+ * seconds is then higher than any count that other nodes remember.
  */
 export function startedAgain(before: Starts | undefined, mark: number, wallClock: number): Starts {
   if (before === undefined) return { count: Math.floor(wallClock / 1000), marks: [mark] };
@@ -41,10 +43,10 @@ export function startedAgain(before: Starts | undefined, mark: number, wallClock
 }
 
 /**
- * How `starts` relate to what was seen of the node before:
+ * How `starts` relate to the node's previously seen start:
  *
  * - `same`: the process that was seen.
- * - `later`: a later start on the same disk, as far as the marks tell, or the first that is seen.
+ * - `later`: a later start on the same disk, as far as the marks show, or the first start that is seen.
  * - `stale`: a copy of the disk.
  * @internal
  */

@@ -1,6 +1,6 @@
 /**
- * Asks the nodes with replicas of a group for the group's state, and asks its leader to change its members.
- * Nodes that do not answer are ignored.
+ * Queries the nodes with replicas of a group for the group's state, and asks its leader to change its
+ * members. Nodes that do not respond are ignored.
  */
 import type { CallNode } from "../directory.ts";
 import type { GroupChange, GroupView } from "../request.ts";
@@ -20,8 +20,7 @@ export class GroupAccess {
   }
 
   /**
-   * Asks for the leader of a group. Resolves with undefined if no node says that it leads. Of two that do,
-   * one is out of date.
+   * Finds the leader of a group. Resolves with undefined if no node claims to lead. If two do, one is stale.
    */
   async inspect(record: GroupRecord): Promise<Led | undefined> {
     const nodes = replicasIn(record).map(({ node }) => node);
@@ -33,7 +32,7 @@ export class GroupAccess {
   }
 
   /**
-   * Asks a node about its replica of a group. Resolves with undefined if it has none or cannot be reached.
+   * Queries a node about its replica of a group. Resolves with undefined if it has none or cannot be reached.
    */
   async view(node: number, group: number): Promise<GroupView | undefined> {
     try {
@@ -45,8 +44,8 @@ export class GroupAccess {
   }
 
   /**
-   * Resolves with whether the leader has made the change. If not, the change may still come, so the caller
-   * has to look again.
+   * Resolves with whether the leader has made the change. If not, the change may still happen, so the caller
+   * has to check again.
    */
   async change(group: number, leader: number, change: GroupChange): Promise<boolean> {
     try {

@@ -1,4 +1,4 @@
-/** Tests what a sweep asks of a group without a move, whose leader is node 1. */
+/** Tests which changes a sweep requests for a group that has no move in progress and is led by node 1. */
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
@@ -24,7 +24,7 @@ interface Situation {
   readonly newest?: DirectoryState;
 }
 
-/** The changes that one round asks of the group's leader and of the directory. */
+/** The changes that one round requests from the group's leader and from the directory. */
 async function swept({ voters = [1, 2, 3], wanted = 1, stopping, newest = state }: Situation) {
   const asked: (GroupChange | DirectoryCommand)[] = [];
   const groups = new GroupAccess(async (node, request) => {
@@ -45,21 +45,21 @@ async function swept({ voters = [1, 2, 3], wanted = 1, stopping, newest = state 
 const removal = { kind: "beginMove", group: 0, add: undefined, remove: replica(3) };
 
 test.each<[string, Situation, readonly unknown[]]>([
-  ["nothing of a group as it should be", {}, []],
+  ["nothing for a group in its target state", {}, []],
   [
-    "that a replica goes that is not listed",
+    "removal of a replica that is not listed",
     { voters: [1, 2, 3, 4] },
     [{ kind: "remove", replica: replica(4) }],
   ],
-  ["that a replica is replaced that the group has lost", { voters: [1, 2] }, [removal]],
+  ["replacement of a replica that the group has lost", { voters: [1, 2] }, [removal]],
   ["nothing if a move has begun meanwhile", { voters: [1, 2, 3, 4], newest: moving }, []],
-  ["that the wanted node leads", { wanted: 2 }, [{ kind: "transfer", replica: replica(2) }]],
-  ["nothing if the wanted node is about to stop", { wanted: 2, stopping: 2 }, []],
+  ["a leadership transfer to the preferred node", { wanted: 2 }, [{ kind: "transfer", replica: replica(2) }]],
+  ["nothing if the preferred node is about to stop", { wanted: 2, stopping: 2 }, []],
 ])("a sweep asks %s", async (_name, situation, changes) => {
   expect((await swept(situation)).asked).toEqual(changes);
 });
 
-test("only a group as it should be is in order, so that the next sweeps may be rarer", async () => {
+test("only a group in its target state counts as in order, which lets later sweeps run less often", async () => {
   expect((await swept({})).isInOrder).toBe(true);
   for (const situation of [{ voters: [1, 2] }, { newest: moving }, { wanted: 2 }, { wanted: 2, stopping: 2 }])
     expect((await swept(situation)).isInOrder).toBe(false);

@@ -1,6 +1,6 @@
 /**
  * Checks the groups that have no move in progress, one in each round. It removes replicas that the directory
- * does not list, replaces missing ones, and hands leadership to the wanted node.
+ * does not list, replaces missing ones, and transfers leadership to the preferred node.
  */
 import type { DirectoryCommand } from "../command.ts";
 import { type DirectoryState, type GroupRecord, hasReplica } from "../state.ts";
@@ -11,7 +11,7 @@ export interface GroupSweepOptions {
   readonly groups: GroupAccess;
   /** The newest state of the directory. */
   readonly state: () => DirectoryState | undefined;
-  /** The node that should lead a group if its replica votes. */
+  /** The node that should lead a group if its replica is a voter. */
   readonly wantedLeader: (state: DirectoryState, group: number) => number | undefined;
   readonly propose: (command: DirectoryCommand) => Promise<boolean>;
 }
@@ -25,7 +25,7 @@ export class GroupSweep {
     this.#options = options;
   }
 
-  /** Checks the next group. Resolves with whether it was as it should be. */
+  /** Checks the next group. Resolves with whether it was in its target state. */
   async next(state: DirectoryState): Promise<boolean> {
     const { groups, propose, state: newest, wantedLeader } = this.#options;
     const records = [...state.groups.values()];
@@ -46,7 +46,7 @@ export class GroupSweep {
     return false;
   }
 
-  /** Resolves with whether the wanted node leads, or none is wanted that could. */
+  /** Resolves with whether the preferred node leads, or no eligible node is preferred. */
   async #preferLeader(
     { group, replicas }: GroupRecord,
     { leader, view }: Led,

@@ -1,6 +1,6 @@
 /**
- * Changes the directory when a replica of a group moves: the beginning, the end and the cancellation of a
- * move. A group makes one move at a time, and has a majority of sound replicas at each step (PL-5, PL-7).
+ * Directory changes for replica moves: the start, end and cancellation of a move. A group makes one move at a
+ * time, and has a majority of intact replicas at each step (PL-5, PL-7).
  */
 import { violated } from "../../errors.ts";
 import { type Change, Refused } from "../change.ts";
@@ -29,9 +29,10 @@ export function beginMove(
   if (record.move !== undefined) return misfit(group, "another change is in progress");
   if (add === undefined && remove === undefined) return misfit(group, "nothing would change");
   if (remove !== undefined && !hasReplica(record.replicas, remove))
-    return misfit(group, "what is to go is not there");
+    return misfit(group, "the replica to remove does not exist");
   if (add !== undefined) {
-    if (state.members.get(add)?.state !== "active") return misfit(group, `node ${add} is no active member`);
+    if (state.members.get(add)?.state !== "active")
+      return misfit(group, `node ${add} is not an active member`);
     if (record.replicas.some(({ node }) => node === add)) return misfit(group, `node ${add} has a replica`);
   }
   const incarnation = state.lastIncarnation + 1;
@@ -44,7 +45,7 @@ export function beginMove(
   if (!isSafe) {
     return new Refused(
       "KHONSU_MAJORITY_LOST",
-      `Group ${group} cannot change: it would not have a majority of sound replicas`,
+      `Group ${group} cannot change: it would not have a majority of intact replicas`,
     );
   }
   return withGroup(withIncarnation, moving);
@@ -67,7 +68,7 @@ export function cancelMove(state: DirectoryState, group: number, add: ReplicaIde
 }
 
 function misfit(group: number, why: string): Refused {
-  return new Refused("KHONSU_MOVE_REFUSED", `The replicas of group ${group} cannot change so: ${why}`);
+  return new Refused("KHONSU_MOVE_REFUSED", `Cannot change the replicas of group ${group}: ${why}`);
 }
 
 function withGroup(state: DirectoryState, record: GroupRecord): DirectoryState {
@@ -78,7 +79,7 @@ function withGroup(state: DirectoryState, record: GroupRecord): DirectoryState {
     throw violated("PL-7", `group ${group} has two replicas on one node`);
   }
   if (all.some(({ incarnation }) => incarnation > state.lastIncarnation)) {
-    throw violated("PL-7", `group ${group} has a replica of an incarnation that was never given`);
+    throw violated("PL-7", `group ${group} has a replica of an incarnation that was never assigned`);
   }
   return { ...state, groups: new Map(state.groups).set(record.group, record) };
 }

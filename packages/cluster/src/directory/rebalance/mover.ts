@@ -1,8 +1,8 @@
 /**
- * Moves replicas to the nodes where they should be. The leader of the directory does this, for a limited
- * number of groups at a time. Every step follows from the directory and the group itself (`next-step.ts`), so
- * that a new leader can continue. A step may be repeated, and the group or the directory refuses one that
- * does not fit (PL-6).
+ * Moves replicas to their target nodes. The leader of the directory does this, for a limited number of groups
+ * at a time. Every step follows from the directory and the group itself (`next-step.ts`), so that a new
+ * leader can continue. A step may be repeated, and the group or the directory rejects one that no longer
+ * applies (PL-6).
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -26,9 +26,9 @@ import { targetNodes } from "./target.ts";
 export interface MoverOptions {
   readonly directory: Directory;
   readonly runtime: Runtime;
-  /** Asks any node, including this one. */
+  /** Calls any node, including this one. */
   readonly ask: CallNode;
-  /** The most groups that change at a time. Default 4. */
+  /** The maximum number of groups that change at a time. Default 4. */
   readonly movesMax?: number | undefined;
   /** The time between two rounds, in milliseconds. Default 100. */
   readonly roundMs?: number | undefined;
@@ -44,10 +44,10 @@ interface Advance {
 
 const isStuck = ({ isStuck: is }: Advance) => is === true;
 
-/** How many times longer the pause between two rounds is while there is nothing to do. */
+/** The factor by which the pause between rounds grows while there is nothing to do. */
 const QUIET_FACTOR = 10;
 
-/** The most steps of one group in a round. They suffice for a whole move that never has to wait. */
+/** The maximum number of steps per group and round. This suffices for a whole move that never has to wait. */
 const STEPS_MAX = 6;
 
 export class Mover {
@@ -55,11 +55,14 @@ export class Mover {
   readonly #timer: BackgroundTimer;
   readonly #groups: GroupAccess;
   readonly #sweep: GroupSweep;
-  /** The nodes that should have replicas, for the members and shards of the state when this was computed. */
+  /**
+   * The nodes that should have replicas, for the members and shards of the state from which this was
+   * computed.
+   */
   #target:
     | { readonly key: readonly unknown[]; readonly nodes: ReadonlyMap<number, readonly number[]> }
     | undefined;
-  /** How many rounds in a row have found nothing to do. */
+  /** How many consecutive rounds have found nothing to do. */
   #quietRounds = 0;
   #isClosed = false;
 
@@ -91,7 +94,7 @@ export class Mover {
         directory.isLeader && directory.state !== undefined
           ? this.#round(directory.state)
           : Promise.resolve(true);
-      // The next round meets the same error again.
+      // The next round runs into the same error again.
       round
         .catch(() => false)
         .then((isQuiet) => {
@@ -101,7 +104,7 @@ export class Mover {
     });
   }
 
-  /** Whether the last rounds have found every group as it should be. */
+  /** Whether the last rounds have found every group in its target state. */
   get #isQuiet(): boolean {
     return this.#quietRounds > (this.#options.directory.state?.groups.size ?? 0);
   }
@@ -148,7 +151,7 @@ export class Mover {
     return { isStuck: true, waitsFor: node };
   }
 
-  /** Takes the next step of a move. Resolves with whether another may follow at once. */
+  /** Takes the next step of a move. Resolves with whether another may follow immediately. */
   async #step(state: DirectoryState, record: GroupRecord, { leader, view }: Led): Promise<boolean> {
     const { group, move } = record;
     const isViable = (replica: ReplicaIdentity) =>
@@ -168,7 +171,7 @@ export class Mover {
     }
   }
 
-  /** Begins up to `most` moves, and none to a node in `down`. Resolves with how many. */
+  /** Begins up to `most` moves, and none to a node in `down`. Resolves with their number. */
   async #begin(state: DirectoryState, most: number, down: ReadonlySet<number | undefined>): Promise<number> {
     let begun = 0;
     for (const command of plannedMoves(state, this.#targetOf(state), down)) {
@@ -185,7 +188,7 @@ export class Mover {
     return this.#target.nodes;
   }
 
-  /** Retires leaving members that have no replica any more. */
+  /** Retires leaving members that no longer have replicas. */
   async #retire(state: DirectoryState): Promise<void> {
     const held = new Set(
       [...state.groups.values()].flatMap((record) => replicasIn(record).map(({ node }) => node)),

@@ -1,6 +1,6 @@
 /**
- * Tests that a move of a replica comes to its end from every state in which an earlier mover can have left
- * it. The test tries all states of a small group.
+ * Tests that a replica move completes from every state in which an earlier mover can have left it. The test
+ * tries all states of a small group.
  */
 import { describe, expect, test } from "vitest";
 import type { GroupView } from "../request.ts";
@@ -18,7 +18,7 @@ const view = (voters: readonly ReplicaIdentity[], learners: readonly ReplicaIden
 });
 const always = () => true;
 
-/** What the group makes of a step, as Paxos would; refuses what Paxos refuses. */
+/** Applies a step to the group as Paxos would, rejecting what Paxos rejects. */
 function carriedOut(group: { leader: number; view: GroupView }, step: MoveStep) {
   const { voters, learners } = group.view;
   const without = (list: readonly ReplicaIdentity[], gone: ReplicaIdentity) =>
@@ -43,7 +43,7 @@ describe("a move", () => {
     { add: undefined, remove: three },
   ];
 
-  test("PL-6: comes to its end from every state that an earlier mover can have left, whoever leads", () => {
+  test("PL-6: completes from every state that an earlier mover can have left, with any leader", () => {
     for (const move of moves) {
       const full = [one, two, three, ...(move.add === undefined ? [] : [four])];
       const begun = [
@@ -70,7 +70,7 @@ describe("a move", () => {
     }
   });
 
-  test("is cancelled while its new replica cannot come, and recorded if it has come all the same", () => {
+  test("is cancelled if its new replica cannot join, and recorded if it has joined anyway", () => {
     const moving = record({ add: four, remove: one });
     const never = () => false;
     for (const state of [
@@ -91,12 +91,12 @@ describe("a move", () => {
   });
 });
 
-test("what a late mover left behind is seen in a group at rest", () => {
+test("replicas left behind by a late mover are detected in a group without a move", () => {
   expect(strayMembers(record(undefined), view([one, two, three, four]), 2)).toEqual([four]);
   expect(strayMembers(record({ add: four, remove: undefined }), view([one, two, three], [four]), 2)).toEqual(
     [],
   );
-  // A mover that leads no more, and has not heard of the move that added it (churn-68).
+  // A mover that is no longer the leader, and has not learned of the move that added it (churn-68).
   expect(strayMembers(record(undefined), view([one, two, three], [four]), 1)).toEqual([]);
   expect(missingMembers(record(undefined), view([one, two]))).toEqual([three]);
 });

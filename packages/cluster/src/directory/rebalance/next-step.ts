@@ -1,8 +1,7 @@
 /**
  * The next step of a move, computed from the directory and the state of the group's leader alone. Any mover
  * can therefore continue a move at any step (PL-6). The new replica joins as a learner and is promoted once
- * it has caught up. The old replica hands over leadership and is removed. Then the directory records the
- * move.
+ * it has caught up. The old replica transfers leadership and is removed. Then the directory records the move.
  */
 import type { GroupChange, GroupView } from "../request.ts";
 import {
@@ -16,16 +15,16 @@ import {
 
 export type MoveStep =
   | { readonly kind: "changeGroup"; readonly change: GroupChange }
-  /** The old replica leads, and has to hand over to one of the candidates first. */
+  /** The old replica leads, and has to transfer leadership to one of the candidates first. */
   | { readonly kind: "handOver"; readonly candidates: readonly ReplicaIdentity[] }
-  /** The group has made the move. */
+  /** The group has completed the move. */
   | { readonly kind: "record" }
-  /** The new replica cannot come any more. */
+  /** The new replica can no longer join. */
   | { readonly kind: "cancel"; readonly add: ReplicaIdentity };
 
 /**
- * @param leader the node that leads the group and has given `view`
- * @param isViable whether a replica can still come: its node is an active member with the same disk
+ * @param leader the node that leads the group and has returned `view`
+ * @param isViable whether a replica can still join: its node is an active member with the same disk
  */
 export function nextStep(
   record: GroupRecord,
@@ -48,8 +47,8 @@ export function nextStep(
 }
 
 /**
- * Members of a resting group that the directory does not list. A late mover has added them. A member with a
- * later incarnation than this state knows does not count, because a newer state may list it.
+ * Members of a group without a move that the directory does not list. A late mover added them. A member with
+ * a later incarnation than this state knows does not count, because a newer state may list it.
  */
 export function strayMembers(
   record: GroupRecord,
@@ -62,7 +61,7 @@ export function strayMembers(
   return [...voters, ...learners].filter((member) => !isKnown(member));
 }
 
-/** Replicas that the directory lists for a resting group, and that are no members of it. */
+/** Replicas that the directory lists for a group without a move, but that are not members of it. */
 export function missingMembers(
   record: GroupRecord,
   { voters, learners }: GroupView,

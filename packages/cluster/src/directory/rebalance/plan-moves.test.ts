@@ -1,4 +1,4 @@
-/** Tests which moves are begun first when replicas are lost or nodes are down. */
+/** Tests which moves are started first when replicas are lost or nodes are down. */
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
@@ -15,7 +15,7 @@ function applied(state: DirectoryState, command: DirectoryCommand): DirectorySta
   return next!;
 }
 
-/** Carries out what is planned, one move after the other; calls `onBegin` with each. */
+/** Executes the planned moves one after the other, calling `onBegin` for each. */
 function settle(
   start: DirectoryState,
   onBegin: (move: DirectoryCommand & { kind: "beginMove" }, state: DirectoryState) => void,
@@ -31,7 +31,7 @@ function settle(
   }
 }
 
-/** Four nodes, of which the second has come back with an empty disk. */
+/** Four nodes, of which the second has returned with an empty disk. */
 function withLost(): DirectoryState {
   const four = settle(applied(bootstrapped(3, 32), { kind: "admit", admission: admissionOf(4) }), () => {});
   return applied(four, { kind: "admit", admission: admissionOf(2, 2) });
@@ -44,7 +44,7 @@ function expectWhole(state: DirectoryState): void {
   }
 }
 
-test("a lost replica whose place another node is to take goes only after that one has come", () => {
+test("a lost replica that another node replaces is removed only after the replacement has joined", () => {
   const state = applied(withLost(), { kind: "remove", node: 2 });
   const lost = [...state.groups.values()].filter(({ replicas }) => replicas.some(({ node }) => node === 2));
   expect(lost.length).toBeGreaterThan(10);
@@ -59,7 +59,7 @@ test("a lost replica whose place another node is to take goes only after that on
   expectWhole(settled);
 });
 
-test("lost replicas come first; one whose own node is to have it again is removed before that", () => {
+test("lost replicas are handled first, and one that returns to its own node is removed beforehand", () => {
   let hasBegunOthers = false;
   const settled = settle(withLost(), ({ add, group, remove }, before) => {
     const isLost = remove !== undefined && !isSound(before, remove);
@@ -72,7 +72,7 @@ test("lost replicas come first; one whose own node is to have it again is remove
   expectWhole(settled);
 });
 
-test("to a node that is down no other move is begun, and what was lost goes without it", () => {
+test("no further move starts to a node that is down, and a lost replica is removed without that node", () => {
   let state = applied(bootstrapped(3, 8), { kind: "admit", admission: admissionOf(4) });
   const target = targetNodes(state);
   const toFour = plannedMoves(state, target, NOBODY);

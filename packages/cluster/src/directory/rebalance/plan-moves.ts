@@ -1,7 +1,7 @@
 /**
  * Chooses which replicas to move first, from the state of the directory and the nodes that should have
  * replicas. Lost replicas come first. If another node replaces a lost replica, it joins before the lost one
- * is removed, so that the group always has as many sound voters as possible. A node with an emptied disk can
+ * is removed, so that the group always has as many intact voters as possible. A node with a wiped disk can
  * replace only its own lost replica, so that one is removed first.
  */
 import type { DirectoryCommand } from "../command.ts";
@@ -11,8 +11,8 @@ type BeginMove = Extract<DirectoryCommand, { kind: "beginMove" }>;
 
 /**
  * @param target the nodes that should have a replica, by group
- * @param down nodes for which a move waits already; no other move to them begins
- * @returns at most one command for each resting group
+ * @param down nodes for which a move is already waiting; no other move to them starts
+ * @returns at most one command for each group without a move
  */
 export function plannedMoves(
   state: DirectoryState,

@@ -8,7 +8,7 @@ import type { DirectoryCommand } from "../command.ts";
 import { activeMembers, DIRECTORY_GROUP, type DirectoryState } from "../state.ts";
 import { directoryNodes, targetNodes } from "./target.ts";
 
-/** Carries out moves as a mover does that always succeeds; returns how many it took. */
+/** Executes moves like a mover that always succeeds, and returns their number. */
 function settle(start: DirectoryState): { state: DirectoryState; moves: number } {
   let state = start;
   const apply = (command: DirectoryCommand) => {
@@ -30,7 +30,7 @@ function settle(start: DirectoryState): { state: DirectoryState; moves: number }
   }
 }
 
-test("a fourth node takes its share and nothing else moves, also when the target is made again after every move", () => {
+test("a fourth node takes its share and nothing else moves, even if the target is recomputed after every move", () => {
   const four = applyCommand(bootstrapped(3, 32), {
     kind: "admit",
     admission: { ...admissionOf(4), zone: undefined },
@@ -43,7 +43,7 @@ test("a fourth node takes its share and nothing else moves, also when the target
   expect(moves).toBe(24);
 });
 
-test("whatever members do, replicas come to rest on active members, as many as asked for", () => {
+test("after any membership changes, the requested number of replicas settles on active members", () => {
   const changes = fc
     .array(intention, { maxLength: 25 })
     .map((list) => list.filter(({ kind }) => !["beginMove", "endMove", "cancelMove", "wipe"].includes(kind)));
@@ -63,7 +63,7 @@ test("whatever members do, replicas come to rest on active members, as many as a
   );
 });
 
-test("the directory stays where it is, and spreads over zones", () => {
+test("the directory's replicas stay in place and spread over zones", () => {
   const members = [1, 2, 3, 4, 5, 6].map((node) => ({
     ...admissionOf(node),
     zone: `z${node % 3}`,

@@ -1,6 +1,6 @@
 /**
- * Computes which nodes should have replicas, from the members and the present replicas. Shards are placed on
- * the hash ring with bounded loads, starting from the present placement, so that few replicas move. The
+ * Computes which nodes should have replicas, from the members and the current replicas. Shards are placed on
+ * the hash ring with bounded loads, starting from the current placement, so that few replicas move. The
  * directory stays on the same few members as long as possible.
  */
 import { HashRing, placeShards } from "@khonsu/hash-ring";
@@ -14,7 +14,7 @@ import {
   type Member,
 } from "../state.ts";
 
-/** The number of replicas of the directory, as far as there are members. It survives the loss of two. */
+/** The number of replicas of the directory, limited by the number of members. It survives the loss of two. */
 const DIRECTORY_REPLICAS = 5;
 
 /** The nodes that should have a replica, by group. For a shard, the first node should lead. */
@@ -40,7 +40,7 @@ export function targetNodes(state: DirectoryState): ReadonlyMap<number, readonly
 }
 
 /**
- * The members that should keep the directory, an odd number. Members that keep it now come first, then
+ * The members that should host the directory, an odd number. Members that host it now come first, then
  * members of zones that have none.
  */
 export function directoryNodes(members: readonly Member[], before: readonly number[]): readonly number[] {

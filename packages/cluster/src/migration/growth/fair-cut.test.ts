@@ -1,4 +1,4 @@
-/** Tests where a shard is divided, whatever its keys and the sizes of its values are. */
+/** Tests where a shard is split, for any keys and value sizes. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyMap } from "../../placement/key-map.ts";
@@ -17,7 +17,7 @@ function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof fairC
   };
 }
 
-test("each side gets a fifth of the data at least, or nothing is cut", async () => {
+test("each side gets at least a fifth of the data, or there is no split", async () => {
   const sizes = fc.dictionary(fc.string({ minLength: 1 }), fc.nat(10_000), { minKeys: 1, maxKeys: 60 });
   await fc.assert(
     fc.asyncProperty(sizes, async (found) => {

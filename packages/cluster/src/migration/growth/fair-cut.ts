@@ -1,4 +1,4 @@
-/** Finds the hashes that have about half of a shard's data or requests, so that it can give them away. */
+/** Finds the hash range that holds about half of a shard's data or requests, so that it can be split off. */
 
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import type { KeyMap } from "../../placement/key-map.ts";
@@ -7,21 +7,24 @@ import type { Span } from "../../ports/key-layout.ts";
 import type { SampledRequest } from "../../replica/load-sampler.ts";
 import type { Versions } from "../../shard/versions.ts";
 
-/** Hashes are counted in so many steps. */
+/** The number of buckets in which hashes are counted. */
 const STEPS = 2 ** 16;
 const STEP = TOKEN_COUNT / STEPS;
-/** The part that each side gets at least. */
+/** The minimum share of each side. */
 const SHARE_MIN = 0.2;
 const KEYS_PER_SLICE = 2000;
-/** What a key costs beside its value. */
+/** The cost of a key in addition to its value. */
 const KEY_BYTES = 100;
-/** The part of the requests that may need both sides. Two-phase commit costs each several times as much. */
+/**
+ * The maximum fraction of requests that may need both sides. Two-phase commit makes each of them several
+ * times as expensive.
+ */
 const ACROSS_MAX = 0.1;
 
 /**
- * @param pause ends a turn of the event loop
- * @returns the upper part of `spans`; undefined if one step has most of the data, as when nearly all keys
- *   have one placement prefix
+ * @param pause yields to the event loop
+ * @returns the upper part of `spans`; undefined if one bucket has most of the data, as when nearly all keys
+ * have one placement prefix
  */
 export async function fairCut(
   versions: Pick<Versions, "allKeys" | "newest">,
@@ -34,7 +37,7 @@ export async function fairCut(
   for (const key of versions.allKeys()) {
     const size = KEY_BYTES + (versions.newest(key)?.value?.byteLength ?? 0);
     const hash = keys.hashOf(key);
-    // Keys that were given away stay until the replica has time to remove them.
+    // Keys that were migrated away remain until the replica has time to remove them.
     if (isWithin(spans, hash)) bytes[Math.floor(hash / STEP)]! += size;
     if (--left > 0) continue;
     left = KEYS_PER_SLICE;
@@ -44,8 +47,8 @@ export async function fairCut(
 }
 
 /**
- * @returns the upper part of `spans`; undefined if one step has most of the requests, or if many of them
- *   would need both sides
+ * @returns the upper part of `spans`; undefined if one bucket has most of the requests, or if many of them
+ * would need both sides
  */
 export function busyCut(
   sample: SampledRequest["sample"],
@@ -63,14 +66,14 @@ export function busyCut(
   return whole.length >= (1 - ACROSS_MAX) * sample.length ? upper : undefined;
 }
 
-/** @param weights by step */
+/** @param weights by bucket */
 function upperHalf(weights: Float64Array, spans: readonly Span[]): readonly Span[] | undefined {
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   if (total === 0) return undefined;
   let below = 0;
   let step = 0;
   while (step < STEPS && below + weights[step]! <= total / 2) below += weights[step++]!;
-  // The step in the middle goes to the side that is smaller without it.
+  // The middle bucket goes to the side that is smaller without it.
   if (step < STEPS && below < total - below - weights[step]!) below += weights[step++]!;
   if (below < SHARE_MIN * total || total - below < SHARE_MIN * total) return undefined;
   const cut = step * STEP;

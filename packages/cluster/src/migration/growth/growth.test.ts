@@ -1,4 +1,4 @@
-/** Tests when a leader divides or merges its shard, with the default times and limits. */
+/** Tests when a leader splits or merges its shard, with the default times and limits. */
 import { describe, expect, test } from "vitest";
 import { bootstrapped, done, migrated } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
@@ -14,7 +14,7 @@ const MIB = 2 ** 20;
 const KEYS = Array.from({ length: 400 }, (_, index) => `key-${index}`);
 const oneKey = (n: number): Touching => ({ keys: [KEYS[n % KEYS.length]!], ranges: [] });
 
-/** The node that leads `shard`, among nodes that have their replicas where the directory wants them. */
+/** The node that leads `shard`, among nodes whose replicas are at their target placement. */
 class Leader {
   readonly changes: ShardChange[] = [];
   state: DirectoryState;
@@ -22,7 +22,7 @@ class Leader {
   keys = KEYS;
   load = 0;
   request: ((n: number) => Touching) | undefined = oneKey;
-  /** Of each other node, and each other shard. */
+  /** The usage of each other node and shard. */
   others = { load: 0, bytes: MIB, isDown: false };
   questions = 0;
   readonly #runtime = new ManualRuntime();
@@ -84,7 +84,7 @@ const two = migrated(bootstrapped(3, 1), { kind: "split", shard: 0 });
 const set = (state: DirectoryState, policy: object) => done(state, { kind: "setGrowth", ...policy });
 const others = (values: object) => ({ others: { load: 0, bytes: MIB, isDown: false, ...values } });
 
-test("a shard within its limits asks nobody", async () => {
+test("a shard within its limits sends no requests", async () => {
   const leader = new Leader(bootstrapped(5, 1), 0, { bytes: 250 * MIB, load: 0.5 });
   expect([await leader.after(30), leader.questions]).toEqual([undefined, 0]);
 });
@@ -92,7 +92,7 @@ test("a shard within its limits asks nobody", async () => {
 describe("by bytes", () => {
   const large = { bytes: 1025 * MIB };
 
-  test("a shard is divided ten minutes after the last shift", async () => {
+  test("a shard is split ten minutes after the last migration", async () => {
     const leader = new Leader(bootstrapped(3, 2), 0, large);
     expect(await leader.after(9)).toBe("large");
     leader.state = migrated(leader.state, { kind: "split", shard: 1 });
@@ -102,16 +102,16 @@ describe("by bytes", () => {
 
   test.each([
     ["below the limit", bootstrapped(3, 1), { bytes: 1000 * MIB }, undefined],
-    ["above a quarter, beside an empty node", bootstrapped(4, 1), { bytes: 260 * MIB }, "split"],
+    ["above a quarter of the limit, with an empty node", bootstrapped(4, 1), { bytes: 260 * MIB }, "split"],
     [
-      "beside nodes that do not answer",
+      "with nodes that do not respond",
       bootstrapped(4, 1),
       { bytes: 260 * MIB, ...others({ isDown: true }) },
       undefined,
     ],
-    ["below the limit of the directory", set(bootstrapped(3, 1), { bytesMax: 2048 * MIB }), large, undefined],
+    ["below the directory's limit", set(bootstrapped(3, 1), { bytesMax: 2048 * MIB }), large, undefined],
     ["turned off", set(bootstrapped(3, 1), { isAutomatic: false }), large, undefined],
-    ["with four shards a node", bootstrapped(3, 12), large, "too-many-shards"],
+    ["with four shards per node", bootstrapped(3, 12), large, "too-many-shards"],
     ["in one key", bootstrapped(3, 1), { ...large, keys: ["one"] }, "indivisible-data"],
   ])("%s", async (_, state, values, expected) => {
     expect(await new Leader(state, 0, values).after(15)).toBe(expected);
@@ -119,7 +119,7 @@ describe("by bytes", () => {
 });
 
 describe("by load", () => {
-  test("a shard is divided after five busy minutes in a row", async () => {
+  test("a shard is split after five consecutive busy minutes", async () => {
     const leader = new Leader(bootstrapped(3, 1), 0);
     for (const [load, minutes] of [
       [0, 15],
@@ -134,7 +134,7 @@ describe("by load", () => {
     expect(await leader.after(3)).toBe("split");
   });
 
-  test("the cut halves the requests, wherever their keys are", async () => {
+  test("the split halves the requests, wherever their keys are", async () => {
     const map = keysOf(bootstrapped(3, 1));
     const hot = KEYS.filter((key) => map.hashOf(key) < 2 ** 29);
     const request = (n: number) => ({ writes: [{ key: hot[n % hot.length]! }], ranges: [] });
@@ -150,8 +150,8 @@ describe("by load", () => {
 
   test.each([
     ["the other nodes are busy too", others({ load: 0.45 }), "no-idle-node"],
-    ["the other nodes do not answer", others({ isDown: true }), "no-idle-node"],
-    ["one key has the requests", { request: () => oneKey(0) }, "indivisible-load"],
+    ["the other nodes do not respond", others({ isDown: true }), "no-idle-node"],
+    ["one key gets all requests", { request: () => oneKey(0) }, "indivisible-load"],
     ["transactions would need both halves", { request: twoKeys }, "indivisible-load"],
     ["scans would need both halves", { request: scan }, "indivisible-load"],
     ["the process is busy with something else", { request: undefined }, undefined],
@@ -161,7 +161,7 @@ describe("by load", () => {
 });
 
 describe("merging", () => {
-  test("comes after an hour, which a division begins again", async () => {
+  test("happens after an hour, and a split restarts that hour", async () => {
     const leader = new Leader(two, 1);
     expect(await leader.after(58)).toBe("small");
     leader.state = migrated(two, { kind: "split", shard: 1 });
@@ -174,7 +174,7 @@ describe("merging", () => {
     ["too large together", two, 1, { bytes: 70 * MIB, ...others({ bytes: 70 * MIB }) }, undefined],
     ["too busy together", two, 1, { load: 0.15, ...others({ load: 0.15 }) }, undefined],
     ["the lower of the two", two, 0, {}, undefined],
-    ["as many as at the foundation", bootstrapped(3, 2), 1, {}, undefined],
+    ["as many as at bootstrap", bootstrapped(3, 2), 1, {}, undefined],
     ["as many, and turned on", set(bootstrapped(3, 2), { isAutomatic: true }), 1, {}, "merge"],
     ["turned off", set(two, { isAutomatic: false }), 1, {}, undefined],
   ])("%s", async (_, state, shard, values, expected) => {

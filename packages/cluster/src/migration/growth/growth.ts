@@ -1,6 +1,6 @@
 /**
- * Begins to divide or to merge a shard once a trigger has lasted and the cluster has rested. The node that
- * leads the shard does it. Every node runs this, and the directory admits one shift at a time.
+ * Starts splitting or merging a shard once a trigger has persisted and the cooldown has passed. The shard's
+ * leader does this. Every node runs this code, and the directory admits one key migration at a time.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -24,19 +24,22 @@ export interface GrowthOptions extends UsageMeterOptions {
   readonly node: Pick<ClusterNode, "replicaOf" | "replicas">;
   readonly runtime: Runtime;
   readonly ask: CallNode;
-  /** The limit of a shard unless the directory has one. Undefined: nothing is done until an operator asks. */
+  /**
+   * The size limit of a shard unless the directory sets one. Undefined: nothing happens until an operator
+   * requests it.
+   */
   readonly bytesMax: number | undefined;
-  /** The time without a shift before one is begun, in milliseconds. Default: ten minutes. */
+  /** The cooldown after a key migration before another one starts, in milliseconds. Default: ten minutes. */
   readonly restMs?: number | undefined;
   readonly changeShards: (change: ShardChange) => Promise<void>;
   readonly onProblem: (shard: number, error: unknown) => void;
 }
 
-/** What the leader of a shard is going to do with it, or why it does nothing. */
+/** The leader's plan for its shard, or the reason why it takes no action. */
 export type Outlook =
-  /** The shard is divided after the rest. */
+  /** The shard is split after the cooldown. */
   | "large"
-  /** The shard is divided if the load lasts. */
+  /** The shard is split if the load persists. */
   | "busy"
   /** The shard is merged if it stays small and quiet. */
   | "small"
@@ -61,7 +64,9 @@ interface Due {
   readonly trigger: Exclude<Trigger, { kind: "held" }>;
 }
 
-/** How long each trigger has to last, in rests. By default these are five minutes and an hour. */
+/**
+ * How long each trigger has to persist, in cooldown periods. By default these are five minutes and an hour.
+ */
 const RESTS = { bytes: 0, load: 0.5, merge: 6 } as const;
 const OUTLOOKS = { bytes: "large", load: "busy", merge: "small" } as const;
 const ROUNDS_PER_COOLDOWN = 20;
@@ -76,7 +81,7 @@ export class Growth {
   /** The shards with keys in the last round. */
   #shards: readonly number[] = [];
   #outlooks = new Map<number, Outlook>();
-  /** Shards that no cut would make smaller, with their bytes at that time. */
+  /** Shards that no split would make smaller, with their bytes at that time. */
   readonly #indivisible = new Map<number, number>();
 
   constructor(options: GrowthOptions) {
@@ -116,12 +121,12 @@ export class Growth {
     await this.#begin(due, state).catch((error) => onProblem(due.replica.shard, error));
   }
 
-  /** Looks at the shards that this node leads. Resolves with the triggers that have lasted. */
+  /** Examines the shards that this node leads. Resolves with the triggers that have persisted. */
   async #survey(state: DirectoryState): Promise<readonly Due[]> {
     const { runtime, self } = this.#options;
     const { bytesMax, isAutomatic, usage } = this.report();
     const { shards } = keysOf(state);
-    // After a division every trigger begins again, so that no half is merged at once.
+    // After a split every trigger restarts, so that neither half is merged immediately.
     if (shards.some((shard) => !this.#shards.includes(shard))) this.#triggers = new Lasting();
     this.#shards = shards;
     this.#triggers.beginRound(runtime.now());
@@ -163,7 +168,8 @@ export class Growth {
       case "held":
         return trigger.why;
       case "bytes": {
-        // A cut passes over all keys, so it is tried again only once the size has changed by much.
+        // Finding a split point scans all keys, so it is retried only after the size has changed
+        // substantially.
         const before = this.#indivisible.get(shard) ?? 0;
         return bytes < 1.5 * before && 1.5 * bytes > before ? "indivisible-data" : undefined;
       }
@@ -177,7 +183,8 @@ export class Growth {
   async #begin({ replica, trigger }: Due, state: DirectoryState): Promise<void> {
     const { changeShards, directory } = this.#options;
     const { shard } = replica;
-    // The survey and the cut take time. Meanwhile somebody may have begun a shift, or turned growth off.
+    // The survey and the search for a split point take time. Meanwhile a migration may have started, or
+    // growth may have been turned off.
     const isCurrent = () => directory.state === state;
     if (!isCurrent()) return;
     if (trigger.kind === "merge") return changeShards({ kind: "merge", shard, into: trigger.into });

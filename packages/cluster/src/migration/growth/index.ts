@@ -1,8 +1,9 @@
 /**
- * Growth: shards are divided, merged and removed without an operator (docs/cluster.md, "Shards").
+ * Growth: shards are split, merged and removed without an operator (docs/cluster.md, "Shards").
  *
- * `usage.ts` measures size and load. `triggers.ts` says what is due, and `fair-cut.ts` where to divide.
- * `growth.ts` begins the shift once the reason has lasted. `shard-removal.ts` ends shards without keys.
+ * `usage.ts` measures size and load. `triggers.ts` decides what is due, and `fair-cut.ts` where to split.
+ * `growth.ts` starts the migration once a trigger has persisted. `shard-removal.ts` removes shards without
+ * keys.
  */
 export type { GrowthReport, Outlook } from "./growth.ts";
 export type { NodeUsage, ReplicaUsage } from "./usage.ts";

@@ -1,4 +1,4 @@
-/** Tests when the leader of a shard without keys has it removed. */
+/** Tests when the leader of a shard without keys requests its removal. */
 import { expect, test } from "vitest";
 import { bootstrapped, migrated } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
@@ -24,7 +24,7 @@ function watch({ machine }: ShardDriver) {
   return { commands, runtime };
 }
 
-test("SH-15: outcomes are kept for their time, and the floor is above every commit", async () => {
+test("SH-15: outcomes are kept for their retention time, and the expiry threshold is above every commit", async () => {
   const shard = new ShardDriver(1);
   shard.commit({ birth: 40, puts: { a: "1" } });
   shard.machine.apply(give);
@@ -36,7 +36,7 @@ test("SH-15: outcomes are kept for their time, and the floor is above every comm
   expect(commands[0]).toEqual({ kind: "removeShard", shard: 1, edition: 1, idFloor: 40 });
 });
 
-test("SH-15: a home stays until all participants have applied its commits", async () => {
+test("SH-15: a home shard is kept until all participants have applied its commits", async () => {
   const shard = new ShardDriver(1);
   const id = { birth: 40, random: 0, home: 1 };
   const request = shard.requestOf({ puts: { a: "1" } });
@@ -50,7 +50,7 @@ test("SH-15: a home stays until all participants have applied its commits", asyn
   expect(commands[0]).toMatchObject({ kind: "removeShard" });
 });
 
-test("SH-15: a replica that has not applied the shift does not know the last commits, and waits", async () => {
+test("SH-15: a replica that has not applied the migration does not know the last commits, and waits", async () => {
   const { commands, runtime } = watch(new ShardDriver(1));
   await runtime.pass(600_000);
   expect(commands).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * Has the directory remove a shard without keys, once nobody needs its outcomes any more (SH-15). The node
- * that leads the shard does it. Every node runs this.
+ * Asks the directory to remove a shard without keys once its outcomes are no longer needed (SH-15). The
+ * shard's leader does this. Every node runs this code.
  */
 import type { Runtime } from "@khonsu/core";
 import type { DirectoryCommand } from "../../directory/command.ts";
@@ -17,11 +17,11 @@ export interface ShardRemovalOptions {
   /** How long clients may ask for the outcome of a transaction, in milliseconds. */
   readonly outcomeMs: number;
   readonly change: (command: DirectoryCommand) => Promise<void>;
-  /** Receives the error of a removal that failed. A later round tries it again. */
+  /** Receives the error of a failed removal. A later round retries it. */
   readonly onProblem: (shard: number, error: unknown) => void;
 }
 
-/** The shortest time between two rounds, in milliseconds. */
+/** The minimum time between two rounds, in milliseconds. */
 const ROUND_MIN_MS = 50;
 
 export class ShardRemoval {
@@ -67,14 +67,17 @@ export class ShardRemoval {
     }
   }
 
-  /** A shard without keys prepares and commits nothing, so any applied state of `edition` will do. */
+  /**
+   * A shard without keys prepares and commits nothing, so any applied state of the epoch `edition` is
+   * sufficient.
+   */
   async #remove(shard: number, edition: number): Promise<void> {
     const { change, node } = this.#options;
     const replica = node.replicaOf(shard);
     if (replica?.consensus.status().isLeader !== true) return;
     const { machine } = replica.log;
     if (machine.shifting.edition !== edition) return;
-    // A participant that has not applied a commit would abort it once its home answers `expired`.
+    // A participant that has not applied a commit would abort it once its home responds `expired`.
     if (!machine.unfinished().next().done) return;
     await change({ kind: "removeShard", shard, edition, idFloor: machine.lastCommittedBirth() });
   }

@@ -1,7 +1,7 @@
 /**
- * Says whether a shard is to be divided or merged, from the directory and the usage of the nodes at one
- * moment. A division makes transactions need two-phase commit, so a new node alone is no reason for one. The
- * limits for merging are far below those for dividing, so that a shard does not go back and forth.
+ * Decides whether a shard should be split or merged, from the directory and a snapshot of the nodes' usage. A
+ * split makes transactions need two-phase commit, so a new node alone does not justify one. The thresholds
+ * for merging are far below those for splitting, so that a shard does not oscillate.
  */
 import { applyCommand } from "../../directory/apply.ts";
 import { migrationsOf } from "../../directory/migration-changes.ts";
@@ -11,14 +11,14 @@ import { planMigration } from "../plan-migration.ts";
 import type { NodeUsage, ReplicaUsage } from "./usage.ts";
 
 export interface Situation {
-  /** No shift is in progress in it. */
+  /** No key migration is in progress in this state. */
   readonly state: DirectoryState;
   /** The shards with keys. */
   readonly shards: readonly number[];
   readonly bytesMax: number;
   /** The node that leads the shard in question. */
   readonly self: number;
-  /** By node. A node that has not answered is missing. */
+  /** By node. A node that has not responded is missing. */
   readonly usage: ReadonlyMap<number, NodeUsage>;
 }
 
@@ -26,20 +26,22 @@ export type Trigger =
   | { readonly kind: "bytes" }
   | { readonly kind: "load" }
   | { readonly kind: "merge"; readonly into: number }
-  /** A division would be due, but something speaks against it. */
+  /** A split would be due, but something prevents it. */
   | { readonly kind: "held"; readonly why: "too-many-shards" | "no-idle-node" };
 
-/** The limit is this part of itself while the new shard would go to a node with little data. */
+/** The limit is reduced to this fraction while the new shard would go to a node with little data. */
 const SPREADING_SHARE = 1 / 4;
-/** Two shards are merged below this part of the limit. */
+/** Two shards are merged below this fraction of the limit. */
 const MERGING_SHARE = 1 / 8;
-/** Shares of one processor: of a busy node, of one that can take work, and of two shards to be merged. */
+/**
+ * Fractions of one CPU: for a busy node, for one that can take more work, and for two shards to be merged.
+ */
 const BUSY_LOAD = 0.75;
 const IDLE_LOAD = 0.4;
 const MERGING_LOAD = 0.2;
 const SHARDS_PER_NODE = 4;
 
-/** Whether a trigger may hold. It needs the usage of this node alone, so that most rounds ask nobody. */
+/** Whether a trigger may hold. It needs only this node's usage, so that most rounds send no requests. */
 export function mayTrigger(replica: ReplicaUsage, situation: Situation): boolean {
   const isLarge = replica.bytes > SPREADING_SHARE * situation.bytesMax;
   return isLarge || isBusy(replica, situation) || mayMerge([replica], situation);
@@ -73,9 +75,9 @@ function isTooLarge({ bytes, shard }: ReplicaUsage, situation: Situation): boole
   );
 }
 
-/** The nodes with less than half of the data that their weight stands for. */
+/** The nodes with less than half of the data that their weight calls for. */
 function sparseNodes({ state, usage }: Situation): readonly number[] {
-  // A replica that is on its way may be all that a node lacks.
+  // A replica that is being moved may be all that a node lacks.
   if ([...state.groups.values()].some(({ move }) => move !== undefined)) return [];
   const members = activeMembers(state).filter(({ node }) => usage.has(node));
   const bytesOn = (node: number) => sum(usage.get(node)!.replicas.map(({ bytes }) => bytes));
@@ -101,7 +103,10 @@ function nodesOfHalves(state: DirectoryState, shard: number): readonly (readonly
   return [targets.get(shard)!, targets.get(underWay.taker)!];
 }
 
-/** Keys go to the shard with the lower number, so that two leaders do not both begin, and shard 0 stays. */
+/**
+ * Keys go to the shard with the lower number, so that two leaders do not both start a merge, and shard 0
+ * stays.
+ */
 function mergesOf(replica: ReplicaUsage, situation: Situation): readonly Trigger[] {
   return [...situation.usage.values()]
     .flatMap(({ replicas }) => replicas)
@@ -112,7 +117,8 @@ function mergesOf(replica: ReplicaUsage, situation: Situation): readonly Trigger
 }
 
 function mayMerge(replicas: readonly ReplicaUsage[], { bytesMax, shards, state }: Situation): boolean {
-  // Somebody has chosen the number at the foundation, so only an operator lets the cluster go below it.
+  // The shard count at bootstrap was chosen deliberately, so only an operator can let the cluster go below
+  // it.
   const fewest = state.growth?.isAutomatic === true ? 1 : state.shardCount;
   return (
     shards.length > fewest &&

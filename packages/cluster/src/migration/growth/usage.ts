@@ -1,10 +1,10 @@
-/** Measures how large the replicas of a node are, and how much of a processor each of them takes. */
+/** Measures the size and CPU usage of a node's replicas. */
 import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { SampledRequest } from "../../replica/load-sampler.ts";
 
 export interface NodeUsage {
-  /** The share of one processor that the node has used lately. */
+  /** The fraction of one CPU that the node has used recently. */
   readonly load: number;
   readonly replicas: readonly ReplicaUsage[];
 }
@@ -26,8 +26,8 @@ export interface UsageMeterOptions {
 }
 
 /**
- * The most CPU time that one request explains, in milliseconds. The process may do other work, such as
- * that of a program with a node in it, and no division would lessen that.
+ * The maximum CPU time attributed to one request, in milliseconds. The process may do other work, such as
+ * that of an application that embeds a node, and no split would reduce that.
  */
 const REQUEST_MAX_MS = 5;
 

@@ -1,7 +1,6 @@
 /**
- * The leader's side of uploads: it admits pieces to the log, and drops uploads whose client has gone
- * (docs/internals/spec/uploads.md). The times of renewals are not replicated, so a new leader starts them
- * again.
+ * The leader's side of uploads: it admits pieces to the log, and drops uploads whose client has disappeared
+ * (docs/internals/spec/uploads.md). Renewal times are not replicated, so a new leader resets them.
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../../ports/consensus.ts";
@@ -13,12 +12,12 @@ import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
 import type { ShardLog } from "../shard-log.ts";
 
 export interface UploadLimits {
-  /** The largest total size of the parts of a piece. It must fit into a log entry. Default 960 KiB. */
+  /** The maximum total size of the parts of a piece. It must fit into a log entry. Default 960 KiB. */
   readonly pieceBytesMax: number;
   /** The time after which an upload without renewals is dropped, in milliseconds. Default 60,000. */
   readonly timeoutMs: number;
   /**
-   * Why the node cannot take an upload. Default: it always can.
+   * Why the node cannot accept an upload. Default: it always can.
    *
    * @param addedBytes the size of the pieces that are still to be stored, as far as it is known
    * @param totalBytes the size of the upload with them
@@ -49,7 +48,7 @@ export class UploadService {
     this.#limits = { ...DEFAULT_LIMITS, ...options.uploads };
   }
 
-  /** Rejects if this replica does not lead, or if the outcome of a proposal is not known. */
+  /** Rejects if this replica is not the leader, or if the outcome of a proposal is not known. */
   async serve(request: Extract<ShardRequest, { kind: "upload" }>): Promise<ShardResponse> {
     const { consensus, log, runtime } = this.#options;
     const { pieceBytesMax, timeoutMs } = this.#limits;
@@ -58,7 +57,7 @@ export class UploadService {
     // A new leader may not have applied all entries yet.
     if (step === "fetch" || log.machine.rules < UPLOADS_VERSION) await consensus.readBarrier();
     // UP-6: nodes of earlier releases stop at an entry that they do not know.
-    if (log.machine.rules < UPLOADS_VERSION) throw new Error("Not all nodes are known to take uploads");
+    if (log.machine.rules < UPLOADS_VERSION) throw new Error("Not all nodes are known to support uploads");
     this.#renewedAt.set(upload, runtime.now());
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
     const held = log.machine.uploads.bytesOf(upload);
@@ -66,7 +65,7 @@ export class UploadService {
     let refusal: string | undefined;
     if (bytes > pieceBytesMax)
       refusal = `Cannot upload a piece of ${bytes} bytes: the limit is ${pieceBytesMax}`;
-    // UP-5: an entry that is in the log is never refused.
+    // UP-5: an entry that is in the log is never rejected.
     else if (total > held) refusal = this.#limits.refusal(total - held, total);
     if (step === "add" && refusal === undefined)
       await consensus.propose(alignedEntry({ upload, piece, parts }));

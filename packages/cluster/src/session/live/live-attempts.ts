@@ -15,7 +15,9 @@ import { RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
 
 export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterState, ClusterTransaction> {
   readonly #host: SessionHost;
-  /** A request cannot be cancelled, so runs share those of the shards whose reads stay the same. */
+  /**
+   * A request cannot be cancelled, so successive runs share the requests to shards whose reads are unchanged.
+   */
   #waits = new Map<number, ShardWait>();
   #hasRead = false;
   #isAnswered = true;

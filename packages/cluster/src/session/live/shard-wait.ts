@@ -1,6 +1,6 @@
 /**
- * Waits until a live query's reads in one shard have changed, however long the shard is unreachable (LQ-6).
- * A shard answers after a change, or confirms after some seconds that there was none.
+ * Waits until a live query's reads in one shard have changed, however long the shard is unreachable (LQ-6). A
+ * shard responds after a change, or confirms after some seconds that there was none.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
@@ -30,7 +30,9 @@ export class ShardWait {
     void this.#run();
   }
 
-  /** Continues with the reads of a later run, if they are the same. The open request then serves that run. */
+  /**
+   * Continues with the reads of a later run, if they are the same. The pending request then serves that run.
+   */
   adopt(validation: Validation): boolean {
     if (this.isOver || readsOf(validation) !== readsOf(this.#validation)) return false;
     this.#advanceTo(validation.snapshot);
@@ -55,7 +57,7 @@ export class ShardWait {
         // Otherwise the snapshot would fall below the shard's GC threshold, which counts as a change.
         if (response.clock !== undefined) this.#advanceTo(response.clock);
       } catch (error) {
-        // The next run meets the same error, and reports it.
+        // The next run runs into the same error, and reports it.
         if (!(error instanceof ClusterError && error.retryable)) break;
         this.#setReachable(false);
         await pause(runtime, backoff(runtime, failures++, RECONNECT_MIN_MS, RECONNECT_MAX_MS));
@@ -65,7 +67,7 @@ export class ShardWait {
     this.onChange?.();
   }
 
-  /** @param isProbe whether the shard should answer at once, which shows that it is back */
+  /** @param isProbe whether the shard should respond immediately, which shows that it is back */
   async #ask(isProbe: boolean): Promise<ServedResponse> {
     const { shards } = this.#host;
     const validation = this.#validation;
@@ -84,7 +86,7 @@ export class ShardWait {
   }
 }
 
-/** A text that is equal for equal reads. */
+/** A string that is equal for equal reads. */
 function readsOf(validation: Validation): string {
   return JSON.stringify({ ...validation, snapshot: 0 }, (_name, value: unknown) => {
     const isExact = typeof value !== "bigint" && (typeof value !== "number" || Number.isFinite(value));

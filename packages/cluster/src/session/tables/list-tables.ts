@@ -49,8 +49,8 @@ export async function listTables(state: ClusterState, options: ListOptions): Pro
 }
 
 /**
- * A shard of an earlier feature version has no declared tables and makes no summaries. It sends its values if
- * all are wanted, and is left out otherwise.
+ * A shard of an earlier feature version has no declared tables and produces no summaries. It sends its values
+ * if all are wanted, and is skipped otherwise.
  */
 async function fetchPage(
   state: ClusterState,
@@ -69,9 +69,9 @@ async function fetchPage(
 async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
   const { runtime, shards } = state.host;
   if (state.consistency === "available" || reportedVersion(shards, part.shard) >= TABLES_VERSION) return true;
-  // The snapshot comes first, so that it has no table that was declared after the answer.
+  // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
-  // A list or a backup must not switch the feature version, which would keep older nodes from returning.
+  // A list or a backup must not switch the feature version, which would prevent older nodes from rejoining.
   const request = { kind: "rules", isOfNode: false, isPassive: true } as const;
   const response = await shards.ask(part.shard, request).catch(() => undefined);
   const version =
@@ -82,6 +82,6 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
           mayAsk: true,
           isExact: true,
         });
-  // If the shard was removed or cannot be asked, the read reports that.
+  // If the shard was removed or cannot be reached, the read reports that.
   return response?.kind === "moved" || (version ?? TABLES_VERSION) >= TABLES_VERSION;
 }

@@ -41,7 +41,7 @@ export async function ownHead(state: ClusterState, key: string): Promise<TableHe
   );
 }
 
-/** As `ownHead`, as far as earlier reads have shown it. */
+/** Like `ownHead`, as far as earlier reads have shown it. */
 export function knownOwnHead(state: ClusterState, key: string): TableHead | undefined {
   return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
 }
@@ -72,8 +72,8 @@ function headAfter(
 }
 
 /**
- * Checks a change of the definition against the columns of the table, and returns the write to make. What
- * depends on the rows, such as a duplicate, is checked by the commit.
+ * Checks a change of the definition against the columns of the table, and returns the write to make.
+ * Conditions that depend on the rows, such as duplicates, are checked by the commit.
  *
  * @throws ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has nodes of earlier releases
  */
@@ -108,7 +108,10 @@ export async function requireDefinitions(state: ClusterState, key: string): Prom
   throw new ClusterError("KHONSU_STORAGE_FORMAT", `Cannot define the table ${JSON.stringify(key)}: ${why}`);
 }
 
-/** Rows that the transaction writes whole, under the definition that the key is known to have for it. */
+/**
+ * Rows that the transaction writes as a whole table, under the definition that the key is known to have for
+ * it.
+ */
 export function ownValue(state: ClusterState, key: string, rows: StoredValue): StoredValue {
   const head = knownOwnHead(state, key);
   return head?.definition === undefined || definitionOf(rows) !== undefined
@@ -116,7 +119,7 @@ export function ownValue(state: ClusterState, key: string, rows: StoredValue): S
     : replaceRows(emptyTableOf(head, key), rows, key);
 }
 
-/** Adds writes of single rows to the transaction, each with its own baseline under read committed. */
+/** Adds row-level writes to the transaction, each with its own baseline under read committed. */
 export function changeRows(
   state: ClusterState,
   table: string,

@@ -74,7 +74,7 @@ export class ShardRows implements TableAccess {
     ) {
       return exactRowOf(await this.readAll(), this.#name, type, key);
     }
-    // Merging the last step for each read would cost the square of its changes.
+    // Merging the last step for each read would be quadratic in its changes.
     written!.isReadBack = true;
     const own = last.readBack(key);
     const before = await this.#state.applied({ kind: "merge", steps: intent.steps.slice(0, -1) }, this.#name);
@@ -132,7 +132,7 @@ export class ShardRows implements TableAccess {
   }
 
   /**
-   * The shard's rows in the range, merged with the transaction's own changes of single rows. Undefined if the
+   * The shard's rows in the range, merged with the transaction's own row-level changes. Undefined if the
    * whole table has to be read: it is not declared, or the transaction has written it in another way.
    */
   async #selectAtShard(query: IndexQuery): Promise<Selection | undefined> {
@@ -145,7 +145,7 @@ export class ShardRows implements TableAccess {
     const keyColumn = head.keyColumn!;
     const mine = own && ownRows(own, head, name);
     if (own !== undefined && mine === undefined) return undefined;
-    // Each of the transaction's changes can take one of the shard's rows out of the range.
+    // Each of the transaction's changes can remove one of the shard's rows from the range.
     const limit = query.limit + (own?.effective().length ?? 0);
     const found = await state.tables.range(name, keyColumn, { ...query, limit }, false);
     if (found === undefined) return undefined;

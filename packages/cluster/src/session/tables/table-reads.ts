@@ -19,14 +19,14 @@ import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { versionOfOwner } from "../row-rules.ts";
 
-/** What a shard has selected in a declared table. */
+/** The rows that a shard has selected in a declared table. */
 export interface FoundRange {
   readonly rows: RecordBatch;
   readonly count: number;
   readonly version: VersionIdentity;
 }
 
-/** The part of a transaction's state that reads of tables use. */
+/** The part of a transaction's state that table reads use. */
 interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
@@ -67,7 +67,7 @@ export class TableReads {
     return head;
   }
 
-  /** Keeps the head that came with rows. */
+  /** Caches the head that arrived with rows. */
   note({ key, definition, keyColumn }: FoundRows, { schema }: RecordBatch): TableHead {
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
@@ -92,7 +92,10 @@ export class TableReads {
     return table;
   }
 
-  /** The rows of a range, or their number. The caller records the read. Undefined: the query does not fit. */
+  /**
+   * The rows of a range, or their number. The caller records the read. Undefined: the query does not match
+   * the table.
+   */
   async range(
     key: string,
     keyColumn: string,
@@ -123,7 +126,7 @@ export class TableReads {
   /**
    * Whether the shard of `key` may have declared tables.
    *
-   * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be asked
+   * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be reached
    */
   async keepsDefinitions(key: string): Promise<boolean> {
     const { runtime, shards } = this.#state.host;

@@ -1,6 +1,6 @@
 /**
  * Moves the rows of a commit into uploads, so that its message stays small. The uploads serve all rounds of
- * the commit in which the rows are the same.
+ * the commit for which the rows are unchanged.
  */
 import { codeOf } from "@khonsu/core/errors";
 import { toBatch } from "@khonsu/core/values";
@@ -27,7 +27,7 @@ interface Uploaded {
   readonly parts: number[];
 }
 
-/** No node takes a larger message. */
+/** No node accepts a larger message. */
 const MESSAGE_BYTES_MAX = 2 ** 26;
 const NO_BYTES = new Uint8Array(0);
 
@@ -52,7 +52,7 @@ export class CommitUploads {
     return bytes > MESSAGE_BYTES_MAX;
   }
 
-  /** Whether the commit was refused for its size before it was sent. */
+  /** Whether the commit was rejected for its size before it was sent. */
   static isRefusal(error: unknown): boolean {
     const code = codeOf(error);
     return code === "KHONSU_FRAME_TOO_LARGE" || code === "KHONSU_TRANSACTION_TOO_LARGE";
@@ -69,11 +69,11 @@ export class CommitUploads {
     }
   }
 
-  /** The requests with references in place of rows, and with the time after the uploads. */
+  /** The requests with references instead of rows, and with a timestamp from after the uploads. */
   async apply(requests: Requests): Promise<Requests> {
     const tx = this.#tx;
     if (!this.#isTooLarge && !tx.hasUploads) {
-      const message = "Cannot commit: the transaction is larger than limits.messageBytes can be";
+      const message = "Cannot commit: the transaction is larger than the maximum of limits.messageBytes";
       await this.afterRefusal(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
     }
     const applied: [number, ShardTransaction][] = [];
@@ -95,7 +95,7 @@ export class CommitUploads {
     for (const { uploaded } of this.#tx.writes.values()) uploaded?.uploader.end();
   }
 
-  /** Drops the uploads that this commit has made. Never rejects. */
+  /** Drops the uploads that this commit has created. Never rejects. */
   async drop(): Promise<void> {
     await Promise.all(this.#own.map(({ uploader }) => uploader.drop()));
   }

@@ -1,4 +1,4 @@
-/** Tests that large values are divided into pieces that have all rows in order. */
+/** Tests that large values are split into pieces that contain all rows in order. */
 import { concatBatches } from "@khonsu/core";
 import { decodeBatches, encodeBatches } from "@khonsu/core/values";
 import {
@@ -33,7 +33,7 @@ function rowsIn(batches: readonly RecordBatch[]): string[] {
 test.each([
   ["text", new Utf8()],
   ["a dictionary", new Dictionary(new Utf8(), new Int32())],
-])("pieces with %s have all rows in order, and only single rows are too large", (_, type) => {
+])("pieces with %s contain all rows in order, and only single rows are too large", (_, type) => {
   const texts: (string | null)[] = numbers.map((i) =>
     i % 5 === 0 ? null : `${i % 1000}`.padStart(i % 7 === 0 ? 300 : 9),
   );
@@ -63,7 +63,7 @@ test("pieces of rows with a large dictionary within lists have only their own va
   expect(pieces.length).toBeLessThan(COUNT / 10);
 });
 
-test("a value that is too large for a backup is refused with its key", async () => {
+test("a value that is too large for a backup is rejected with an error that names its key", async () => {
   async function* entries(): AsyncGenerator<readonly [string, RecordBatch]> {
     yield ["wide", tableFromArrays({ n: Float64Array.from(numbers) }).batches[0]!];
   }

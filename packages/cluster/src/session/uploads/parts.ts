@@ -25,7 +25,7 @@ export function* encodeParts(
     const step = 2 ** Math.max(0, Math.floor(Math.log2(rows)) - 2);
     const length = Math.min(rows - (rows % step), batch.numRows - start);
     const slice = length === batch.numRows ? batch : batch.slice(start, start + length);
-    // The first part has the order of all values of an ordered dictionary.
+    // The first part carries the order of all values of an ordered dictionary.
     const bytes = encodeBatches([withUsedValues(slice, { keepsOrdered: start === 0 })]);
     rows = Math.max(1, Math.min(8 * length, Math.floor((length * targetBytes) / bytes.length)));
     if (bytes.length > bytesMax && length > 1) continue;

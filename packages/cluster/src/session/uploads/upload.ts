@@ -9,11 +9,11 @@ import { Uploader, type UploadHost } from "./uploader.ts";
 
 export interface UploadOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Rows up to this size stay in the client and go with the commit, in bytes. Default 4 MiB. */
+  /** Rows up to this size stay in the client and are sent with the commit, in bytes. Default 4 MiB. */
   readonly inlineBytes?: number | undefined;
 }
 
-/** @internal Rows that are in a shard. */
+/** @internal Rows that are stored in a shard. */
 export interface SentRows {
   readonly uploader: Uploader;
   readonly parts: number;
@@ -24,7 +24,7 @@ interface LoadingTransaction extends TransactionContext {
   load(upload: Upload, options: LoadOptions): void;
 }
 
-/** Dispose of it after the transaction, so that the shard frees rows that were not committed at once. */
+/** Dispose of it after the transaction, so that the shard immediately frees rows that were not committed. */
 export class Upload implements AsyncDisposable, StagedRows {
   readonly key: string;
   readonly numRows: number;
@@ -60,7 +60,7 @@ export class Upload implements AsyncDisposable, StagedRows {
   }
 }
 
-/** @throws as `ClusterSession.upload` */
+/** @throws the same errors as `ClusterSession.upload` */
 export async function uploadRows(
   host: UploadHost,
   key: string,
@@ -83,7 +83,8 @@ export async function uploadRows(
       waiting.push(batch);
       bytes += batch.data.byteLength + BATCH_BYTES;
       if (uploader === undefined && mayUpload && bytes > inlineBytes) {
-        // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit says so.
+        // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit reports
+        // that.
         mayUpload = await takesUploads(host, key);
         if (mayUpload) uploader = await Uploader.begin(host, ownerOf(host, key), 0);
       }
@@ -107,10 +108,10 @@ export async function uploadRows(
   }
 }
 
-/** About the memory of a batch without its buffers. */
+/** The approximate memory of a batch without its buffers. */
 const BATCH_BYTES = 1024;
 
-/** UP-6. A shard that cannot be asked is taken to know uploads, and the upload reports the outage. */
+/** UP-6. A shard that cannot be reached is assumed to support uploads, and the upload reports the outage. */
 export async function takesUploads({ runtime, shards }: UploadHost, key: string): Promise<boolean> {
   const request = { wanted: UPLOADS_VERSION, mayAsk: true, isExact: true };
   return ((await versionOfOwner(shards, runtime, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;

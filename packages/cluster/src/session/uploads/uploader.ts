@@ -1,5 +1,5 @@
 /**
- * The client's side of one upload: it sends parts to a shard in pieces, and renews the upload until it is
+ * The client side of one upload: it sends parts to a shard in pieces, and renews the upload until it is
  * committed or dropped (docs/internals/spec/uploads.md). It holds only the pieces that are not acknowledged
  * yet.
  */
@@ -24,9 +24,9 @@ export interface UploadHost {
 /** Larger pieces would delay the other entries of the log. */
 const PIECE_BYTES = 2 ** 20;
 const PIECES_IN_FLIGHT = 4;
-/** The most that a part adds to a piece beside its bytes. */
+/** The maximum overhead of a part within a piece. */
 const PART_OVERHEAD_BYTES = 8;
-/** How long a node may take for a piece, in milliseconds. The shard may be applying a large commit. */
+/** The timeout for sending one piece, in milliseconds. The shard may be applying a large commit. */
 const REQUEST_TIMEOUT_MS = 10_000;
 /** A complete upload that is neither committed nor dropped is renewed for this time, in milliseconds. */
 const IDLE_MS = 600_000;
@@ -81,7 +81,7 @@ export class Uploader {
     return this.#isEnded;
   }
 
-  /** The size up to which a payload is sent as it is. */
+  /** The size up to which a payload is sent unchanged. */
   get pieceBytes(): number {
     return Math.min(PIECE_BYTES, this.#pieceBytesMax - PART_OVERHEAD_BYTES);
   }
@@ -121,7 +121,10 @@ export class Uploader {
     this.#finishedAt = this.#host.runtime.now();
   }
 
-  /** What a commit in `shard` says of the upload. The pieces follow their keys to another shard (UP-8). */
+  /**
+   * The reference to the upload for a commit in `shard`. The pieces follow their keys to another shard
+   * (UP-8).
+   */
   async referenceIn(shard: number, payloads: UploadReference["payloads"]): Promise<UploadReference> {
     if (shard !== this.#shard) await this.#moveTo(shard);
     const hash = hashOfUpload(this.#hashes);

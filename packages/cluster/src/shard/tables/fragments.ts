@@ -22,7 +22,7 @@ export class Fragments {
     return afterBytes === undefined || afterBytes === lengthOf(this.#parts);
   }
 
-  /** Takes a piece for which `isContinuedBy` is true, and returns its versions with whole chunks. */
+  /** Accepts a piece for which `isContinuedBy` is true, and returns its versions with complete chunks. */
   take({ afterBytes, fragment, versions }: Receive): readonly ReceivedVersion[] {
     const parts = afterBytes === undefined ? [] : this.#parts;
     this.#parts = fragment === undefined ? [] : [...parts, fragment];

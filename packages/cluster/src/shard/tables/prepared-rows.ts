@@ -1,7 +1,7 @@
 /**
- * Keeps room in a table for the rows of prepared transactions (TX-40). They change different rows, and are
- * applied in an order that is not known at the vote. So the table has to hold all their rows beside its own,
- * whichever rows they replace or delete.
+ * Reserves room in a table for the rows of prepared transactions (TX-40). They change different rows, and are
+ * applied in an order that is not known at the vote, so the table has to hold all their rows in addition to
+ * its own, whichever rows they replace or delete.
  */
 import { hasRoomFor } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
@@ -11,7 +11,7 @@ import type { ShardValue } from "../shard-value.ts";
 /** A prepared transaction is counted at each certification until it is decided. */
 const decoded = new WeakMap<readonly RowsChange[], readonly RecordBatch[]>();
 
-/** @param transactions the changes of each transaction, which all fit the columns of the table */
+/** @param transactions the changes of each transaction, which all match the columns of the table */
 export function hasRoomForAll(table: ShardValue, transactions: readonly (readonly RowsChange[])[]): boolean {
   return hasRoomFor(table.decode(), () => transactions.flatMap(rowsPutBy));
 }

@@ -1,11 +1,11 @@
 /**
  * Decides which rows a dictionary refuses before `WIDENING_VERSION`, so that older logs replay to the
- * outcomes that clients were told, and old and new nodes vote alike (TX-43).
+ * outcomes that clients received, and old and new nodes vote the same way (TX-43).
  *
  * Those releases refused rows once the dictionaries that a table referred to had more values together than
- * the index type addresses. Unused values counted. A changed row referred to the dictionary of its own batch
- * until the table was renewed, which merged all of these for good. Reads renewed a table too, so replicas
- * could disagree. This class follows a replica that serves no reads, as every replay of a log does.
+ * the index type can address. Unused values counted. A changed row referred to the dictionary of its own
+ * batch until the table was compacted, which merged all of these permanently. Reads compacted a table too, so
+ * replicas could disagree. This class models a replica that serves no reads, as every replay of a log does.
  */
 import {
   addLoads,
@@ -21,7 +21,7 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 
-/** A table was renewed once one row in so many had changed, and at least `CHANGES_MIN`. */
+/** A table was compacted once one row in this many had changed, and at least `CHANGES_MIN` rows. */
 const ROWS_PER_CHANGE = 32;
 const CHANGES_MIN = 16;
 
@@ -32,25 +32,27 @@ interface Step {
   readonly keys: readonly (KeyValue | null)[];
   /** A row that has the dictionaries of the batch. Undefined: the rows were deleted. */
   readonly carrier: RecordBatch | undefined;
-  /** By how many rows the table grows. */
+  /** The number of rows by which the table grows. */
   readonly growth: number;
 }
 
-/** The steps since the last renewal, the newest first. */
+/** The steps since the last compaction, the newest first. */
 interface Pending extends Step {
   readonly before: Pending | undefined;
 }
 
 interface State {
   readonly model: Pick<RecordBatch, "schema" | "metadata">;
-  /** A row that has the dictionaries of the last renewal. Undefined: there were no rows. */
+  /** A row that has the dictionaries of the last compaction. Undefined: there were no rows. */
   readonly settled: RecordBatch | undefined;
   readonly pending: Pending | undefined;
-  /** The sum of all dictionaries. A table was renewed, and measured again, when it exceeded a limit. */
+  /** The sum of all dictionaries. A table was compacted, and measured again, when it exceeded a limit. */
   readonly load: Load;
-  /** Changed rows that still count towards the next renewal, although one for another reason has come. */
+  /**
+   * Changed rows that still count towards the next compaction, although one has happened for another reason.
+   */
   readonly settledChanges: number;
-  /** At least the number of changed rows in `pending`. */
+  /** An upper bound on the number of changed rows in `pending`. */
   readonly pendingChanges: number;
   readonly keyColumn: string | undefined;
   readonly rowCount: number;
@@ -90,7 +92,7 @@ export class ReleasedDictionaries {
     return this.#state.isOverflowed;
   }
 
-  /** A row that has the dictionaries of the last renewal. Undefined if there were no rows. */
+  /** A row that has the dictionaries of the last compaction. Undefined if there were no rows. */
   get carrier(): RecordBatch | undefined {
     return this.#state.settled;
   }
@@ -134,7 +136,7 @@ function presentKeys(table: StoredValue, rows: RecordBatch, keyColumn: string): 
   return keysIn(findRows(table, rows, keyColumn, ""), keyColumn, "");
 }
 
-/** A change by another column made a new table of the rows. */
+/** A change by another column built a new table from the rows. */
 function keyedBy(state: State, keyColumn: string | undefined): State {
   if (keyColumn === undefined || keyColumn === state.keyColumn) return state;
   return { ...measured(renewed(state)), settledChanges: 0, keyColumn };
@@ -177,7 +179,7 @@ function measured(state: State): State {
   return { ...state, load: state.settled === undefined ? state.load.map(() => 0) : loadOf(state.settled) };
 }
 
-/** For each changed row the carrier of its last change, the newest first. */
+/** For each changed row, the carrier of its last change, the newest first. */
 function lastChanges(pending: Pending | undefined): (RecordBatch | undefined)[] {
   const seen = new Set<KeyValue>();
   const carriers: (RecordBatch | undefined)[] = [];

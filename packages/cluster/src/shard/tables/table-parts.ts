@@ -1,4 +1,4 @@
-/** Divides the rows of a table for its `table` chunks. All replicas must get the same number of parts. */
+/** Splits the rows of a table into its `table` chunks. All replicas must get the same number of parts. */
 import { encodeBatches, gatherRows, rangesOfSize, withUsedValues } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 
@@ -11,20 +11,20 @@ export interface TablePart {
 
 /** The logical size of a part in bytes, unless it is a single row. It is part of the feature version. */
 const PART_BYTES = 2 ** 17;
-/** The rows of a part before `WIDENING_VERSION`. */
+/** The number of rows in a part before `WIDENING_VERSION`. */
 const RELEASED_PART_ROWS = 4096;
 
 /** TX-42: parts that are bounded in bytes. Each has only the dictionary values that it needs. */
 export function partsBySize(table: RecordBatch): TablePart[] {
   return rangesOfSize(table, PART_BYTES).map(({ bytes, length, start }) => {
-    // The first part has the order of all values of an ordered dictionary.
+    // The first part carries the order of all values of an ordered dictionary.
     const rows = withUsedValues(table.slice(start, start + length), { keepsOrdered: start === 0 });
     return { rows: encodeBatches([rows]), size: bytes };
   });
 }
 
 /**
- * The parts that nodes before `WIDENING_VERSION` make.
+ * The parts that nodes before `WIDENING_VERSION` create.
  *
  * @param carrier has dictionary values that the parts keep although no row uses them
  */

@@ -1,6 +1,4 @@
-/**
- * Reads the definition of a table and ranges of its indexes, and finds the commits that affect them (TB-8).
- */
+/** Reads the definition of a table and its index ranges, and finds the commits that affect them (TB-8). */
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -12,7 +10,10 @@ import type { Versions } from "../versions.ts";
 
 type QueryResult = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
 
-/** Without `found` if the query does not fit the table. The client then reads the table, and learns why. */
+/**
+ * The result has no `found` if the query does not match the table. The client then reads the table, and
+ * learns why.
+ */
 export function runTableQuery(
   value: ShardValue,
   { key, keyColumn, query, isCountOnly }: RowsRead,
@@ -34,9 +35,9 @@ export function runTableQuery(
 }
 
 /**
- * Whether a commit after `since` has changed a row in the range, or has written the table whole.
+ * Whether a commit after `since` has changed a row in the range, or has written the table as a whole.
  *
- * @param since not below the floor
+ * @param since not below the GC threshold
  */
 export function isRangeOutdated(
   versions: Versions,
@@ -52,7 +53,7 @@ export function isRangeOutdated(
     try {
       if (affects(value!) || affects(older.value)) return true;
     } catch (error) {
-      // A query that does not fit the table is outdated on every replica alike.
+      // A query that does not match the table counts as outdated on every replica.
       if (isKhonsuError(error)) return true;
       throw error;
     }
@@ -65,10 +66,10 @@ export interface FoundRows {
   readonly key: string;
   /** The version of the table. */
   readonly version: VersionIdentity;
-  /** None of the rows has changed since then, or it is not known whether one has before. */
+  /** None of the rows has changed since this timestamp. Whether one changed earlier is not known. */
   readonly since: CommitTimestamp;
   /**
-   * Those that are there, in the order asked for: a result of `encodeBatches`. Undefined: there is no table.
+   * The rows that exist, in the requested order: a result of `encodeBatches`. Undefined: there is no table.
    */
   readonly found: Uint8Array | undefined;
   /** Only for a query: the definition of a declared table, and the column by which rows were last changed. */

@@ -12,7 +12,7 @@ export interface ValueSummary {
   readonly columns: Uint8Array;
 }
 
-/** The status page asks again every few seconds, and decoding passes over all bytes. */
+/** The status page polls every few seconds, and decoding scans all bytes. */
 const KEPT_BYTES_MIN = 2 ** 16;
 const kept = new WeakMap<ShardValue, ValueSummary>();
 

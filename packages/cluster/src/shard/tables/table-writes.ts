@@ -1,7 +1,7 @@
 /**
  * Applies the writes of a transaction to a table by the rules of `@khonsu/core/tables` (TB-2, TB-3). Rows are
- * converted to the columns of the table here, before they become chunks. So a chunk always fits the value
- * before it, and decoding needs no rules of its own.
+ * converted to the columns of the table here, before they become chunks, so a chunk always matches the
+ * preceding value, and decoding needs no rules of its own.
  */
 import {
   applyTableChange,
@@ -37,15 +37,15 @@ import {
 } from "../transaction.ts";
 import { tableOfChunks } from "./chunked-table.ts";
 
-/** More rows at once count as a write of the whole table, as in the embedded store. */
+/** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
 
 export interface WriteRules extends RowRules {
-  /** As in `ShardTransaction`. Rows of other clients have to fit a table that is not declared as they are. */
+  /** As in `ShardTransaction`. Rows from other clients must match an undeclared table without conversion. */
   readonly knowsTables: boolean;
 }
 
-/** The result of a put: the rows under the definition that the write gives, or else that of `base`. */
+/** The result of a put: the rows under the definition that the write gives, or else under that of `base`. */
 export function replaced(
   base: ShardValue | undefined,
   { key, definition }: Write,
@@ -55,7 +55,7 @@ export function replaced(
   if (definition === "" || (definition ?? base?.definition) === undefined) return given;
   const before = definition === undefined ? base!.decode() : undefined;
   return aboutRows(() => {
-    // The rows of the table are views of the stored bytes, so that the replica holds them once (UP-7).
+    // The rows of the table are views of the stored bytes, so that the replica holds them only once (UP-7).
     const parts = [value, ...further].map((bytes) => {
       const rows = toBatch(decodeRows(bytes));
       const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
@@ -142,8 +142,8 @@ export function withRows(
 }
 
 /**
- * The changes of an operation on single rows, with the columns of the table. In a declared table deletions
- * come first and all other rows are one change, so that the operation is checked as a whole (TB-7).
+ * The changes of a row-level operation, with the columns of the table. In a declared table deletions come
+ * first and all other rows are one change, so that the operation is checked as a whole (TB-7).
  *
  * @throws RowError
  */
@@ -197,7 +197,7 @@ function originOf(sent: readonly Uint8Array[], completed: Uint8Array): Origin {
   };
 }
 
-/** The same bytes if the rows fit as they are. */
+/** The same bytes if the rows need no conversion. */
 function fitting(
   base: ShardValue,
   bytes: Uint8Array,
@@ -233,7 +233,7 @@ function redefined(
     const table: Rows = applyTableChange(before, decodeTableChange(encoded), key);
     if (table === before) return base!;
     table.verify(key);
-    // A value starts with rows, which have its columns.
+    // A value starts with rows, which define its columns.
     if (base === undefined)
       return ShardValue.declared(ShardValue.of(encodeBatches([emptyBatchOf(table.schema)])), table);
     return ShardValue.declared(base, table, encoded);

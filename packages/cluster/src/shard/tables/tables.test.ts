@@ -1,4 +1,6 @@
-/** Tests that a shard's votes hold, depend on its log alone, and keep chunks small (TX-40 to TX-43). */
+/**
+ * Tests that a shard's votes are honoured, depend only on its log, and keep chunks small (TX-40 to TX-43).
+ */
 import { decodeBatches, toBatch } from "@khonsu/core/values";
 import {
   BinaryView,
@@ -51,7 +53,7 @@ describe("TX-40: a prepared change is applied", () => {
     },
   );
 
-  test("because rows that may exceed 32-bit offsets beside prepared ones are refused as busy", () => {
+  test("because rows that may exceed 32-bit offsets together with prepared ones are refused as busy", () => {
     // Views that overlap reach the limit with little memory.
     const views = (ids: readonly number[], bytes: number): RecordBatch => {
       const headers = new Int32Array(4 * ids.length).map((_, at) => (at % 4 === 0 ? bytes : 0));
@@ -91,7 +93,7 @@ describe("TX-41: replicas agree", () => {
     },
   );
 
-  test("on generated tables, whatever they have read and whenever they restarted", () => {
+  test("on generated tables, regardless of their reads and restarts", () => {
     for (const seed of range(0, howMany(2, 40))) {
       const random = new Random(seed);
       const columns =

@@ -31,9 +31,9 @@ function tickets(): TableLog {
   return log;
 }
 
-describe("beside a prepared transaction", () => {
+describe("next to a prepared transaction", () => {
   test.each([false, true])(
-    "its unique values are locked if an ignored row does not fit (restart: %s)",
+    "its unique values are locked if an ignored row does not match (restart: %s)",
     (isRestarted) => {
       const log = tickets();
       const snapshot = log.machine.clock;

@@ -22,7 +22,7 @@ import { mapPayloads } from "./payloads.ts";
 /** One log entry of an upload. */
 export interface UploadPiece {
   readonly upload: number;
-  /** From 0. Pieces may arrive in any order. */
+  /** Starts at 0. Pieces may arrive in any order. */
   readonly piece: number;
   /** Results of `encodeBatches`. */
   readonly parts: readonly Uint8Array[];
@@ -41,7 +41,7 @@ export function hashOfPiece(parts: readonly Uint8Array[]): number {
   return parts.reduce((hash, part) => xxHash32(part, hash), parts.length) >>> 0;
 }
 
-/** @param hashes those of the pieces, in order */
+/** @param hashes the hashes of the pieces, in order */
 export function hashOfUpload(hashes: readonly number[]): number {
   const view = new DataView(new ArrayBuffer(4 * hashes.length));
   for (const [i, hash] of hashes.entries()) view.setUint32(4 * i, hash, true);
@@ -77,7 +77,7 @@ export class Uploads {
     return this.#uploads.get(id)?.pieces.get(piece)?.parts;
   }
 
-  /** All pieces, rising by upload and number. */
+  /** All pieces, sorted by upload and number. */
   pieces(): UploadPiece[] {
     return this.#sorted().map(({ upload, piece, parts }) => ({ upload, piece, parts }));
   }
@@ -93,7 +93,7 @@ export class Uploads {
       .sort((a, b) => a.upload - b.upload || a.piece - b.piece);
   }
 
-  /** UP-1: a piece that is sent again changes nothing. */
+  /** UP-1: a piece that is resent changes nothing. */
   add({ upload: id, piece, parts }: UploadPiece): void {
     const upload: StoredUpload = this.#uploads.get(id) ?? { pieces: new Map(), bytes: 0 };
     this.#uploads.set(id, upload);
@@ -162,10 +162,10 @@ export class Uploads {
 
 /**
  * UP-7: the parts of a write become the chunks of its value, so that the log, the value and its decoded rows
- * share one copy. Rows that are merged, or whose dictionaries have to be united, become one stream.
+ * share one copy. Rows that are merged, or whose dictionaries have to be unified, become one stream.
  */
 function chunksOf(parts: readonly Uint8Array[], key: string, isReplacing: boolean): readonly Uint8Array[] {
-  // Copied, so that a small value does not keep the whole log entry.
+  // Copied, so that a small value does not retain the whole log entry.
   if (parts.length === 1) return [new Uint8Array(parts[0]!)];
   const batches = parts.flatMap((part) => decodeBatches(part));
   const { schema } = batches[0]!;

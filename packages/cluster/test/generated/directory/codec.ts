@@ -1,4 +1,4 @@
-/** Encodes messages of the directory with the generated code, for comparison with the product's codec. */
+/** Encodes messages of the directory with the generated code, for comparison with the production codec. */
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import type {
