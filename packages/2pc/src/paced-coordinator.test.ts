@@ -140,7 +140,7 @@ test.each([
   ["a participant is listed twice", { participants: [0, 0] }, {}],
   ["the id is malformed", { id: { birth: -1, random: 0, home: 0 } }, {}],
   ["a tick count is not positive", {}, { retryTicks: 0 }],
-])("refuses it if %s", (_, wrong, options) => {
+])("rejects it if %s", (_, wrong, options) => {
   expect(() => new PacedCoordinator({ ...task, ...wrong }, { seed: 1, ...options })).toThrow(RangeError);
 });
 

@@ -37,7 +37,7 @@ export function parseTransactionId(text: string): TransactionId {
   const [birth, random, home] = text.split(".").map(Number);
   const id = { birth: birth ?? Number.NaN, random: random ?? Number.NaN, home: home ?? Number.NaN };
   checkTransactionId(id);
-  if (formatTransactionId(id) !== text) throw new RangeError(`This is no transaction id: ${text}`);
+  if (formatTransactionId(id) !== text) throw new RangeError(`This is not a transaction id: ${text}`);
   return id;
 }
 

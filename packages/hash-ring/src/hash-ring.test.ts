@@ -33,7 +33,7 @@ test.each([
   ["a negative id", [{ id: -1 }], {}],
   ["an id above 32 bits", [{ id: 2 ** 32 }], {}],
   ["an id given twice", [{ id: 3 }, { id: 4 }, { id: 3 }], {}],
-  ["a weight of nothing", [{ id: 1, weight: 0 }], {}],
+  ["a weight of zero", [{ id: 1, weight: 0 }], {}],
   ["a weight that is not a number", [{ id: 1, weight: Number.NaN }], {}],
   ["a weight above 1000", [{ id: 1, weight: 1001 }], {}],
   ["no virtual nodes", [{ id: 1 }], { virtualNodes: 0 }],

@@ -182,7 +182,7 @@ describe("the token file", () => {
   const date = "2027-01-01T00:00:00Z";
   test.each<readonly [string, unknown]>([
     ["is not there", undefined],
-    ["is no JSON", "nonsense"],
+    ["is not JSON", "nonsense"],
     ["has no list", { tokens: {} }],
     ["has an entry without a name", { tokens: [{ token: TOKEN }] }],
     ["has a token that is too short", { tokens: [{ name: "a", token: "short" }] }],

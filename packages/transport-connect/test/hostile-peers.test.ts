@@ -149,7 +149,7 @@ test("unsolicited responses and arbitrary group numbers are harmless", async () 
   const link = rawLink(a.address);
   link.say(hello());
   await link.hear();
-  const response = [10, 4, 8, 3, 16, 5]; // to question 5
+  const response = [10, 4, 8, 3, 16, 5]; // to request 5
   const message = [10, 11, 8, 1, 16, 255, 255, 255, 255, 255, 255, 255, 15]; // for group 2^53 - 1
   const frames = Uint8Array.of(...response, ...message);
   link.say({ frames, checksum: crc32(frames) });

@@ -115,11 +115,11 @@ describe("by JSON", () => {
 
   test.each([
     ["no JSON", "Put", "{", "invalid_argument"],
-    ["rows that are none", "Put", { key: "k", rows: base64(Uint8Array.of(1, 2, 3)) }, "invalid_argument"],
+    ["invalid rows", "Put", { key: "k", rows: base64(Uint8Array.of(1, 2, 3)) }, "invalid_argument"],
     ["an empty key", "Get", {}, "invalid_argument"],
     ["no operations", "Transact", {}, "invalid_argument"],
     ["an empty operation", "Transact", { operations: [{}] }, "invalid_argument"],
-    ["what is no id", "Outcome", { transactionId: "x" }, "invalid_argument"],
+    ["an invalid id", "Outcome", { transactionId: "x" }, "invalid_argument"],
     ["an id whose home shard does not exist", "Outcome", { transactionId: "1.2.99" }, "invalid_argument"],
     [
       "a version that is too large",

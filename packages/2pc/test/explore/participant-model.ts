@@ -105,7 +105,7 @@ function assertKept(before: ParticipantState, after: ParticipantState): void {
     throw new Error("TP-9: a prepared transaction was forgotten");
   if (old.state !== "prepared" && next !== undefined) throw new Error("TP-2: a recorded outcome changed");
   if (next === undefined && after.table.floor < old.id.birth) {
-    throw new Error("TP-9: an outcome was forgotten above the floor");
+    throw new Error("TP-9: an outcome was discarded above the expiry threshold");
   }
 }
 

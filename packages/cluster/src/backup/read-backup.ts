@@ -141,7 +141,7 @@ function toText(bytes: Uint8Array): string {
   try {
     return toKey(bytes);
   } catch (cause) {
-    throw corrupt("a key is none", cause);
+    throw corrupt("a key is invalid", cause);
   }
 }
 

@@ -13,9 +13,9 @@ const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 0 } as con
 const off = { kind: "setGrowth", isAutomatic: false } as const;
 
 test.each([
-  ["the first shift", split, fresh, [], false],
-  ["the first shift", split, fresh, ["knowsShifts"], true],
-  ["a later shift", split, merged, [], true],
+  ["the first migration", split, fresh, [], false],
+  ["the first migration", split, fresh, ["knowsShifts"], true],
+  ["a later migration", split, merged, [], true],
   ["the first removal", removal, merged, ["knowsShifts"], false],
   ["the first removal", removal, merged, ["usage"], true],
   ["the first setting", off, fresh, ["knowsShifts"], false],
@@ -23,7 +23,7 @@ test.each([
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();
   const ask: CallNode = async (node, { kind }) => {
-    if (node === 3 && !answered.includes(kind)) throw new Error("a question has unknown fields");
+    if (node === 3 && !answered.includes(kind)) throw new Error("a request has unknown fields");
     return { kind: "nothingNew" };
   };
   const refusal = ensureKnown(command, state, { runtime, ask, isClosed: () => false }).catch(String);

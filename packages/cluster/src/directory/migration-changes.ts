@@ -169,5 +169,5 @@ function withShard(state: DirectoryState, group: number, nodes: readonly number[
 }
 
 function misfit(why: string): Refused {
-  return new Refused("KHONSU_SHIFT_REFUSED", `Keys cannot be shifted so: ${why}`);
+  return new Refused("KHONSU_SHIFT_REFUSED", `Cannot migrate the keys: ${why}`);
 }

@@ -128,7 +128,7 @@ async function attempt(work: () => Promise<DirectoryResponse>): Promise<Director
 }
 
 function unavailable(message: string): DirectoryResponse {
-  return refused("KHONSU_UNAVAILABLE", `Not done: ${message}`, true);
+  return refused("KHONSU_UNAVAILABLE", `The request was not executed: ${message}`, true);
 }
 
 function refused(code: DirectoryRefusalCode, message: string, retryable: boolean): DirectoryResponse {

@@ -30,7 +30,7 @@ function setUp(limits: Partial<AdvisoryLockLimits> = {}) {
 const granted = (responses: ReadonlyMap<number, string>): number[] =>
   [...responses].filter(([, response]) => response === "granted").map(([token]) => token);
 
-describe("a turn", () => {
+describe("an advisory lock", () => {
   test("is granted immediately without contention", async () => {
     const { answers, take, settled } = setUp();
     take(wanting(1, ["a"]));
@@ -93,7 +93,7 @@ describe("a turn", () => {
   });
 });
 
-describe("who waits", () => {
+describe("a transaction that waits", () => {
   test("can be overtaken while others hold some of its keys, but only for a limited time", async () => {
     const { answers, runtime, take, turns } = setUp({ leaseMs: 1000 });
     take(wanting(1, ["a"]));

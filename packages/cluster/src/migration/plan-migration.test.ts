@@ -85,9 +85,13 @@ describe("SH-15: removing", () => {
 
   test.each([
     ["has keys", bootstrapped(3, 2), { edition: 0 }],
-    ["is to get keys", done(merged, planMigration(merged, split)!), {}],
+    ["is about to get keys", done(merged, planMigration(merged, split)!), {}],
     ["has had keys again", migrated(migrated(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
-    ["gives turns", migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 }), { shard: 0 }],
+    [
+      "grants advisory locks",
+      migrated(bootstrapped(3, 2), { kind: "merge", shard: 0, into: 1 }),
+      { shard: 0 },
+    ],
   ])("is rejected for a shard that %s", (_, state, other) => {
     expect(() => done(state, { ...removal, ...other })).toThrow(/cannot be removed/);
   });

@@ -21,7 +21,7 @@ export class TakenDigest {
   /** Resolves with undefined if the versions of that time are purged, or after a later migration. */
   async of(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
     const { edition } = machine.shifting;
-    if (edition < shift) throw new Error(`Shift ${shift} is not known here`);
+    if (edition < shift) throw new Error(`Key migration ${shift} is not known here`);
     if (edition > shift) return undefined;
     if (this.#made?.shift !== shift) this.#made = { shift, digest: this.#make(machine, shift) };
     return this.#made.digest;

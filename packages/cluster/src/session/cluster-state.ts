@@ -395,7 +395,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   async #fetchIdentities({ edition, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
     const response = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, edition }));
-    if (response.kind !== "identities") throw unexpected("a question for identities", response.kind);
+    if (response.kind !== "identities") throw unexpected("a request for identities", response.kind);
     return response.identities;
   }
 

@@ -62,12 +62,12 @@ test("failed reads are ignored, and there is no snapshot if all fail", async () 
 });
 
 test.each<readonly [string, boolean, ReadResponse]>([
-  ["of the same time", true, { ...respond(5, [0, 9]), ranges: [range] }],
-  ["of an earlier time", false, respond(4)],
+  ["from the same timestamp", true, { ...respond(5, [0, 9]), ranges: [range] }],
+  ["from an earlier timestamp", false, respond(4)],
   ["from a later timestamp, with versions that already existed", true, respond(9, [5, 3])],
   ["from a later timestamp, with a version that did not exist yet", false, respond(9, [5, 6])],
   ["from a later timestamp, with a key that may have been deleted since", false, respond(9, [5, 0])],
   ["from a later timestamp, with a range", false, { ...respond(9, []), ranges: [range] }],
-])("an answer %s stands: %s", (_, stands, given) => {
+])("a response %s is still valid: %s", (_, stands, given) => {
   expect(standsAt(given, 5 as CommitTimestamp)).toBe(stands);
 });

@@ -203,7 +203,7 @@ function isUnknownOutcome(error: unknown): boolean {
 function checkConsistency(consistency: unknown, options: ClusterTransactionOptions): void {
   const { isolation, maxAge, readOnly } = options;
   if (!CONSISTENCIES.includes(consistency as Consistency)) {
-    throw invalid(`consistency is ${CONSISTENCIES.join(" or ")}: ${String(consistency)}`);
+    throw invalid(`consistency must be ${CONSISTENCIES.join(" or ")}: ${String(consistency)}`);
   }
   if (maxAge !== undefined && (consistency !== "available" || !(maxAge >= 0))) {
     throw invalid(

@@ -149,7 +149,7 @@ export class LockTable {
     const locks = this.#locksOf(key);
     // A transaction may name a row several times.
     const isHeld = locks.writer !== undefined && compareTransactionIds(locks.writer, holder) !== 0;
-    if (isHeld) throw violated("TX-7", `one writer a key: ${key}`);
+    if (isHeld) throw violated("TX-7", `one writer per key: ${key}`);
     locks.writer = holder;
     this.#written.add(key);
   }

@@ -129,7 +129,8 @@ export async function requestChanges(
     const message = `Cannot watch from ${request.after}: commits up to ${response.floor} are no longer retained`;
     throw new ClusterError("KHONSU_WATCH_TOO_OLD", message, { detail: { floor: response.floor } });
   }
-  if (response.kind !== "moved") throw new Error(`Invariant: changes are answered, not ${response.kind}`);
+  if (response.kind !== "moved")
+    throw new Error(`Invariant: unexpected response ${response.kind} to a request for changes`);
   access.placement.learn?.(response.layout);
   return undefined;
 }

@@ -58,7 +58,7 @@ export class CheckpointReader {
     } catch (cause) {
       if (cause instanceof Error && "code" in cause && cause.code === "KHONSU_CHECKPOINT_CORRUPT")
         throw cause;
-      throw corrupt(cause instanceof Error ? cause.message : "it is no checkpoint", cause);
+      throw corrupt(cause instanceof Error ? cause.message : "it is not a checkpoint", cause);
     }
   }
 
@@ -131,7 +131,8 @@ export class CheckpointReader {
     if (this.#versions > 0) throw corrupt("an outcome appears after versions");
     const { id, state } = record;
     const last = this.#outcomes.at(-1);
-    if (last !== undefined && compareTransactionIds(last.id, id) >= 0) throw corrupt("outcomes do not rise");
+    if (last !== undefined && compareTransactionIds(last.id, id) >= 0)
+      throw corrupt("outcomes are not ascending");
     this.#outcomes.push(toTableEntry(record));
     if (state.kind !== "prepared") return;
     const { conflicts: keys, dropped: rows } = state;
@@ -142,7 +143,7 @@ export class CheckpointReader {
   #takeVersion({ key, timestamp, value }: VersionRecord): void {
     const last = this.#last;
     const isRising = last === undefined || last.key < key || (last.key === key && last.timestamp < timestamp);
-    if (!isRising) throw corrupt("versions do not rise");
+    if (!isRising) throw corrupt("versions are not ascending");
     if (value.kind === "tombstone") this.#hand({ key, timestamp, value: undefined });
     else this.#waiting = { kind: "version", key, timestamp, value };
   }

@@ -356,7 +356,7 @@ export function oneOf<T extends { readonly kind: string }>(
       if (number === 0) throw reader.malformed(`${name} is empty`);
       if (isKnown[number] !== true) throw reader.unsupported(`${name} has field ${number}`);
       const value = field.read(reader, undefined as unknown as T, number);
-      if (reader.field() !== 0) throw reader.malformed(`${name} is two things`);
+      if (reader.field() !== 0) throw reader.malformed(`${name} has two kinds`);
       return value;
     },
   };

@@ -66,7 +66,7 @@ export function assertAddressed(command: Command, shard: number): void {
 function checkParticipants(participants: readonly number[], home: number | undefined): void {
   if (participants.length === 0) throw malformed("there are no participants");
   rising(participants, itself, "participants");
-  if (home !== undefined && !participants.includes(home)) throw malformed("home is no participant");
+  if (home !== undefined && !participants.includes(home)) throw malformed("home is not a participant");
 }
 
 const prepare: Codec<Kind<"prepare">> = checked(

@@ -67,12 +67,12 @@ export function encodeCommitResult(value: CommitResult): Uint8Array {
  * @internal
  */
 export function decodeCommitResult(bytes: Uint8Array): CommitResult {
-  return decodeSent("a coordinator's answer", result, bytes);
+  return decodeSent("a coordinator's response", result, bytes);
 }
 
 const decided = nested(1, outcome) as Field<CommitResult>;
 
-const result: Codec<CommitResult> = oneOf<CommitResult>("an answer", {
+const result: Codec<CommitResult> = oneOf<CommitResult>("a response", {
   committed: decided,
   aborted: decided,
   expired: decided,
@@ -117,7 +117,7 @@ const parts: Codec<ReadonlyMap<number, ShardTransaction>> = {
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field !== 1) throw reader.unsupported(`a commit has field ${field}`);
       const { shard, request } = reader.nested(part.read);
-      if (shard <= last) throw malformed("participants do not rise");
+      if (shard <= last) throw malformed("participants are not ascending");
       last = shard;
       requests.set(shard, request);
     }
@@ -148,7 +148,7 @@ const request: Codec<CoordinatorRequest> = {
     if (id === undefined) throw malformed("a request has no id");
     if (requests !== undefined && participants !== undefined) throw malformed("a request has two kinds");
     if (requests?.has(id.home)) return { kind: "commit", id, requests };
-    if (!participants?.includes(id.home)) throw malformed("home is no participant");
+    if (!participants?.includes(id.home)) throw malformed("home is not a participant");
     return { kind: "recover", id, participants: rising(participants, itself, "participants") };
   },
 };

@@ -173,7 +173,7 @@ export function rising<T>(
   what: string,
 ): readonly T[] {
   for (let i = 1; i < items.length; i++) {
-    if (!(keyOf(items[i - 1]!) < keyOf(items[i]!))) throw malformed(`${what} do not rise`);
+    if (!(keyOf(items[i - 1]!) < keyOf(items[i]!))) throw malformed(`${what} are not ascending`);
   }
   return items;
 }

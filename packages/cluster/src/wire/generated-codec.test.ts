@@ -83,7 +83,7 @@ test("a duplicate field is rejected at any position", () => {
     const failure = caught(() => decodeCommand(bytes));
     expect(failure).toBeInstanceOf(ClusterError);
     expect(failure).toHaveProperty("code", "KHONSU_ENTRY_MALFORMED");
-    expect(failure).toHaveProperty("message", expect.stringMatching(/twice|two things/));
+    expect(failure).toHaveProperty("message", expect.stringMatching(/twice|has two (kinds|operations)/));
   }
 });
 

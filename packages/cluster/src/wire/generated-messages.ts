@@ -20,7 +20,7 @@ export function known<T extends Message>(message: T | undefined, what: string): 
 
 /** A safe integer of 0 or more. */
 export function toInteger(value: bigint, what: string): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw malformed(`${what} is no safe integer: ${value}`);
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw malformed(`${what} is not a safe integer: ${value}`);
   return Number(value);
 }
 

@@ -29,7 +29,7 @@ export const span: Codec<Span> = checked(record<Span>("a span", { from: uint(1),
 });
 
 export const migration: Codec<KeyMigration> = checked(
-  record<KeyMigration>("a shift", {
+  record<KeyMigration>("a key migration", {
     number: uint32(1),
     giver: uint32(2),
     taker: uint32(3),
@@ -37,7 +37,7 @@ export const migration: Codec<KeyMigration> = checked(
   }),
   (value) => {
     rising(value.spans, ({ from }) => from, "spans");
-    if (value.spans.length === 0 || value.number === 0) throw malformed("a shift moves nothing");
+    if (value.spans.length === 0 || value.number === 0) throw malformed("a key migration moves nothing");
     return value;
   },
 );
@@ -163,7 +163,7 @@ const coming: Codec<Coming> = record<Coming>("keys that are coming", {
 });
 
 export const migrationState: Codec<ShardMigrationState> = checked(
-  record<ShardMigrationState>("the state of shifts", {
+  record<ShardMigrationState>("the state of key migrations", {
     layout: optional(nested(1, keyLayout)),
     closing: optional(nested(2, closing)),
     withdrawn: optional(nested(3, withdrawn)),
@@ -172,7 +172,7 @@ export const migrationState: Codec<ShardMigrationState> = checked(
     taken: optional(nested(6, taken)),
   }),
   (value) => {
-    rising(value.given, itself, "given shifts");
+    rising(value.given, itself, "completed handovers");
     return value;
   },
 );

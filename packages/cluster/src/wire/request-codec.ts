@@ -82,7 +82,7 @@ export function encodeShardResponse(value: ShardResponse): Uint8Array {
  * nothing else
  */
 export function decodeShardResponse(bytes: Uint8Array): ShardResponse {
-  return decodeSent("a shard's answer", response, bytes);
+  return decodeSent("a shard's response", response, bytes);
 }
 
 const inquiry = nested(2, transactionId);
@@ -191,7 +191,7 @@ const reach: Codec<Kind<"reach">> = record("a safe timestamp request", {
   edition: optional(uint32(3)),
 } as Fields<Kind<"reach">>);
 
-const changes: Codec<Kind<"changes">> = record("a question for changes", {
+const changes: Codec<Kind<"changes">> = record("a request for changes", {
   kind: constant("changes"),
   after: optional(presentTimestamp(1)),
   range: nested(2, range),
@@ -225,7 +225,7 @@ const digest: Codec<DigestRequest> = record<DigestRequest>("a digest request", {
   shift: uint32(1),
 });
 
-const rules: Codec<Kind<"rules">> = record("a question for rules", {
+const rules: Codec<Kind<"rules">> = record("a feature version request", {
   kind: constant("rules"),
   isOfNode: bool(1),
   edition: optional(presentUint(2)),

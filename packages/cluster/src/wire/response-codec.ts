@@ -188,9 +188,12 @@ const identities: Codec<Kind<"identities">> = record("identities", {
   identities: list(1, pointRead),
 });
 
-const turn: Codec<Kind<"turn">> = record("a turn", { kind: constant("turn"), isGranted: bool(1) });
+const turn: Codec<Kind<"turn">> = record("an advisory lock response", {
+  kind: constant("turn"),
+  isGranted: bool(1),
+});
 
-const reach: Codec<Kind<"reach">> = record("a reach", {
+const reach: Codec<Kind<"reach">> = record("a safe timestamp", {
   kind: constant("reach"),
   upTo: uint(1),
   ageMs: uint(2),
@@ -213,7 +216,7 @@ const valid = record<Extract<ShardResponse, { kind: "valid" }>>("valid", {
   clock: optional(presentTimestamp(1)),
 });
 
-export const response: Codec<ShardResponse> = oneOf<ShardResponse>("an answer", {
+export const response: Codec<ShardResponse> = oneOf<ShardResponse>("a response", {
   status: nested(1, status),
   read: nested(2, rows),
   "snapshot-too-old": single("snapshot-too-old", "floor", presentTimestamp(3)),

@@ -118,7 +118,7 @@ function* validateOne(
     const result = validate(leader, validation, responses.of);
     if (result.kind === "valid") return undefined;
     if (result.kind === "outdated") return result.clock;
-    if (result.kind !== "blocked") throw new Error(`No keys are shifted here: ${result.kind}`);
+    if (result.kind !== "blocked") throw new Error(`No keys migrate here: ${result.kind}`);
     yield* responses.ask(world, result.holders);
     if (world.random.chance(40)) for (const id of result.holders) yield* help(world, id, shard);
     yield;

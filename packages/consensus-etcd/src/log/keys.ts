@@ -2,14 +2,14 @@
  * The keys of a cluster in etcd. All begin with a prefix that names the cluster, so that two clusters never
  * share a key (ET-1).
  *
- * | key                                | value                                                     |
- * | ---------------------------------- | --------------------------------------------------------- |
- * | `log/GROUP/NUMBER`                 | an entry (`log-entry.ts`); entry 0 is empty                 |
- * | `group/GROUP/members`              | the replicas, as JSON                                      |
- * | `group/GROUP/leader`               | the leader, as JSON; attached to the leader's lease        |
- * | `group/GROUP/checkpoint`           | which image is the newest, as JSON                         |
- * | `image/GROUP/NAME/PIECE`           | a piece of an image                                        |
- * | `compacted`                        | the revision up to which history was compacted last        |
+ * | key                      | value                                                 |
+ * | ------------------------ | ----------------------------------------------------- |
+ * | `log/GROUP/NUMBER`       | an entry (`log-entry.ts`); entry 0 is empty           |
+ * | `group/GROUP/members`    | the replicas, as JSON                                 |
+ * | `group/GROUP/leader`     | the leader, as JSON; attached to the leader's lease   |
+ * | `group/GROUP/checkpoint` | which checkpoint is the newest, as JSON               |
+ * | `image/GROUP/NAME/PIECE` | a piece of a checkpoint                               |
+ * | `compacted`              | the revision up to which history was compacted last   |
  */
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -76,7 +76,7 @@ export class Transfer {
   }
 
   private refuse(to: ReplicaId, code: RefusalCode, reason: string): void {
-    const message = `Cannot hand leadership to ${formatReplica(to)}: ${reason}`;
+    const message = `Cannot transfer leadership to ${formatReplica(to)}: ${reason}`;
     this.context.outbox.emit({
       kind: "transferRefused",
       to,

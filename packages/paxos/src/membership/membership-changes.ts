@@ -48,7 +48,8 @@ export class MembershipChanges {
 
   private begin(change: MembershipChange, leader: Leader | undefined): Problem | undefined {
     const { configuration } = this.learner;
-    if (leader === undefined || configuration === undefined) return ["KHONSU_NOT_LEADER", "another leads"];
+    if (leader === undefined || configuration === undefined)
+      return ["KHONSU_NOT_LEADER", "another replica leads"];
     if (this.isBusy(leader)) {
       return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry, a change or a transfer is in progress"];
     }

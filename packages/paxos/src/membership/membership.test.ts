@@ -46,7 +46,7 @@ test("PX-11 PX-12 after any sequence of changes, quorums intersect, nodes are di
 test.each<[string, MembershipChange, RegExp]>([
   ["a member's node again", { kind: "add", replica: replicaId(1, 2), promote: true }, /node 1 is a member/],
   ["a voter promoted", { kind: "promote", replica: replicaId(1) }, /not a learner/],
-  ["a stranger removed", { kind: "remove", replica: replicaId(7) }, /not a member/],
+  ["a non-member removed", { kind: "remove", replica: replicaId(7) }, /not a member/],
   [
     "quorums that do not intersect",
     { kind: "quorums", quorums: { prepare: 1, accept: 2 } },

@@ -92,7 +92,7 @@ export class Acceptor {
 
   /** Raises the promise. The promise never decreases (PX-4). */
   promise(ballot: Ballot): void {
-    invariant(compareBallots(ballot, this.promisedBallot) > 0, "PX-4", "a promise only rises");
+    invariant(compareBallots(ballot, this.promisedBallot) > 0, "PX-4", "a promise never decreases");
     this.promisedBallot = ballot;
     this.acceptedThrough = NO_SLOT;
     this.context.outbox.record({ kind: "promised", ballot });

@@ -1,6 +1,6 @@
 /**
- * Sends the first question to a node: which cluster it belongs to, and whether client and node have a common
- * version.
+ * Sends the first request to a node, which identifies its cluster and checks that client and node have a
+ * protocol version in common.
  */
 
 import { type Client, ConnectError, type Interceptor } from "@connectrpc/connect";
@@ -28,7 +28,7 @@ export async function describeNode(
   }
 }
 
-/** The error that the node gave as a detail of the status, or `KHONSU_PEER_UNREACHABLE`. */
+/** The error that the node sent as a detail of the status, or `KHONSU_PEER_UNREACHABLE`. */
 function fromStatus(error: unknown, address: string): Error {
   const [failure] = error instanceof ConnectError ? error.findDetails(FailureSchema) : [];
   if (failure !== undefined) return fromFailure(failure);

@@ -1,8 +1,8 @@
 /**
- * A link for browsers, which cannot open bidirectional streams. The questions of one turn of the event loop
- * are one request, and each reply comes as soon as it is ready. Questions that wait for a change use a
- * WebSocket if there is one (`wait-socket.ts`). Otherwise they all share one request: adding another
- * question sends the waiting ones again in a new request, which does no harm.
+ * A link for browsers, which cannot open bidirectional streams. The requests of one event loop turn share one
+ * HTTP request, and each reply is sent as soon as it is ready. Long polls use a WebSocket if there is one
+ * (`wait-socket.ts`). Otherwise they all share one HTTP request: adding a long poll resends the pending ones
+ * in a new HTTP request, which is harmless.
  */
 import { create } from "@bufbuild/protobuf";
 import type { Client } from "@connectrpc/connect";
@@ -25,7 +25,7 @@ export interface ExchangeLinkOptions {
   readonly client: Client<typeof ClientService>;
   readonly description: DescribeResponse;
   readonly runtime: Runtime;
-  /** Undefined if waits use requests, as they do over HTTP/2. */
+  /** Undefined if long polls use HTTP requests, as they do over HTTP/2. */
   readonly socket?: SocketOptions | undefined;
   readonly onEnd: () => void;
 }
@@ -43,7 +43,7 @@ export class ExchangeLink implements ClientLink {
   readonly #requests: ClientRequests;
   readonly #abort = new AbortController();
   #turn: Sized[] = [];
-  /** Questions that wait for a change and have no reply yet. */
+  /** Long polls that have no reply yet. */
   readonly #waits = new Map<number, Sized>();
   #waiting = new AbortController();
   #isResending = false;
@@ -111,7 +111,7 @@ export class ExchangeLink implements ClientLink {
     this.#turn.push({ question, bytes });
   }
 
-  /** Sends all questions that wait for a change in a new request, which replaces the last one. */
+  /** Sends all long polls in a new HTTP request, which replaces the previous one. */
   #resend(): void {
     if (this.#isResending) return;
     this.#isResending = true;
@@ -125,7 +125,7 @@ export class ExchangeLink implements ClientLink {
     });
   }
 
-  /** Sends the questions in as few requests as the node accepts. */
+  /** Sends the requests in as few HTTP requests as the node's limits allow. */
   #exchangeAll(all: readonly Sized[], signal: AbortSignal): void {
     let requests: Question[] = [];
     let size = 0;
@@ -154,7 +154,7 @@ export class ExchangeLink implements ClientLink {
           this.#onReply(reply);
         }
       }
-      if (open.size > 0) throw new Error("the node left questions open");
+      if (open.size > 0) throw new Error("the node left requests unanswered");
     } catch (error) {
       if (!signal.aborted) this.close(linkLost(this.address, error));
     }

@@ -185,7 +185,7 @@ function readFailure(bytes: Uint8Array): Failure {
   try {
     return fromBinary(FailureSchema, bytes);
   } catch (cause) {
-    throw malformed("a failure is none", cause);
+    throw malformed("a failure cannot be decoded", cause);
   }
 }
 

@@ -169,7 +169,7 @@ export class Link {
     if (this.#serving >= limits.servedMax) {
       this.outbox.failure(number, {
         code: "KHONSU_OVERLOADED",
-        message: `${this.#serving} questions are being answered`,
+        message: `${this.#serving} requests are being served`,
       });
       return;
     }

@@ -51,7 +51,7 @@ export class PeerOutbox {
     const { dropped, limits, node } = this.#options;
     if (body.length > limits.messageBytesMax) {
       dropped.tooLarge++;
-      return Promise.reject(tooLarge("A question", body.length, limits.messageBytesMax));
+      return Promise.reject(tooLarge("A request", body.length, limits.messageBytesMax));
     }
     if (this.asks.size >= limits.asksMax) {
       dropped.full++;
@@ -72,7 +72,7 @@ export class PeerOutbox {
     const { dropped, limits } = this.#options;
     if (body.length > limits.messageBytesMax) {
       dropped.tooLarge++;
-      this.failure(number, tooLarge("The answer", body.length, limits.messageBytesMax));
+      this.failure(number, tooLarge("The response", body.length, limits.messageBytesMax));
     } else if (!this.main.push(FrameKind.ANSWER, number, "", body)) dropped.full++;
   }
 
@@ -110,5 +110,5 @@ function tooLarge(what: string, bytes: number, max: number): TransportError {
 }
 
 function overloaded(why: string): TransportError {
-  return new TransportError("KHONSU_OVERLOADED", `Cannot ask: ${why}`);
+  return new TransportError("KHONSU_OVERLOADED", `Cannot send the request: ${why}`);
 }

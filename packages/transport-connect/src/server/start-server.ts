@@ -136,6 +136,6 @@ function stop(listener: Listener, shutdown: AbortController, graceMs: number): P
       resolve();
     });
     listener.drain();
-    shutdown.abort(new ConnectError("the server stops", Code.Unavailable));
+    shutdown.abort(new ConnectError("the server is stopping", Code.Unavailable));
   });
 }

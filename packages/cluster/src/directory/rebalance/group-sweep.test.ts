@@ -55,7 +55,7 @@ test.each<[string, Situation, readonly unknown[]]>([
   ["nothing if a move has begun meanwhile", { voters: [1, 2, 3, 4], newest: moving }, []],
   ["a leadership transfer to the preferred node", { wanted: 2 }, [{ kind: "transfer", replica: replica(2) }]],
   ["nothing if the preferred node is about to stop", { wanted: 2, stopping: 2 }, []],
-])("a sweep asks %s", async (_name, situation, changes) => {
+])("a sweep requests %s", async (_name, situation, changes) => {
   expect((await swept(situation)).asked).toEqual(changes);
 });
 

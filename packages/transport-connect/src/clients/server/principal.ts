@@ -58,5 +58,5 @@ export function uncertified(): TransportError {
 
 export function unauthenticated(hasToken: boolean): TransportError {
   const why = hasToken ? "the token is unknown or has expired" : "there is no bearer token";
-  return new TransportError("KHONSU_UNAUTHENTICATED", `Cannot let the client in: ${why}`);
+  return new TransportError("KHONSU_UNAUTHENTICATED", `Cannot authenticate the client: ${why}`);
 }

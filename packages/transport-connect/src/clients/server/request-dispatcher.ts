@@ -103,7 +103,7 @@ export class RequestDispatcher {
     const { body, shard } = request;
     try {
       if (body === undefined)
-        throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot answer: the question is empty");
+        throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot serve the request: it is empty");
       const piece = this.#options.held.pieceFor(body, mine.room());
       if (piece !== undefined) reply(request.number, piece, onReply);
       else if (shard === undefined) this.#coordinate(request, body, mine, onReply);
@@ -191,8 +191,9 @@ export class RequestDispatcher {
     const { limits } = this;
     const total = kind === "questions" ? limits.questionsTotalMax : limits.waitsTotalMax;
     const own = kind === "questions" ? limits.questionsMax : limits.waitsMax;
-    if (mine[kind] >= own) throw overloaded(`${own} ${kind} of this client are in progress`);
-    if (this.#total[kind] >= total) throw overloaded(`${total} ${kind} of clients are in progress`);
+    const what = kind === "questions" ? "requests" : "long polls";
+    if (mine[kind] >= own) throw overloaded(`${own} ${what} of this client are in progress`);
+    if (this.#total[kind] >= total) throw overloaded(`${total} ${what} of all clients are in progress`);
     // A single request is accepted at any size below the per-request limit when no other is in progress.
     if (this.#bytes > 0 && this.#bytes + bytes > limits.questionBytesTotalMax) {
       throw overloaded(`client requests with ${this.#bytes} bytes are in progress`);
@@ -249,5 +250,5 @@ function isWait({ kind }: ShardRequest): boolean {
 }
 
 function overloaded(why: string): TransportError {
-  return new TransportError("KHONSU_OVERLOADED", `Cannot answer: ${why}`);
+  return new TransportError("KHONSU_OVERLOADED", `Cannot serve the request: ${why}`);
 }

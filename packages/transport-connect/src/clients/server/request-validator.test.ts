@@ -85,7 +85,7 @@ describe("a request to a shard", () => {
     ["for an advisory lock on keys of any shard", { kind: "turn", request: turn([keyOf[1]!], [keyOf[2]!]) }],
     ["for its safe timestamp", { kind: "reach", since: at(1), cut: Array(4).fill(at(1)) }],
     ["for the outcome of a transaction", { kind: "commit", request: { kind: "inquire", id } }],
-  ])("%s comes through", (_, asked) => {
+  ])("%s is accepted", (_, asked) => {
     expect(() => gate.checkShardRequest(1, asked)).not.toThrow();
   });
 
@@ -146,7 +146,7 @@ describe("a request to a coordinator", () => {
   test.each<readonly [string, CoordinatorRequest]>([
     ["to commit", commit([1, part(1)], [2, part(2)])],
     ["to recover", { kind: "recover", id, participants: [1, 3] }],
-  ])("%s comes through", (_, asked) => {
+  ])("%s is accepted", (_, asked) => {
     expect(() => gate.checkCoordinatorRequest(asked)).not.toThrow();
   });
 

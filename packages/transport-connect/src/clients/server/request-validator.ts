@@ -202,5 +202,5 @@ function atMost(what: string, count: number, most: number): void {
 }
 
 function refuse(why: string): never {
-  throw new ClusterError("KHONSU_REQUEST_MALFORMED", `Cannot ask: ${why}`);
+  throw new ClusterError("KHONSU_REQUEST_MALFORMED", `Cannot accept the request: ${why}`);
 }

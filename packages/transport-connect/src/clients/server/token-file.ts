@@ -110,7 +110,7 @@ function readTokens(path: string): Entry[] {
 }
 
 function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry {
-  if (!isObject(entry)) throw wrong("is no object");
+  if (!isObject(entry)) throw wrong("is not an object");
   const { name, token, sha256, expires, readOnly = false, ...rest } = entry;
   const unknown = Object.keys(rest)[0];
   if (unknown !== undefined) throw wrong(`has an unknown field ${JSON.stringify(unknown)}`);
