@@ -64,7 +64,7 @@ export type PaxosErrorCode =
   | "KHONSU_LOG_DIVERGED"
   /**
    * An invariant of `docs/internals/spec/paxos.md` was violated. The cause is a bug in Khonsu or a driver
-   * that that breaks its contract.
+   * that breaks its contract.
    */
   | "KHONSU_INVARIANT_VIOLATED"
   /** The replica was removed from its group. Only the driver reports this code. */

@@ -6,7 +6,7 @@
 export interface Mutant {
   readonly rule: string;
   readonly description: string;
-  /** The small world that shows it. */
+  /** The small model that detects it. */
   readonly world: string;
   readonly file: string;
   readonly find: string;
@@ -40,7 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-2",
-    description: "an outcome frees nothing",
+    description: "an outcome releases no locks",
     world: "two participants, twins",
     file: TABLE,
     find: '{ kind: "free", request: prepared.request }',
@@ -48,7 +48,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-3",
-    description: "home commits what has expired there",
+    description: "home commits an expired transaction",
     world: "two participants, home's floor",
     file: RULES,
     find: `expired: {
@@ -104,7 +104,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-5",
-    description: "an id at the floor is not expired",
+    description: "an id at the expiry threshold is not expired",
     world: "one participant, twins",
     file: TABLE,
     find: 'entry?.state ?? (id.birth <= this.#floor ? "expired" : "unknown")',
@@ -144,7 +144,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-8",
-    description: "another participant's outcome is taken for home's",
+    description: "another participant's outcome is treated as home's",
     world: "two participants, home's floor",
     file: COORDINATOR,
     find: "if (from === task.id.home) return conclude(task, status);",
@@ -152,7 +152,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-8",
-    description: "an abort is told before home's log holds it",
+    description: "an abort is reported before home's log holds it",
     world: "one participant, twins",
     file: COORDINATOR,
     find: 'timedOut: (task) => proposeAbort(task, { kind: "timeout" })',
@@ -160,7 +160,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-8",
-    description: "a refusal is taken for a recorded no",
+    description: "a refusal is treated as a recorded no vote",
     world: "one participant that refuses, twins",
     file: COORDINATOR,
     find: 'proposeAbort(task, { kind: "refused", participant: from, reason: status.reason }, doubted)',
@@ -168,7 +168,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-8",
-    description: "the client is told what was proposed instead of what home recorded",
+    description: "the client gets the proposal instead of the outcome that home recorded",
     world: "one participant, twins",
     file: COORDINATOR,
     find: `deciding: {
@@ -184,7 +184,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-9",
-    description: "the floor takes what is prepared",
+    description: "the expiry threshold discards prepared transactions",
     world: "two participants, home's floor",
     file: TABLE,
     find: "    this.#finished.deleteUpTo(floor);",
@@ -201,7 +201,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-10",
-    description: "expired takes back a commit",
+    description: "expired undoes a commit",
     world: "two participants, home's floor",
     file: RULES,
     find: `decideAborted: "answerHome",
@@ -219,7 +219,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-11",
-    description: "what hears that the id has expired at home stays prepared",
+    description: "a participant stays prepared after learning that the id has expired at home",
     world: "two participants, home's floor",
     file: RULES,
     find: `decideAborted: "settle",
@@ -229,7 +229,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-12",
-    description: "recovery believes that a transaction unknown at home is aborted without writing so",
+    description: "recovery aborts a transaction unknown at home without logging the abort there",
     world: "two participants, twins",
     file: COORDINATOR,
     find: 'unknown: (task) => proposeAbort(task, { kind: "recovery" })',
@@ -237,7 +237,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-12",
-    description: "recovery takes prepared for aborted",
+    description: "recovery treats prepared as aborted",
     world: "two participants, home prepared",
     file: COORDINATOR,
     find: `inquiring: {
@@ -249,7 +249,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     rule: "TP-13",
-    description: "an abort of what is unknown leaves nothing",
+    description: "the abort of an unknown transaction is not recorded",
     world: "two participants, twins",
     file: RULES,
     find: 'decideAborted: "settle",\n    decideExpired: "answer"',
