@@ -32,8 +32,8 @@ export interface Standing {
   /** Whether the sender could lead: it votes, its disk keeps up, and its last round reached a quorum. */
   readonly electable: boolean;
   /**
-   * Whether the sender's oldest outstanding write has taken longer than an election timeout. Then no quorum
-   * counts it.
+   * Whether the sender's oldest outstanding write has taken longer than an election timeout, plus an
+   * allowance for its size. Then no quorum counts it.
    */
   readonly stalled: boolean;
   readonly priority: number;

@@ -42,7 +42,9 @@ export interface Status {
   readonly healthy: boolean;
   /** Whether the last election round in which this replica polled reached a quorum. */
   readonly quorumConnected: boolean;
-  /** Whether the oldest outstanding write is older than an election timeout. */
+  /**
+   * Whether the oldest outstanding write is older than an election timeout, plus an allowance for its size.
+   */
   readonly diskStalled: boolean;
   /** Slots whose accepted entry is damaged and not repaired yet. */
   readonly doubtful: readonly Slot[];

@@ -3,8 +3,8 @@
  *
  * A group is a replicated log with its replicas. Each shard is one, and so is the directory itself.
  * `apply.ts` changes the directory's state, `mover.ts` moves replicas when nodes join or leave,
- * `replica-keeper.ts` opens and closes the replicas of one node, `growth/` splits, merges and removes shards,
- * and `cluster-member.ts` combines the parts.
+ * `replica-keeper.ts` opens and closes the replicas of one node, `../migration/growth/` splits, merges and
+ * removes shards, and `cluster-member.ts` combines the parts.
  */
 
 export type { ShardChange } from "../migration/plan-migration.ts";

@@ -82,7 +82,7 @@ export class Leadership {
     return (this.ownLeader ?? this.ownCampaign)?.ballot ?? ZERO_BALLOT;
   }
 
-  /** Whether the oldest write in progress is older than an election timeout. */
+  /** Whether the disk is stalled; see `eligibility.ts`. */
   get stalled(): boolean {
     return this.eligibility.stalled;
   }
