@@ -106,7 +106,9 @@ test("a secret that is replaced in the files of running nodes holds for them, an
   const links = () => first.node.status().members.map(({ link }) => link);
   await expect.poll(links).toEqual(["self", "up"]);
   const { address } = first.node;
-  await expect(clusterToJoin(address, { secret: { texts: [old!] } })).rejects.toThrow("has a different cluster secret");
+  await expect(clusterToJoin(address, { secret: { texts: [old!] } })).rejects.toThrow(
+    "has a different cluster secret",
+  );
   expect(await clusterToJoin(address, { secret: { texts: [renewed] } })).toMatchObject({ freeNumber: 3 });
 });
 

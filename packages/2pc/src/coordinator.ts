@@ -57,10 +57,10 @@ const RULES: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } 
   preparing: {
     unknown: ignore,
     prepared: countVote,
-    committed: hearOutcome,
-    aborted: hearOutcome,
-    expired: hearOutcome,
-    refused: hearRefusal,
+    committed: onOutcome,
+    aborted: onOutcome,
+    expired: onOutcome,
+    refused: onRefusal,
     retry: resend,
     timedOut: (task) => proposeAbort(task, { kind: "timeout" }),
     cancelled: (task) => proposeAbort(task, { kind: "cancelled" }),
@@ -68,9 +68,9 @@ const RULES: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } 
   inquiring: {
     unknown: (task) => proposeAbort(task, { kind: "recovery" }),
     prepared: ignore,
-    committed: hearOutcome,
-    aborted: hearOutcome,
-    expired: hearOutcome,
+    committed: onOutcome,
+    aborted: onOutcome,
+    expired: onOutcome,
     refused: ignore,
     retry: resend,
     timedOut: (task) => proposeAbort(task, { kind: "recovery" }),
@@ -79,10 +79,10 @@ const RULES: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } 
   deciding: {
     unknown: ignore,
     prepared: ignore,
-    committed: hearOutcome,
-    aborted: hearOutcome,
-    expired: hearOutcome,
-    refused: hearRefusal,
+    committed: onOutcome,
+    aborted: onOutcome,
+    expired: onOutcome,
+    refused: onRefusal,
     retry: resend,
     timedOut: doubt,
     cancelled: ignore,
@@ -213,7 +213,7 @@ function countVote<P, V, R>(
  * A participant that refuses records nothing, so the coordinator proposes an abort. Home may already have
  * decided.
  */
-function hearRefusal<P, V, R>(
+function onRefusal<P, V, R>(
   task: Task<P, V>,
   state: StateIn<"preparing" | "deciding", V, R>,
   { from, status }: InputOf<"refused", V, R>,
@@ -235,7 +235,7 @@ function proposeAbort<P, V, R>(
  * An outcome from home is final. One from another participant must also be correct, but only home's log is
  * authoritative, so it is proposed to home.
  */
-function hearOutcome<P, V, R>(
+function onOutcome<P, V, R>(
   task: Task<P, V>,
   _: CoordinatorState<V, R>,
   { from, status }: InputOf<"committed" | "aborted" | "expired", V, R>,

@@ -17,7 +17,7 @@ import type { HashRing } from "./hash-ring.ts";
 import { balanceLeaders } from "./leaders.ts";
 import { checkReplicas } from "./preference-list.ts";
 import type { NodeId } from "./ring-node.ts";
-import { Seats } from "./seats.ts";
+import { ReplicaTable } from "./seats.ts";
 import { checkShardCount, type ShardId } from "./shard.ts";
 
 /** The replicas of each shard: distinct nodes, with the leader first. */
@@ -57,7 +57,7 @@ export function placeShards(ring: HashRing, options: PlacementOptions): Placemen
       `The previous placement has ${previous.length} shards, but shardCount is ${shardCount}`,
     );
   }
-  const seats = new Seats(ring, { shardCount, replicas, loadFactor });
+  const seats = new ReplicaTable(ring, { shardCount, replicas, loadFactor });
   const shards = Array.from({ length: shardCount }, (_, shard) => shard);
   for (const shard of shards) keep(seats, shard, previous?.[shard] ?? [], replicas);
   for (const shard of shards) fill(seats, shard, replicas);
@@ -69,7 +69,7 @@ export function placeShards(ring: HashRing, options: PlacementOptions): Placemen
 }
 
 /** Keeps the replicas of the previous placement that are still allowed. */
-function keep(seats: Seats, shard: ShardId, before: readonly NodeId[], replicas: number): void {
+function keep(seats: ReplicaTable, shard: ShardId, before: readonly NodeId[], replicas: number): void {
   for (const node of before) {
     if (seats.seatsOf(shard).length < replicas && seats.allows(shard, node)) seats.add(shard, node);
   }
@@ -80,7 +80,7 @@ function keep(seats: Seats, shard: ShardId, before: readonly NodeId[], replicas:
  * otherwise the first that has room, otherwise the first that is allowed. `balance` moves replicas afterwards
  * if a node has too many.
  */
-function fill(seats: Seats, shard: ShardId, replicas: number): void {
+function fill(seats: ReplicaTable, shard: ShardId, replicas: number): void {
   while (seats.seatsOf(shard).length < replicas) {
     const allowed = seats.preferences(shard).filter((node) => seats.allows(shard, node));
     const node =

@@ -17,7 +17,7 @@ export interface SeatsOptions {
   readonly loadFactor: number;
 }
 
-export class Seats implements Balance {
+export class ReplicaTable implements Balance {
   readonly nodes: readonly NodeId[];
   readonly #ring: HashRing;
   readonly #perZone: number;

@@ -97,7 +97,7 @@ function onAccept(roles: Roles, from: ReplicaId, message: MessageOf<"accept">): 
   election.follow(message.ballot);
   catchUp.note(from, message.decided);
   learner.decide(acceptor.decidedBy(message.ballot, message.decided, decided));
-  acceptor.answerAccept(from, learner.decided);
+  acceptor.respondToAccept(from, learner.decided);
 }
 
 /** Reads, catching up, and proposals that other replicas forward. */

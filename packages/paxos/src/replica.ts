@@ -152,7 +152,7 @@ export class Replica {
       const { leadership, membership } = this.roles;
       membership.request(change, leadership.leader, leadership.known);
     },
-    checkpointRequested: () => this.roles.learner.askAgainForCheckpoint(),
+    checkpointRequested: () => this.roles.learner.requestCheckpointAgain(),
     checkpointTaken: ({ slot, size, checksum }) => this.roles.checkpoints.onTaken(slot, size, checksum),
     chunkRead: ({ to, slot, offset, bytes }) => this.roles.checkpoints.onChunkRead(to, slot, offset, bytes),
     restored: ({ slot, preface }) => {

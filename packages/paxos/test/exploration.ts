@@ -209,7 +209,7 @@ export class Exploration {
     const state = this.states[id]!;
     const { acceptor, outbox } = this.restore(index, state);
     if (message.kind === "prepare") acceptor.onPrepare(from, message, NO_SLOT);
-    else if (acceptor.onAccept(from, message, NO_SLOT)) acceptor.answerAccept(from, NO_SLOT);
+    else if (acceptor.onAccept(from, message, NO_SLOT)) acceptor.respondToAccept(from, NO_SLOT);
     const records: DurableRecord[] = [];
     const release: number[] = [];
     for (const effect of outbox.take(0)) {

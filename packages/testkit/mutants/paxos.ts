@@ -240,8 +240,8 @@ const readMutants: readonly Mutant[] = [
     profile: "returning-leader",
     description: "The leader serves reads without asking whether it still leads.",
     file: source("reads/read-confirmation.ts"),
-    search: "if (this.lease.held) this.reads.answerWaiting(decided);",
-    replace: "this.reads.answerWaiting(decided);",
+    search: "if (this.lease.held) this.reads.respondToWaiting(decided);",
+    replace: "this.reads.respondToWaiting(decided);",
   },
   {
     name: "read-before-own-entry",

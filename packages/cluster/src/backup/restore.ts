@@ -94,12 +94,12 @@ class Loader {
 
   async end(): Promise<void> {
     await Promise.all(this.#writing);
-    this.#assertSound();
+    this.#assertNotFailed();
   }
 
   async addSmall(values: readonly SmallValue[]): Promise<void> {
     while (this.#writing.size >= (this.#options.transactionsMax ?? 4)) await Promise.race(this.#writing);
-    this.#assertSound();
+    this.#assertNotFailed();
     const writing = this.#write(values).catch((error: unknown) => {
       this.#failure ??= error;
     });
@@ -107,7 +107,7 @@ class Loader {
     void writing.finally(() => this.#writing.delete(writing));
   }
 
-  #assertSound(): void {
+  #assertNotFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 

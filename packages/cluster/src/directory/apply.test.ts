@@ -11,7 +11,7 @@ import {
 import { applyCommand } from "./apply.ts";
 import { decodeDirectoryCommand, decodeState, encodeDirectoryCommand, encodeState } from "./codec.ts";
 import type { DirectoryCommand } from "./command.ts";
-import { DIRECTORY_GROUP, type DirectoryState, hasSoundMajority, isSound, replicasIn } from "./state.ts";
+import { DIRECTORY_GROUP, type DirectoryState, hasIntactMajority, isIntact, replicasIn } from "./state.ts";
 
 const intentions = fc.array(intention, { minLength: 1, maxLength: 40 });
 const starts = [bootstrapped(1, 2), bootstrapped(3, 4), bootstrapped(5, 4), bootstrapped(4, 4, 2)];
@@ -58,8 +58,8 @@ describe("for any sequence of directory commands", () => {
         for (const { before, after: state } of history(from, list)) {
           for (const record of state.groups.values()) {
             const was = before.groups.get(record.group);
-            if (was === undefined || hasSoundMajority(before, was.replicas))
-              expect(hasSoundMajority(state, record.replicas)).toBe(true);
+            if (was === undefined || hasIntactMajority(before, was.replicas))
+              expect(hasIntactMajority(state, record.replicas)).toBe(true);
           }
         }
       }),
@@ -139,7 +139,7 @@ describe("the directory", () => {
     const wiped = after(three, { kind: "admit", admission: admissionOf(3, 2) });
     expect(wiped.members.get(3)).toMatchObject({ incarnation: 2, state: "active" });
     const [first, , third] = wiped.groups.get(0)!.replicas;
-    expect([isSound(wiped, first!), isSound(wiped, third!)]).toEqual([true, false]);
+    expect([isIntact(wiped, first!), isIntact(wiped, third!)]).toEqual([true, false]);
   });
 
   test("hard case 12: does not admit a second empty disk while the first one's replicas are not replaced", () => {

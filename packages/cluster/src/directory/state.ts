@@ -125,14 +125,14 @@ export function hasReplica(replicas: readonly ReplicaIdentity[], replica: Replic
  * Whether the replica is intact: its node is a member and still has the same disk, as far as the directory
  * knows.
  */
-export function isSound({ members }: DirectoryState, { node, incarnation }: ReplicaIdentity): boolean {
+export function isIntact({ members }: DirectoryState, { node, incarnation }: ReplicaIdentity): boolean {
   const member = members.get(node);
   return member !== undefined && member.state !== "gone" && incarnation >= member.incarnation;
 }
 
 /** Whether more than half of `replicas` are intact. */
-export function hasSoundMajority(state: DirectoryState, replicas: readonly ReplicaIdentity[]): boolean {
-  return replicas.filter((replica) => isSound(state, replica)).length * 2 > replicas.length;
+export function hasIntactMajority(state: DirectoryState, replicas: readonly ReplicaIdentity[]): boolean {
+  return replicas.filter((replica) => isIntact(state, replica)).length * 2 > replicas.length;
 }
 
 /** The replicas of a group once its move is done. */

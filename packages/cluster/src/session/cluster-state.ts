@@ -26,7 +26,7 @@ import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
-import { type StaleSnapshot, takeCut, timeIn } from "./stale-snapshot.ts";
+import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
 
@@ -236,7 +236,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
-    this.#taking ??= takeCut(this.host.shards, this.host.seen, this.#maxAgeMs);
+    this.#taking ??= takeStaleSnapshot(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
     // The client may have learned of a key migration while it took the snapshot.
     if ((part.edition ?? 0) < (this.cut.keys?.editionOf(part.shard) ?? 0)) throw new KeysMoved();

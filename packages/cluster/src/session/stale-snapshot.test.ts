@@ -6,7 +6,7 @@ import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { SeenTimes } from "./seen-times.ts";
-import { takeCut } from "./stale-snapshot.ts";
+import { takeStaleSnapshot } from "./stale-snapshot.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
@@ -32,7 +32,7 @@ test("shards whose commits overlap endlessly are read at the lowest of their tim
     const [own = 1000, other = 1000] = shard === 0 ? cut : [cut[1], cut[0]];
     return [own === other && cut.length > 0 ? own : Math.min(own, other) - 1 - shard, 0];
   });
-  const { times } = await takeCut(shards, new SeenTimes());
+  const { times } = await takeStaleSnapshot(shards, new SeenTimes());
   expect(times[0]).toBe(times[1]);
   expect(times[0]).toBeGreaterThan(900);
 });
@@ -43,7 +43,7 @@ test("the search for timestamps ends although a shard cannot be reached", async 
     const [own = 1000, other = 1000] = shard === 0 ? cut : [cut[1], cut[0]];
     return [own === other && cut.length > 0 ? own : Math.min(own, other) - 1 - shard, 0];
   });
-  const { times } = await takeCut(shards, new SeenTimes());
+  const { times } = await takeStaleSnapshot(shards, new SeenTimes());
   expect(times).toEqual([times[1], expect.any(Number), undefined]);
 });
 
@@ -52,15 +52,17 @@ test("SH-14: a target shard is not read below the timestamp that the session has
   const placement = new KeyMap({ shardCount: 2, shifts: [merged] });
   const ask = async () => ({ kind: "reach", upTo: at(50), ageMs: 0, takenUpTo: at(70) }) as const;
   const seen = new SeenTimes();
-  expect((await takeCut({ placement, ask }, seen)).times).toEqual([50, undefined]);
+  expect((await takeStaleSnapshot({ placement, ask }, seen)).times).toEqual([50, undefined]);
   seen.note(1, at(60));
-  await expect(takeCut({ placement, ask }, seen)).rejects.toMatchObject({ code: "KHONSU_DATA_TOO_OLD" });
+  await expect(takeStaleSnapshot({ placement, ask }, seen)).rejects.toMatchObject({
+    code: "KHONSU_DATA_TOO_OLD",
+  });
 });
 
 test("the age is that of the oldest part", async () => {
   const shards = shardsWith(3, (shard) => [50, [5, 70, 9][shard]!]);
-  expect(await takeCut(shards, new SeenTimes(), 70)).toEqual({ times: [50, 50, 50], ageMs: 70 });
-  await expect(takeCut(shards, new SeenTimes(), 69)).rejects.toMatchObject({
+  expect(await takeStaleSnapshot(shards, new SeenTimes(), 70)).toEqual({ times: [50, 50, 50], ageMs: 70 });
+  await expect(takeStaleSnapshot(shards, new SeenTimes(), 69)).rejects.toMatchObject({
     code: "KHONSU_DATA_TOO_OLD",
     detail: { ageMs: 70, maxAgeMs: 69 },
   });

@@ -22,7 +22,7 @@ export interface StaleSnapshot {
 
 type SafeTimestampResponse = Extract<ServedResponse, { kind: "reach" }>;
 /** By shard; undefined for a shard that has no keys or cannot be reached. */
-type Reaches = readonly (SafeTimestampResponse | undefined)[];
+type SafeTimestamps = readonly (SafeTimestampResponse | undefined)[];
 
 /** After this many rounds all shards are read at the lowest timestamp, which is always consistent. */
 const ROUNDS_MAX = 8;
@@ -32,7 +32,7 @@ const ROUNDS_MAX = 8;
  * @throws ClusterError `KHONSU_UNAVAILABLE` if no shard can be reached, `KHONSU_DATA_TOO_OLD` if the
  * available data is older than `maxAgeMs` or than data the session has seen
  */
-export async function takeCut(
+export async function takeStaleSnapshot(
   shards: ShardAccess,
   seen: SeenTimes,
   maxAgeMs = Number.POSITIVE_INFINITY,
@@ -54,7 +54,7 @@ export async function takeCut(
       all.map(() => latest),
     );
   }
-  if (shards.placement.keys !== keys) return takeCut(shards, seen, maxAgeMs);
+  if (shards.placement.keys !== keys) return takeStaleSnapshot(shards, seen, maxAgeMs);
   if (responses.every((response) => response === undefined)) throw unavailable("any shard");
   const ageMs = Math.max(...responses.map((response) => response?.ageMs ?? 0));
   if (ageMs > maxAgeMs) {
@@ -67,10 +67,13 @@ export async function takeCut(
 }
 
 /** The responses of all shards with keys, once their timestamps are mutually consistent. */
-async function commonSafeTimestamp(shards: ShardAccess, since: readonly CommitTimestamp[]): Promise<Reaches> {
+async function commonSafeTimestamp(
+  shards: ShardAccess,
+  since: readonly CommitTimestamp[],
+): Promise<SafeTimestamps> {
   const owners = new Set(shardsWithKeys(shards.placement));
   let cut: readonly CommitTimestamp[] = [];
-  let responses: Reaches = [];
+  let responses: SafeTimestamps = [];
   for (let round = 1; ; round++) {
     const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : responses[shard] !== undefined);
     responses = await Promise.all(
@@ -87,11 +90,11 @@ async function commonSafeTimestamp(shards: ShardAccess, since: readonly CommitTi
   }
 }
 
-function lowestIn(responses: Reaches): CommitTimestamp {
+function lowestIn(responses: SafeTimestamps): CommitTimestamp {
   return Math.min(...responses.map((response) => response?.upTo ?? TIMESTAMP_MAX)) as CommitTimestamp;
 }
 
-function takenIn(responses: Reaches): number {
+function takenIn(responses: SafeTimestamps): number {
   return Math.max(...responses.map((response) => response?.takenUpTo ?? 0));
 }
 

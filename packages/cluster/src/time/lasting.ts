@@ -1,5 +1,5 @@
 /** Tracks how long conditions have held across consecutive rounds of a background task. */
-export class Lasting {
+export class ConditionTimer {
   /** Since when each condition has held, as of the previous round and of this one. */
   #before = new Map<string, number>();
   #since = new Map<string, number>();

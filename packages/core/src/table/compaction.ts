@@ -23,9 +23,9 @@ export function compactAll(shape: TableShape, directory: Directory): RecordBatch
   const numbers = directory.flatMap((chunk, number) => (chunk === undefined ? [] : [number]));
   const chunks = numbers.map((number) => directory[number]!);
   const joined = joinColumns(shape, chunks);
-  const gathering = new RowCollector(shape);
-  const counts = chunks.map((chunk) => (joined === undefined ? gathering.addChunk(chunk) : chunk.rows));
-  const batch = joined === undefined ? gathering.write() : batchOfColumns(shape, joined);
+  const collector = new RowCollector(shape);
+  const counts = chunks.map((chunk) => (joined === undefined ? collector.addChunk(chunk) : chunk.rows));
+  const batch = joined === undefined ? collector.write() : batchOfColumns(shape, joined);
   const source = new Source(chunks.length);
   const keyAt = keysReader(batch.data.children, shape.column);
   let start = 0;
@@ -99,9 +99,9 @@ function rewrite(shape: TableShape, directory: Directory, number: number): void 
 }
 
 function gathered(shape: TableShape, chunk: Chunk): RecordBatch {
-  const gathering = new RowCollector(shape);
-  gathering.addChunk(chunk);
-  return gathering.write();
+  const collector = new RowCollector(shape);
+  collector.addChunk(chunk);
+  return collector.write();
 }
 
 /** The whole columns, if the chunks are the parts of one batch in order and have only changed in place. */

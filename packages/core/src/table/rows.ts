@@ -640,9 +640,9 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   #write(rows: readonly ChangedRow[]): RecordBatch {
-    const gathering = new RowCollector(this.#shape);
-    for (const row of rows) gathering.add(row);
-    return gathering.write();
+    const collector = new RowCollector(this.#shape);
+    for (const row of rows) collector.add(row);
+    return collector.write();
   }
 }
 

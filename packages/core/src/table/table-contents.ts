@@ -191,14 +191,14 @@ export function withColumns(
 
 /** The rows starting at a row id, in one new batch. */
 export function rowsFrom(shape: TableShape, { chunks, stamp }: Contents, place: number): RecordBatch {
-  const gathering = new RowCollector(shape);
+  const collector = new RowCollector(shape);
   const first = place >>> shape.chunkBits;
   const from = place & ((1 << shape.chunkBits) - 1);
   for (let number = first; number < chunks.length; number++) {
     const chunk = chunks[number]?.asOf(stamp, shape.column);
-    if (chunk !== undefined) gathering.addChunk(chunk, number === first ? from : 0);
+    if (chunk !== undefined) collector.addChunk(chunk, number === first ? from : 0);
   }
-  return gathering.write();
+  return collector.write();
 }
 
 /** Like `RowTable.rowsAt`. It copies the rows, and freezes nothing. */
@@ -208,14 +208,14 @@ export function rowsAt(
   places: readonly number[],
 ): RecordBatch {
   const { chunkBits } = shape;
-  const gathering = new RowCollector(shape);
+  const collector = new RowCollector(shape);
   for (const place of places) {
     const chunk = chunks[place >>> chunkBits];
-    if (chunk === undefined || !gathering.addPlace(chunk, place & ((1 << chunkBits) - 1), stamp)) {
+    if (chunk === undefined || !collector.addPlace(chunk, place & ((1 << chunkBits) - 1), stamp)) {
       throw new RangeError(`no row with the id ${place}`);
     }
   }
-  return gathering.write();
+  return collector.write();
 }
 
 /** See `RowTable.chunk`. */
@@ -226,7 +226,7 @@ export function chunkAt(
 ): TableChunk | undefined {
   const chunk = chunks[number]?.asOf(stamp, shape.column);
   if (chunk === undefined) return undefined;
-  const gathering = new RowCollector(shape);
-  if (gathering.addChunk(chunk) === 0) return undefined;
-  return { number, rows: gathering.write(), missing: missingPlaces(chunk, 1 << shape.chunkBits) };
+  const collector = new RowCollector(shape);
+  if (collector.addChunk(chunk) === 0) return undefined;
+  return { number, rows: collector.write(), missing: missingPlaces(chunk, 1 << shape.chunkBits) };
 }

@@ -132,15 +132,15 @@ function fromSegments(shape: TableShape, sources: readonly Segment[], first: num
     const rows = Math.min(end, only.end) - first;
     return Chunk.over(batch, keyAt, { source, start: first - only.first, rows, ranks: undefined });
   }
-  const gathering = new RowCollector(shape);
+  const collector = new RowCollector(shape);
   let next = first;
   for (const { first: begin, end: until, batch } of used) {
     if (begin > next) throw incomplete("", next);
     const upTo = Math.min(end, until);
-    gathering.addRows(batch.data.children, next - begin, upTo - next);
+    collector.addRows(batch.data.children, next - begin, upTo - next);
     next = upTo;
   }
-  return chunkOver(shape, gathering.write(), undefined);
+  return chunkOver(shape, collector.write(), undefined);
 }
 
 function fromChunk(shape: TableShape, { rows, missing }: TableChunk, places: number): Chunk {

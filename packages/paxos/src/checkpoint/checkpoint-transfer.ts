@@ -21,7 +21,7 @@ export class CheckpointTransfer {
   /** The member from which chunks are requested; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
   private askedAt = 0;
-  private askedTimes = 0;
+  private requestCount = 0;
   /**
    * For each source whose chunks did not match the offered checkpoint: that checkpoint, and when it failed.
    */
@@ -57,7 +57,7 @@ export class CheckpointTransfer {
       return undefined;
     }
     this.source = from;
-    this.askedTimes = 0;
+    this.requestCount = 0;
     if (this.staged.received === checkpoint.size) return this.complete(this.staged);
     this.ask();
     return undefined;
@@ -77,7 +77,7 @@ export class CheckpointTransfer {
     const { staged, source } = this;
     if (staged === undefined || source === undefined) return;
     this.askedAt = this.context.now;
-    this.askedTimes++;
+    this.requestCount++;
     const { slot } = staged.checkpoint;
     this.context.outbox.send(source, { kind: "fetchChunk", slot, offset: staged.received });
   }
@@ -86,7 +86,7 @@ export class CheckpointTransfer {
   onTick(): void {
     const { electionTimeoutTicks, retryTicks } = this.context.options;
     if (!this.active || this.context.now - this.askedAt < retryTicks) return;
-    if (this.askedTimes * retryTicks >= electionTimeoutTicks) this.source = undefined;
+    if (this.requestCount * retryTicks >= electionTimeoutTicks) this.source = undefined;
     else this.ask();
   }
 
@@ -117,7 +117,7 @@ export class CheckpointTransfer {
     const running = crc32c(bytes, staged.running);
     this.context.outbox.record({ kind: "chunk", checkpoint, offset, bytes, running });
     this.staged = { checkpoint, received: offset + bytes.length, running };
-    this.askedTimes = 0;
+    this.requestCount = 0;
     if (this.staged.received < checkpoint.size) {
       this.ask();
       return undefined;

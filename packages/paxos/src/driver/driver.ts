@@ -76,7 +76,7 @@ export class Driver {
   private readonly reserves: DeferredFollowers;
   private readSequence = 0;
   private isTakingCheckpoint = false;
-  private readonly imageGain: CheckpointGain;
+  private readonly checkpointGain: CheckpointGain;
   private readonly answers = new PendingResults();
 
   /** Recovers the disk, restores the application from it and starts the replica. */
@@ -87,7 +87,7 @@ export class Driver {
       await restore(options, checkpoint);
     }
     const driver = new Driver(options, new Replica(options.replica, recovered));
-    driver.imageGain.onImage(checkpoint?.size ?? 0);
+    driver.checkpointGain.onImage(checkpoint?.size ?? 0);
     driver.begin();
     return driver;
   }
@@ -108,7 +108,7 @@ export class Driver {
       delayMs: options.reserveDelayMilliseconds ?? 0,
       configuration: () => replica.configuration,
     });
-    this.imageGain = new CheckpointGain(options.stateMachine);
+    this.checkpointGain = new CheckpointGain(options.stateMachine);
     this.writes = new Writes(options.storage, {
       durable: (effects) => this.onDurable(effects),
       failed: (error) => this.feed({ kind: "storageFailed", message: `Cannot write: ${String(error)}` }),
@@ -169,7 +169,7 @@ export class Driver {
    */
   private feedProposals(): void {
     const { gathering } = this;
-    const isLater = this.writes.areVotesUnderWay && !gathering.isFull && this.replica.brief().leading;
+    const isLater = this.writes.hasUnflushedVotes && !gathering.isFull && this.replica.brief().leading;
     if (!gathering.isEmpty && !isLater) this.feed({ kind: "proposed", proposals: gathering.take() });
   }
 
@@ -234,7 +234,7 @@ export class Driver {
       this.ticksSinceWork += ticks;
       const { missed, number } = this.ticks;
       this.inputs.push({ kind: "tick", ticks, missed, number });
-      if (this.imageGain.isDue) this.inputs.push({ kind: "checkpointRequested" });
+      if (this.checkpointGain.isDue) this.inputs.push({ kind: "checkpointRequested" });
       if (!this.gathering.isEmpty) this.inputs.push({ kind: "proposed", proposals: this.gathering.take() });
     }
     if (input !== undefined) {
@@ -305,7 +305,7 @@ export class Driver {
         this.background(readChunk(this.options.storage, effect));
         break;
       case "restore":
-        this.imageGain.onImage(effect.checkpoint.size);
+        this.checkpointGain.onImage(effect.checkpoint.size);
         this.background(restore(this.options, effect.checkpoint));
         break;
       case "retired":
@@ -346,7 +346,7 @@ export class Driver {
       const slot = slotAfter(first, i);
       if (entry.kind === "command") {
         const result = this.options.stateMachine.apply(slot, entry.command);
-        this.imageGain.onApplied(entry.command.length);
+        this.checkpointGain.onApplied(entry.command.length);
         if (!outcomes.isEmpty) outcomes.resolve(entry, { slot, result });
       } else if (entry.kind === "duplicate") {
         this.answers.onDuplicate(entry);
@@ -366,7 +366,7 @@ export class Driver {
    * later.
    */
   private takeCheckpoint(effect: EffectOf<"takeCheckpoint">): void {
-    if (this.isTakingCheckpoint || !this.imageGain.admit()) return;
+    if (this.isTakingCheckpoint || !this.checkpointGain.admit()) return;
     this.isTakingCheckpoint = true;
     const taken = takeCheckpoint(this.options, effect).finally(() => {
       this.isTakingCheckpoint = false;

@@ -37,7 +37,7 @@ export class Writes {
   }
 
   /** Whether accepted entries are being written. */
-  get areVotesUnderWay(): boolean {
+  get hasUnflushedVotes(): boolean {
     return this.votes > 0;
   }
 

@@ -264,7 +264,7 @@ export class Leadership {
     const isStillVoter = isVoter(this.roles.learner.configuration, this.context.self);
     if (isStillVoter) this.ownLeader?.followConfiguration();
     else if (this.ownLeader !== undefined || this.ownCampaign !== undefined) {
-      this.ownLeader?.tellAll();
+      this.ownLeader?.notifyAll();
       this.resign();
     }
   }

@@ -20,7 +20,7 @@ export class LargeResponses {
     this.context = context;
   }
 
-  isOnItsWay(to: ReplicaId, request: string): boolean {
+  isInFlight(to: ReplicaId, request: string): boolean {
     const response = this.sent.get(to);
     return response?.question === request && this.context.now < response.until;
   }

@@ -21,7 +21,7 @@ import type { Leader } from "../replication/phase-2-leader.ts";
 export class Transfer {
   private readonly context: Context;
   private readonly lease: Lease;
-  private underWay: { readonly to: ReplicaId; readonly since: number; told: boolean } | undefined;
+  private pending: { readonly to: ReplicaId; readonly since: number; isRequested: boolean } | undefined;
 
   constructor(context: Context, lease: Lease) {
     this.context = context;
@@ -29,7 +29,7 @@ export class Transfer {
   }
 
   get active(): boolean {
-    return this.underWay !== undefined;
+    return this.pending !== undefined;
   }
 
   /**
@@ -52,7 +52,7 @@ export class Transfer {
       this.refuse(to, code, reason ?? "");
       return;
     }
-    this.underWay = { to, since: this.context.now, told: false };
+    this.pending = { to, since: this.context.now, isRequested: false };
     leader.hold(true);
   }
 
@@ -66,7 +66,7 @@ export class Transfer {
     if (!isVoter(configuration, to)) return ["KHONSU_TRANSFER_TARGET_INVALID", `${name} is not a voter`];
     if (to === this.context.self) return ["KHONSU_TRANSFER_TARGET_INVALID", `${name} leads already`];
     if (this.active) return ["KHONSU_MEMBERSHIP_BUSY", "another transfer is in progress"];
-    if (leader.membershipUnderWay || !leader.established) {
+    if (leader.isMembershipPending || !leader.established) {
       return ["KHONSU_MEMBERSHIP_BUSY", "the leader's first entry or a membership change is not decided"];
     }
     if (leader.matchOf(to) < decided || leader.lagOf(to) > this.context.options.promotionLagMax) {
@@ -89,24 +89,24 @@ export class Transfer {
    * step.
    */
   advance(leader: Leader): void {
-    const { underWay } = this;
-    if (underWay === undefined || underWay.told || leader.matchOf(underWay.to) < leader.last) return;
-    underWay.told = true;
+    const { pending } = this;
+    if (pending === undefined || pending.isRequested || leader.matchOf(pending.to) < leader.last) return;
+    pending.isRequested = true;
     this.lease.surrender();
-    this.context.outbox.send(underWay.to, { kind: "takeOver", ballot: leader.ballot, through: leader.last });
+    this.context.outbox.send(pending.to, { kind: "takeOver", ballot: leader.ballot, through: leader.last });
   }
 
   onTick(leader: Leader): void {
-    const { underWay } = this;
-    if (underWay === undefined) return;
-    if (this.context.now - underWay.since < this.context.options.electionTimeoutTicks / 2) return;
-    this.underWay = undefined;
+    const { pending } = this;
+    if (pending === undefined) return;
+    if (this.context.now - pending.since < this.context.options.electionTimeoutTicks / 2) return;
+    this.pending = undefined;
     leader.hold(false);
-    this.refuse(underWay.to, "KHONSU_TRANSFER_TARGET_BEHIND", "it did not take over in time");
+    this.refuse(pending.to, "KHONSU_TRANSFER_TARGET_BEHIND", "it did not take over in time");
   }
 
   /** Ends the transfer, because the leadership has ended. */
   end(): void {
-    this.underWay = undefined;
+    this.pending = undefined;
   }
 }

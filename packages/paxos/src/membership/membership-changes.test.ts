@@ -15,7 +15,7 @@ const self = voters[0]!;
 
 test.each([
   ["the leader's first entry", { established: false }, false],
-  ["another change", { membershipUnderWay: true }, false],
+  ["another change", { isMembershipPending: true }, false],
   ["a transfer of leadership", {}, true],
 ])("PX-11 the membership does not change while %s is in progress", (_name, fields, active) => {
   const options = resolveOptions({ self, seed: 1, start: { kind: "join" } });
@@ -31,7 +31,7 @@ test.each([
   const proposed: unknown[] = [];
   const leader = {
     established: true,
-    membershipUnderWay: false,
+    isMembershipPending: false,
     changeMembership: (next: unknown) => proposed.push(next),
     ...fields,
   } as unknown as Leader;

@@ -67,7 +67,7 @@ export class MembershipChanges {
   }
 
   private isBusy(leader: Leader): boolean {
-    return !leader.established || leader.membershipUnderWay || this.transfer.active;
+    return !leader.established || leader.isMembershipPending || this.transfer.active;
   }
 
   private isCaughtUp(leader: Leader, replica: ReplicaId): boolean {

@@ -41,7 +41,7 @@ export class ReadConfirmation {
   confirm(leader: Leader): void {
     const { configuration, decided } = this.learner;
     if (!leader.established || configuration === undefined) return;
-    if (this.lease.held) this.reads.answerWaiting(decided);
+    if (this.lease.held) this.reads.respondToWaiting(decided);
     const sequence = this.reads.beginConfirmation(decided, this.lease.isDue);
     if (sequence === undefined) return;
     this.ask(leader, sequence);

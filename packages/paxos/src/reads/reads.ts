@@ -64,7 +64,7 @@ export class Reads {
   }
 
   /** Releases the pending reads with `index` immediately, because the leader holds a lease. */
-  answerWaiting(index: Slot): void {
+  respondToWaiting(index: Slot): void {
     const readers = this.waiting;
     this.waiting = [];
     this.answer(readers, index);

@@ -107,7 +107,7 @@ export class Acceptor {
     }
     if (order > 0) this.promise(message.ballot);
     const request = `${message.ballot.round}/${message.from}`;
-    if (this.promises.isOnItsWay(from, request)) return;
+    if (this.promises.isInFlight(from, request)) return;
     const promise = this.promiseFrom(message.from, decided);
     const bytes = promise.entries.reduce((sum, { entry }) => sum + sizeOf(entry), 0);
     this.promises.note(from, request, bytes);
@@ -281,7 +281,7 @@ export class Acceptor {
     for (const at of this.doubts) if (at <= through) this.doubts.delete(at);
   }
 
-  answerAccept(from: ReplicaId, decided: Slot): void {
+  respondToAccept(from: ReplicaId, decided: Slot): void {
     const through = Math.max(this.acceptedThrough, decided) as Slot;
     const response: Message = { kind: "accepted", ballot: this.promisedBallot, through, decided };
     this.context.outbox.sendDurably(from, response);

@@ -21,7 +21,7 @@ export class CatchUp {
   private readonly context: Context;
   private readonly learner: Learner;
   /** The last decided index that each member reported. */
-  private readonly told = new Map<ReplicaId, Slot>();
+  private readonly reportedDecided = new Map<ReplicaId, Slot>();
   private outstanding: { readonly from: ReplicaId; readonly since: number } | undefined;
   /** The applied index at the last tick. A replica fetches only if it lags for a whole tick. */
   private appliedLastTick: Slot = NO_SLOT;
@@ -39,18 +39,19 @@ export class CatchUp {
   }
 
   note(from: ReplicaId, decided: Slot): void {
-    this.told.set(from, decided);
+    this.reportedDecided.set(from, decided);
   }
 
   /** Drops replicas that are not among `members`. */
   retain(members: readonly ReplicaId[]): void {
-    for (const replica of this.told.keys()) if (!members.includes(replica)) this.told.delete(replica);
+    for (const replica of this.reportedDecided.keys())
+      if (!members.includes(replica)) this.reportedDecided.delete(replica);
   }
 
   /** The highest decided index that this replica has seen, including its own. */
   get target(): Slot {
     let target = this.learner.decided;
-    for (const decided of this.told.values()) if (decided > target) target = decided;
+    for (const decided of this.reportedDecided.values()) if (decided > target) target = decided;
     return target;
   }
 
@@ -84,7 +85,9 @@ export class CatchUp {
    * nothing. Otherwise the next member in round-robin order.
    */
   private sourceFor(first: Slot, leader: ReplicaId | undefined): ReplicaId | undefined {
-    const sources = [...this.told].filter(([, decided]) => decided >= first).map(([replica]) => replica);
+    const sources = [...this.reportedDecided]
+      .filter(([, decided]) => decided >= first)
+      .map(([replica]) => replica);
     sources.sort((a, b) => a - b);
     if (leader !== undefined && leader !== this.fruitless && sources.includes(leader)) return leader;
     return sources.find((replica) => replica > (this.fruitless ?? 0)) ?? sources[0];
@@ -138,7 +141,7 @@ export class CatchUp {
 
   /** Whether a large response to this request may still be in flight to `to`. */
   isAnswering(to: ReplicaId, { from }: MessageOf<"fetch">): boolean {
-    return this.answers.isOnItsWay(to, `${from}`);
+    return this.answers.isInFlight(to, `${from}`);
   }
 
   /**

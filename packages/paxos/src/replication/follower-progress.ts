@@ -11,18 +11,18 @@ export class FollowerProgress {
   /** The first slot not sent yet. */
   next: Slot;
   /** The decided index that the leader last sent to the member. */
-  told: Slot = NO_SLOT;
-  private toldAt = 0;
+  sentDecided: Slot = NO_SLOT;
+  private notifiedAt = 0;
   /** The decided index that the member last reported. */
   decided: Slot = NO_SLOT;
   /**
    * The slot in the member's last response. It is below `match` after a late response, or if an entry turned
    * out to be damaged.
    */
-  private answered: Slot = NO_SLOT;
+  private lastAcknowledged: Slot = NO_SLOT;
   private progressAt: number;
   private heardAt: number;
-  private readonly patience: number;
+  private readonly timeoutTicks: number;
 
   /**
    * @param patience after this many ticks without a response the leader stops sending entries to the member.
@@ -32,7 +32,7 @@ export class FollowerProgress {
     this.next = next;
     this.progressAt = now;
     this.heardAt = now;
-    this.patience = timeout;
+    this.timeoutTicks = timeout;
   }
 
   heard(now: number): void {
@@ -40,29 +40,29 @@ export class FollowerProgress {
   }
 
   isResponsive(now: number): boolean {
-    return now - this.heardAt <= this.patience;
+    return now - this.heardAt <= this.timeoutTicks;
   }
 
   sent(next: Slot, decided: Slot, now: number): void {
-    if (this.answered >= this.next - 1) this.progressAt = now;
+    if (this.lastAcknowledged >= this.next - 1) this.progressAt = now;
     this.next = next;
-    this.wasTold(decided, now);
+    this.wasNotified(decided, now);
   }
 
-  wasTold(decided: Slot, now: number): void {
-    this.told = decided;
-    this.toldAt = now;
+  wasNotified(decided: Slot, now: number): void {
+    this.sentDecided = decided;
+    this.notifiedAt = now;
   }
 
   /** Whether the member has not confirmed the decided index for `retryTicks`. */
   isUnsure(now: number, retryTicks: number, decided: Slot): boolean {
-    return this.decided < decided && now - this.toldAt >= retryTicks;
+    return this.decided < decided && now - this.notifiedAt >= retryTicks;
   }
 
   onAccepted(through: Slot, decided: Slot, now: number): void {
     if (decided > this.decided) this.decided = decided;
-    if (through > this.answered) this.progressAt = now;
-    this.answered = through;
+    if (through > this.lastAcknowledged) this.progressAt = now;
+    this.lastAcknowledged = through;
     if (through > this.match) this.match = through;
     if (through >= this.next) this.next = slotAfter(through);
     this.heardAt = now;
@@ -81,7 +81,7 @@ export class FollowerProgress {
     decided: Slot,
     bytesOf: (first: Slot, end: Slot) => number,
   ): void {
-    const confirmed = Math.max(this.answered, decided) as Slot;
+    const confirmed = Math.max(this.lastAcknowledged, decided) as Slot;
     const silence = now - this.progressAt;
     if (confirmed >= last || silence < retryTicks) return;
     if (silence < timeoutFor(bytesOf(slotAfter(confirmed), this.next), retryTicks)) return;

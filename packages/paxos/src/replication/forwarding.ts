@@ -25,7 +25,7 @@ export class Forwarding {
   /** Whether a proposal may be due, because one was added, the leader changed or time passed. */
   private dirty = false;
   /** Whether proposals wait until earlier ones are decided. */
-  private isFullOnWay = false;
+  private isWindowFull = false;
 
   constructor(context: Context) {
     this.context = context;
@@ -49,7 +49,7 @@ export class Forwarding {
   /** Removes a proposal that is decided or answered. */
   settle(proposal: ProposalId): void {
     if (this.pending.size === 0 || !this.pending.delete(keyOf(proposal))) return;
-    if (this.isFullOnWay) this.dirty = true;
+    if (this.isWindowFull) this.dirty = true;
   }
 
   /** Removes and returns all proposals, because this replica now leads. */
@@ -80,15 +80,15 @@ export class Forwarding {
   send(leader: ReplicaId): void {
     if (this.pending.size === 0 || !this.dirty) return;
     this.dirty = false;
-    this.isFullOnWay = false;
+    this.isWindowFull = false;
     const { batchBytesMax, batchEntriesMax, retryTicks } = this.context.options;
     let batch: Proposal[] = [];
     let bytes = 0;
     let inFlight = 0;
     for (const forwarded of this.pending.values()) {
       const { proposal, sentAt } = forwarded;
-      this.isFullOnWay = inFlight > 0 && inFlight + proposal.command.length > batchBytesMax;
-      if (this.isFullOnWay) break;
+      this.isWindowFull = inFlight > 0 && inFlight + proposal.command.length > batchBytesMax;
+      if (this.isWindowFull) break;
       inFlight += proposal.command.length;
       const timeout = timeoutFor(proposal.command.length, retryTicks);
       if (sentAt !== undefined && this.context.now - sentAt < timeout) continue;

@@ -111,7 +111,7 @@ export class Learner {
       return;
     }
     this.emit(first, batch);
-    if (this.pace.isDue(this.asked.size > 0)) this.askForCheckpoint();
+    if (this.pace.isDue(this.asked.size > 0)) this.requestCheckpoint();
   }
 
   private apply(at: Slot, entry: Entry): DecidedEntry {
@@ -141,11 +141,11 @@ export class Learner {
   }
 
   /** Does nothing if a checkpoint was written or received since the last request. */
-  askAgainForCheckpoint(): void {
-    if (this.asked.size > 0) this.askForCheckpoint();
+  requestCheckpointAgain(): void {
+    if (this.asked.size > 0) this.requestCheckpoint();
   }
 
-  private askForCheckpoint(): void {
+  private requestCheckpoint(): void {
     if (this.current === undefined) return;
     const preface = this.sessions.encode();
     const slot = this.appliedThrough;

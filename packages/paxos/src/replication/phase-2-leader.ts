@@ -86,7 +86,7 @@ export class Leader {
     return this.openedAt !== NO_SLOT && this.learner.decided >= this.openedAt;
   }
 
-  get membershipUnderWay(): boolean {
+  get isMembershipPending(): boolean {
     return this.pendingConfiguration !== undefined || this.gate > this.learner.decided;
   }
 
@@ -121,7 +121,7 @@ export class Leader {
   /** Proposes `configuration` as soon as no other entry is in flight. */
   changeMembership(configuration: Configuration): void {
     invariant(
-      this.established && !this.membershipUnderWay,
+      this.established && !this.isMembershipPending,
       "PX-11",
       "one membership change at a time, and only after an entry of the leader's own ballot",
     );
@@ -250,8 +250,8 @@ export class Leader {
   }
 
   /** Sends the decided index to all members immediately, because this leader is about to resign. */
-  tellAll(): void {
-    this.replication.tellAll(this.proposed);
+  notifyAll(): void {
+    this.replication.notifyAll(this.proposed);
   }
 
   /** Adjusts the peers to the members of the current configuration. */

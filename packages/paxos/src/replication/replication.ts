@@ -96,8 +96,8 @@ export class Replication {
     for (const peer of this.peers.values()) {
       if (!peer.isResponsive(now)) continue;
       peer.retry(now, options.retryTicks, proposed, decided, this.bytesOf);
-      const news = peer.told < decided || peer.isUnsure(now, options.retryTicks, decided);
-      if (news && peer.next > proposed) this.tellDecided(peer, proposed);
+      const news = peer.sentDecided < decided || peer.isUnsure(now, options.retryTicks, decided);
+      if (news && peer.next > proposed) this.notifyDecided(peer, proposed);
     }
   }
 
@@ -109,17 +109,17 @@ export class Replication {
     return bytes;
   };
 
-  private tellDecided(peer: FollowerProgress, proposed: Slot): void {
+  private notifyDecided(peer: FollowerProgress, proposed: Slot): void {
     const { decided } = this.learner;
     const { ballot } = this;
     const first = slotAfter(proposed);
     this.context.outbox.send(peer.replica, { kind: "accept", ballot, first, entries: [], decided });
-    peer.wasTold(decided, this.context.now);
+    peer.wasNotified(decided, this.context.now);
   }
 
   /** Sends the decided index to all members immediately, because this leader is about to resign. */
-  tellAll(proposed: Slot): void {
-    for (const peer of this.peers.values()) this.tellDecided(peer, proposed);
+  notifyAll(proposed: Slot): void {
+    for (const peer of this.peers.values()) this.notifyDecided(peer, proposed);
   }
 
   /** Adjusts the peers to the members of the configuration, in ascending order. */

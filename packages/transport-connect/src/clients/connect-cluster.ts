@@ -8,7 +8,7 @@ import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { ClientStream } from "../grpc/client-stream.ts";
-import { NodeDeparture } from "../grpc/flush-scheduler.ts";
+import { NodeFlushScheduler } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
@@ -94,7 +94,7 @@ function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOp
           askMs: silenceMs / 4,
           silenceMs: timeouts.of(address),
           onSilent: () => timeouts.onSilent(address),
-          departure: new NodeDeparture(),
+          departure: new NodeFlushScheduler(),
           onClock: (milliseconds) => clock.set(milliseconds),
           onLeaders,
           onEnd: () => sessionManager.abort(),

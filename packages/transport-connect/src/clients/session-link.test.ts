@@ -3,7 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { DescribeResponseSchema } from "../gen/khonsu/client/v1/client_pb.ts";
-import { NOBODY, type PeerStream } from "../peers/peer-stream.ts";
+import { NO_HANDLERS, type PeerStream } from "../peers/peer-stream.ts";
 import { SessionLink } from "./session-link.ts";
 
 const MIB = 2 ** 20;
@@ -11,7 +11,7 @@ const MIB = 2 ** 20;
 /** A link to a node that never sends anything, with a manually advanced clock. */
 function silentLink() {
   const clock = new ManualClock();
-  const stream: PeerStream = { handlers: NOBODY, write: () => true, end: () => {} };
+  const stream: PeerStream = { handlers: NO_HANDLERS, write: () => true, end: () => {} };
   const link = new SessionLink({
     address: "a:1",
     stream,

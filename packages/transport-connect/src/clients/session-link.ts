@@ -51,7 +51,7 @@ const OVERHEAD_BYTES = 32;
 const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
 /** A frame without requests asks for a heartbeat. The response to a request also counts as one. */
-const SIGN_OF_LIFE = prefixed(new Uint8Array());
+const HEARTBEAT = prefixed(new Uint8Array());
 
 interface Numbered {
   readonly number: number;
@@ -132,7 +132,7 @@ export class SessionLink implements ClientLink {
       onEnd: (error) => this.close(linkLost(address, error ?? "the node ended it")),
     };
     // Opens the session. The node responds with the leaders of shards.
-    stream.write(SIGN_OF_LIFE);
+    stream.write(HEARTBEAT);
   }
 
   #encode(items: readonly Numbered[]): Uint8Array {
@@ -161,7 +161,7 @@ export class SessionLink implements ClientLink {
       const isQuiet = now - this.#heardAt >= askMs;
       if ((isAwaited && isQuiet) || now - this.#askedAt >= idleMs) {
         this.#askedAt = now;
-        stream.write(SIGN_OF_LIFE);
+        stream.write(HEARTBEAT);
       }
       this.#watch();
     });

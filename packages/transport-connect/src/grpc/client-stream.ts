@@ -5,11 +5,11 @@
 import type { ClientHttp2Stream, IncomingHttpHeaders, IncomingHttpStatusHeader } from "node:http2";
 import { findTrailerError } from "@connectrpc/connect/protocol-grpc";
 import type { TransportError } from "../errors.ts";
-import { NOBODY, type PeerStream, type StreamHandlers } from "../peers/peer-stream.ts";
+import { NO_HANDLERS, type PeerStream, type StreamHandlers } from "../peers/peer-stream.ts";
 import { MessageReader } from "./message-reader.ts";
 
 export class ClientStream implements PeerStream {
-  handlers: StreamHandlers = NOBODY;
+  handlers: StreamHandlers = NO_HANDLERS;
   readonly #stream: ClientHttp2Stream;
   readonly #reader: MessageReader;
   readonly #toError: (reason: unknown) => TransportError;

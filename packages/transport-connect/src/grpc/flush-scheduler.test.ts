@@ -1,6 +1,6 @@
 /** Tests when in the event loop the queued items of a stream are sent. */
 import { expect, test } from "vitest";
-import { NodeDeparture } from "./flush-scheduler.ts";
+import { NodeFlushScheduler } from "./flush-scheduler.ts";
 
 const endOfTurn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
@@ -15,10 +15,10 @@ async function turn(begin: (log: (what: string) => void) => void): Promise<strin
 }
 
 test("a message is sent after the current event's microtasks, before end-of-turn work", async () => {
-  const departure = new NodeDeparture();
+  const flushScheduler = new NodeFlushScheduler();
   const happened = await turn((log) => {
     setImmediate(() => log("disk"));
-    departure.schedule(() => log("left"));
+    flushScheduler.schedule(() => log("left"));
     void Promise.resolve()
       .then(() => log("one"))
       .then(() => log("two"))
@@ -28,10 +28,10 @@ test("a message is sent after the current event's microtasks, before end-of-turn
 });
 
 test("further items in the same turn are sent together at its end", async () => {
-  const departure = new NodeDeparture();
+  const flushScheduler = new NodeFlushScheduler();
   const twoTimers = (log: (what: string) => void) => {
-    departure.schedule(() => log("first"));
-    process.nextTick(() => departure.schedule(() => log("second")));
+    flushScheduler.schedule(() => log("first"));
+    process.nextTick(() => flushScheduler.schedule(() => log("second")));
     process.nextTick(() => process.nextTick(() => log("more")));
   };
   expect(await turn(twoTimers)).toEqual(["more", "first", "second"]);
@@ -39,13 +39,13 @@ test("further items in the same turn are sent together at its end", async () => 
 });
 
 test("while messages are full, the next one is sent at the end of the turn", async () => {
-  const departure = new NodeDeparture();
+  const flushScheduler = new NodeFlushScheduler();
   const order = (log: (what: string) => void) => {
     setImmediate(() => log("disk"));
-    departure.schedule(() => log("left"));
+    flushScheduler.schedule(() => log("left"));
   };
-  departure.hasLeft(3);
+  flushScheduler.hasLeft(3);
   expect(await turn(order)).toEqual(["disk", "left"]);
-  departure.hasLeft(2);
+  flushScheduler.hasLeft(2);
   expect(await turn(order)).toEqual(["left", "disk"]);
 });

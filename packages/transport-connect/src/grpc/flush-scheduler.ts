@@ -14,7 +14,7 @@ export interface FlushScheduler {
 /** A message with more items than this is full. */
 const FEW_ITEMS = 2;
 
-export class NodeDeparture implements FlushScheduler {
+export class NodeFlushScheduler implements FlushScheduler {
   #isFilled = false;
   /** Whether a message has been sent in this turn. */
   #hasLeft = false;

@@ -9,13 +9,13 @@ import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
 import { toConnectError } from "../peers/connect-error.ts";
-import { NOBODY, type PeerStream, type StreamHandlers } from "../peers/peer-stream.ts";
+import { NO_HANDLERS, type PeerStream, type StreamHandlers } from "../peers/peer-stream.ts";
 import { timeoutOf } from "../server/deadline.ts";
 import type { StreamCall } from "../server/stream-routes.ts";
 import { MessageReader } from "./message-reader.ts";
 
 export class ServerStream implements PeerStream {
-  handlers: StreamHandlers = NOBODY;
+  handlers: StreamHandlers = NO_HANDLERS;
   readonly #response: Http2ServerResponse;
   readonly #stream: ServerHttp2Stream;
   readonly #reader: MessageReader;

@@ -7,7 +7,7 @@
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { TransportError } from "../errors.ts";
 import type { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
-import { NodeDeparture } from "../grpc/flush-scheduler.ts";
+import { NodeFlushScheduler } from "../grpc/flush-scheduler.ts";
 import { sealed } from "./batch-message.ts";
 import { FRAME_OVERHEAD, writeFrame } from "./frames.ts";
 import type { PeerStream } from "./peer-stream.ts";
@@ -39,7 +39,7 @@ export class FrameQueue {
   /** Whether the stream is full. */
   #isPaused = false;
   #isFlushing = false;
-  readonly #departure = new NodeDeparture();
+  readonly #flushScheduler = new NodeFlushScheduler();
 
   constructor(limits: QueueLimits, sent: TrafficCounter) {
     this.#limits = limits;
@@ -98,7 +98,7 @@ export class FrameQueue {
   #flushLater(): void {
     if (this.#isFlushing || this.#isPaused || this.#stream === undefined) return;
     this.#isFlushing = true;
-    this.#departure.schedule(() => this.#flush());
+    this.#flushScheduler.schedule(() => this.#flush());
   }
 
   #flush(): void {
@@ -106,7 +106,7 @@ export class FrameQueue {
     while (!this.#isPaused && !this.#isEnded) {
       const batch = this.#take();
       if (batch === undefined) return;
-      this.#departure.hasLeft(batch.frames);
+      this.#flushScheduler.hasLeft(batch.frames);
       const message = sealed(batch.writer.finish());
       // The message is a copy, so the buffer can be reused.
       this.#spare = batch.writer;

@@ -20,7 +20,7 @@ import { type PeerServiceOptions, servePeers } from "./peer-service.ts";
 import type { PeerStatus } from "./status.ts";
 
 /** The most links to nodes that are not configured. It limits what a faulty caller can create. */
-const STRANGERS_MAX = 64;
+const UNCONFIGURED_PEERS_MAX = 64;
 
 export class PeerNetwork {
   /** For the server of the node: `startServer({ routes: network.routes })`. */
@@ -155,10 +155,10 @@ export class PeerNetwork {
   #accept(hello: Hello, secret: string | undefined): Link {
     if (this.#isClosed) throw closed();
     const remote = { ...checkHello(hello, this.#options.identity()), secret };
-    if (!this.#peers.has(remote.node) && this.#peers.size - this.#addresses.size >= STRANGERS_MAX) {
+    if (!this.#peers.has(remote.node) && this.#peers.size - this.#addresses.size >= UNCONFIGURED_PEERS_MAX) {
       throw new TransportError(
         "KHONSU_OVERLOADED",
-        `${STRANGERS_MAX} nodes that are not configured are linked already`,
+        `${UNCONFIGURED_PEERS_MAX} nodes that are not configured are linked already`,
       );
     }
     return this.#peer(remote.node).accept(remote, Buffer.from(hello.link).toString("hex"));

@@ -13,7 +13,7 @@ import { ServerStream } from "../grpc/server-stream.ts";
 import type { StreamCall, StreamRoutes } from "../server/stream-routes.ts";
 import type { Link } from "./link.ts";
 import { frameBytesMax, type PeerLimits } from "./options.ts";
-import { BULK_PATH, LINK_PATH, NOBODY, type PeerStream } from "./peer-stream.ts";
+import { BULK_PATH, LINK_PATH, NO_HANDLERS, type PeerStream } from "./peer-stream.ts";
 import { decoded, Reception, type ReceptionOptions, type Step, silent } from "./reception.ts";
 
 export interface PeerServiceOptions extends ReceptionOptions {
@@ -63,7 +63,7 @@ function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream
   let cancel = (): void => {};
   const refuse = (error: TransportError): void => {
     cancel();
-    stream.handlers = NOBODY;
+    stream.handlers = NO_HANDLERS;
     options.onRefused(remote, error);
     stream.end(error);
   };

@@ -32,7 +32,7 @@ export interface PeerStream {
 }
 
 /** For a stream without a receiver. */
-export const NOBODY: StreamHandlers = Object.freeze({ onMessage() {}, onDrain() {}, onEnd() {} });
+export const NO_HANDLERS: StreamHandlers = Object.freeze({ onMessage() {}, onDrain() {}, onEnd() {} });
 
 export const LINK_PATH = "/khonsu.peer.v1.PeerService/Link";
 export const BULK_PATH = "/khonsu.peer.v1.PeerService/Bulk";

@@ -6,7 +6,7 @@ import { messageOf } from "@khonsu/core/errors";
 import type { WebSocket, WebSocketServer } from "ws";
 import { TransportError } from "../errors.ts";
 import { PREFIX_BYTES } from "../grpc/message-reader.ts";
-import { NOBODY, type StreamHandlers } from "../peers/peer-stream.ts";
+import { NO_HANDLERS, type StreamHandlers } from "../peers/peer-stream.ts";
 import type { MessageStream, SocketHandler } from "./stream-routes.ts";
 
 export interface Upgrades {
@@ -85,7 +85,7 @@ function upgradingOnly(isRoute: (request: IncomingMessage) => boolean): typeof I
 }
 
 class SocketStream implements MessageStream {
-  handlers: StreamHandlers = NOBODY;
+  handlers: StreamHandlers = NO_HANDLERS;
   readonly #socket: WebSocket;
 
   constructor(socket: WebSocket, shutdown: AbortSignal) {

@@ -7,7 +7,7 @@ import {
   afterMove,
   byNumber,
   type DirectoryState,
-  hasSoundMajority,
+  hasIntactMajority,
   type Member,
   replicasIn,
 } from "../state.ts";
@@ -66,7 +66,7 @@ function groupWithoutMajority(after: DirectoryState, before: DirectoryState): nu
   for (const record of after.groups.values()) {
     const steps = [record.replicas, replicasIn(record), afterMove(record)];
     const isLost = steps.some(
-      (replicas) => hasSoundMajority(before, replicas) && !hasSoundMajority(after, replicas),
+      (replicas) => hasIntactMajority(before, replicas) && !hasIntactMajority(after, replicas),
     );
     if (isLost) return record.group;
   }

@@ -9,9 +9,9 @@ import {
   type DirectoryState,
   type GroupMove,
   type GroupRecord,
+  hasIntactMajority,
   hasReplica,
-  hasSoundMajority,
-  isSound,
+  isIntact,
   type ReplicaIdentity,
   replicasIn,
   sameMove,
@@ -41,7 +41,7 @@ export function beginMove(
   const withIncarnation = add === undefined ? state : { ...state, lastIncarnation: incarnation };
   const both = replicasIn(moving);
   const isSafe =
-    hasSoundMajority(withIncarnation, both) && hasSoundMajority(withIncarnation, afterMove(moving));
+    hasIntactMajority(withIncarnation, both) && hasIntactMajority(withIncarnation, afterMove(moving));
   if (!isSafe) {
     return new Refused(
       "KHONSU_MAJORITY_LOST",
@@ -62,7 +62,7 @@ export function cancelMove(state: DirectoryState, group: number, add: ReplicaIde
   const record = state.groups.get(group);
   if (record === undefined || !sameReplica(record.move?.add, add))
     return misfit(group, "no such change is in progress");
-  const isViable = isSound(state, add) && state.members.get(add.node)?.state === "active";
+  const isViable = isIntact(state, add) && state.members.get(add.node)?.state === "active";
   if (isViable) return misfit(group, `node ${add.node} can still take the replica`);
   return withGroup(state, { ...record, move: { add: undefined, remove: add } });
 }

@@ -13,7 +13,7 @@ import type { CallNode, Directory } from "../directory.ts";
 import {
   type DirectoryState,
   type GroupRecord,
-  isSound,
+  isIntact,
   type ReplicaIdentity,
   replicasIn,
 } from "../state.ts";
@@ -155,7 +155,7 @@ export class Mover {
   async #step(state: DirectoryState, record: GroupRecord, { leader, view }: Led): Promise<boolean> {
     const { group, move } = record;
     const isViable = (replica: ReplicaIdentity) =>
-      isSound(state, replica) && state.members.get(replica.node)?.state === "active";
+      isIntact(state, replica) && state.members.get(replica.node)?.state === "active";
     const step = nextStep(record, leader, view, isViable);
     switch (step.kind) {
       case "record":

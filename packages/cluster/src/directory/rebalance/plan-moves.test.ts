@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";
-import { type DirectoryState, isSound } from "../state.ts";
+import { type DirectoryState, isIntact } from "../state.ts";
 import { plannedMoves } from "./plan-moves.ts";
 import { targetNodes } from "./target.ts";
 
@@ -40,7 +40,7 @@ function withLost(): DirectoryState {
 function expectWhole(state: DirectoryState): void {
   for (const { replicas } of state.groups.values()) {
     expect(replicas).toHaveLength(3);
-    expect(replicas.every((replica) => isSound(state, replica))).toBe(true);
+    expect(replicas.every((replica) => isIntact(state, replica))).toBe(true);
   }
 }
 
@@ -52,7 +52,7 @@ test("a lost replica that another node replaces is removed only after the replac
   const settled = settle(state, ({ add, group, remove }, before) => {
     begun++;
     expect(remove, `group ${group}`).toMatchObject({ node: 2 });
-    expect(isSound(before, remove!)).toBe(false);
+    expect(isIntact(before, remove!)).toBe(false);
     expect(before.members.get(add ?? 0)?.state, `group ${group}`).toBe("active");
   });
   expect(begun).toBe(lost.length);
@@ -62,7 +62,7 @@ test("a lost replica that another node replaces is removed only after the replac
 test("lost replicas are handled first, and one that returns to its own node is removed beforehand", () => {
   let hasBegunOthers = false;
   const settled = settle(withLost(), ({ add, group, remove }, before) => {
-    const isLost = remove !== undefined && !isSound(before, remove);
+    const isLost = remove !== undefined && !isIntact(before, remove);
     if (!isLost) hasBegunOthers = true;
     else {
       expect(hasBegunOthers && group < 32).toBe(false);

@@ -5,7 +5,7 @@
  * replace only its own lost replica, so that one is removed first.
  */
 import type { DirectoryCommand } from "../command.ts";
-import { type DirectoryState, type GroupRecord, isSound } from "../state.ts";
+import { type DirectoryState, type GroupRecord, isIntact } from "../state.ts";
 
 type BeginMove = Extract<DirectoryCommand, { kind: "beginMove" }>;
 
@@ -37,7 +37,7 @@ function replacementOf(
   wanted: readonly number[],
   down: ReadonlySet<number | undefined>,
 ): BeginMove | undefined {
-  const remove = replicas.find((replica) => !isSound(state, replica));
+  const remove = replicas.find((replica) => !isIntact(state, replica));
   if (remove === undefined) return undefined;
   const add = wanted.find((node) => !down.has(node) && !replicas.some((replica) => replica.node === node));
   return { kind: "beginMove", group, add, remove };

@@ -10,7 +10,7 @@ import {
   afterMove,
   DIRECTORY_GROUP,
   type DirectoryState,
-  isSound,
+  isIntact,
   type Member,
 } from "../state.ts";
 
@@ -24,7 +24,7 @@ export function targetNodes(state: DirectoryState): ReadonlyMap<number, readonly
     const record = state.groups.get(group);
     const there = record === undefined ? [] : afterMove(record);
     // A lost replica has no data to move.
-    return there.filter((replica) => isSound(state, replica)).map(({ node }) => node);
+    return there.filter((replica) => isIntact(state, replica)).map(({ node }) => node);
   };
   const ring = new HashRing(
     members.map(({ node, weight, zone }) => ({ id: node, weight, ...(zone === undefined ? {} : { zone }) })),

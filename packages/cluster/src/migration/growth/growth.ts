@@ -11,7 +11,7 @@ import { activeMembers, type DirectoryState } from "../../directory/state.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { Span } from "../../ports/key-layout.ts";
 import { BackgroundTimer } from "../../time/background-timer.ts";
-import { Lasting } from "../../time/lasting.ts";
+import { ConditionTimer } from "../../time/lasting.ts";
 import { pause } from "../../time/pause.ts";
 import type { ShardChange } from "../plan-migration.ts";
 import { busyCut, fairCut } from "./fair-cut.ts";
@@ -67,7 +67,7 @@ interface Due {
 /**
  * How long each trigger has to persist, in cooldown periods. By default these are five minutes and an hour.
  */
-const RESTS = { bytes: 0, load: 0.5, merge: 6 } as const;
+const COOLDOWNS = { bytes: 0, load: 0.5, merge: 6 } as const;
 const OUTLOOKS = { bytes: "large", load: "busy", merge: "small" } as const;
 const ROUNDS_PER_COOLDOWN = 20;
 
@@ -76,8 +76,8 @@ export class Growth {
   readonly #timer: BackgroundTimer;
   readonly #meter: UsageMeter;
   readonly #restMs: number;
-  readonly #rest = new Lasting();
-  #triggers = new Lasting();
+  readonly #rest = new ConditionTimer();
+  #triggers = new ConditionTimer();
   /** The shards with keys in the last round. */
   #shards: readonly number[] = [];
   #outlooks = new Map<number, Outlook>();
@@ -127,7 +127,7 @@ export class Growth {
     const { bytesMax, isAutomatic, usage } = this.report();
     const { shards } = keysOf(state);
     // After a split every trigger restarts, so that neither half is merged immediately.
-    if (shards.some((shard) => !this.#shards.includes(shard))) this.#triggers = new Lasting();
+    if (shards.some((shard) => !this.#shards.includes(shard))) this.#triggers = new ConditionTimer();
     this.#shards = shards;
     this.#triggers.beginRound(runtime.now());
     const situation = { state, shards, bytesMax, self, usage: new Map([[self, usage]]) };
@@ -158,7 +158,7 @@ export class Growth {
       if (obstacle !== undefined || trigger.kind === "held") continue;
       this.#outlooks.set(shard, OUTLOOKS[trigger.kind]);
       const lastedMs = this.#triggers.note(JSON.stringify([shard, trigger]));
-      if (lastedMs >= RESTS[trigger.kind] * this.#restMs) due.push({ replica, trigger });
+      if (lastedMs >= COOLDOWNS[trigger.kind] * this.#restMs) due.push({ replica, trigger });
     }
     return due;
   }

@@ -8,7 +8,7 @@ import type { Directory } from "../../directory/directory.ts";
 import { keysOf, spareShards } from "../../directory/migration-changes.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { BackgroundTimer } from "../../time/background-timer.ts";
-import { Lasting } from "../../time/lasting.ts";
+import { ConditionTimer } from "../../time/lasting.ts";
 
 export interface ShardRemovalOptions {
   readonly directory: Pick<Directory, "listen" | "state">;
@@ -27,7 +27,7 @@ const ROUND_MIN_MS = 50;
 export class ShardRemoval {
   readonly #options: ShardRemovalOptions;
   readonly #timer: BackgroundTimer;
-  readonly #spare = new Lasting();
+  readonly #spare = new ConditionTimer();
   #isRunning = false;
 
   constructor(options: ShardRemovalOptions) {

@@ -27,10 +27,10 @@ import {
   malformed,
   mapped,
   nameOf,
-  nearby,
   ON_CONFLICT,
   readKey,
   selectionOf,
+  staleReadOptions,
   toStep,
   toTimestamp,
 } from "./operations.ts";
@@ -101,7 +101,7 @@ class Calls {
         const response = await readKey(tx, key, new ResponseSize(context));
         return Object.assign(response, ageOf(tx));
       },
-      { readOnly: true, signal, ...(available !== undefined && nearby(available)) },
+      { readOnly: true, signal, ...(available !== undefined && staleReadOptions(available)) },
     );
   }
 
@@ -167,7 +167,8 @@ class Calls {
     const session = this.#session();
     // The snapshot is as recent as this node's clock, so that a client finds what it has just written.
     if (available === undefined) session.observe(this.#options.clock.next());
-    const kind = available === undefined ? ({ consistency: "snapshot" } as const) : nearby(available);
+    const kind =
+      available === undefined ? ({ consistency: "snapshot" } as const) : staleReadOptions(available);
     using tx = session.begin({ readOnly: true, ...kind });
     const size = new ResponseSize(context);
     for await (const [key, batch] of tx.scan({ ...selection, reverse, ...(limit > 0 && { limit }) })) {

@@ -80,7 +80,7 @@ export async function readKey(
 }
 
 /** The options for a stale read, which needs no quorum. */
-export function nearby({ maxAgeMs }: pb.Available) {
+export function staleReadOptions({ maxAgeMs }: pb.Available) {
   const maxAge = maxAgeMs === undefined ? undefined : Number(maxAgeMs);
   return { consistency: "available", maxAge } as const;
 }

@@ -94,8 +94,8 @@ export class RequestDispatcher {
    * @param room the bytes of responses that can currently be queued for the client
    * @param principal the current owner of the client's token. Default: the client may write
    */
-  seat(room: () => number, principal?: () => Principal): Seat {
-    return new Seat(this, { questions: 0, waits: 0, room, principal });
+  seat(room: () => number, principal?: () => Principal): ClientAccount {
+    return new ClientAccount(this, { questions: 0, waits: 0, room, principal });
   }
 
   /** @internal Never throws. */
@@ -211,7 +211,7 @@ export class RequestDispatcher {
 }
 
 /** The pending requests of one client. */
-export class Seat {
+export class ClientAccount {
   readonly #desk: RequestDispatcher;
   readonly #mine: Account;
 

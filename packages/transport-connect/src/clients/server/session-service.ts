@@ -8,10 +8,10 @@ import type { HybridClock } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";
-import { NodeDeparture } from "../../grpc/flush-scheduler.ts";
+import { NodeFlushScheduler } from "../../grpc/flush-scheduler.ts";
 import { prefixed } from "../../grpc/message-reader.ts";
 import { ServerStream } from "../../grpc/server-stream.ts";
-import { NOBODY } from "../../peers/peer-stream.ts";
+import { NO_HANDLERS } from "../../peers/peer-stream.ts";
 import { connectionOf } from "../../server/connection-info.ts";
 import type { MessageStream, StreamRoutes } from "../../server/stream-routes.ts";
 import { AUTHORIZATION_PROTOCOL, FRAME_BYTES, SESSION_PATH, SOCKET_PATH } from "../protocol.ts";
@@ -23,7 +23,7 @@ import { admit, checkSocketOrigin, type GuardOptions } from "./guard.ts";
 import { IdleTimer } from "./idle-timer.ts";
 import type { LeaderBoard } from "./leader-board.ts";
 import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
-import type { RequestDispatcher, Seat } from "./request-dispatcher.ts";
+import type { ClientAccount, RequestDispatcher } from "./request-dispatcher.ts";
 
 export interface SessionServiceOptions {
   readonly desk: RequestDispatcher;
@@ -81,7 +81,7 @@ class Session {
   readonly #admission: Admission;
   /** The owner of the token when the last frame arrived. */
   #principal: Principal;
-  readonly #seat: Seat;
+  readonly #seat: ClientAccount;
   readonly #replies: SendQueue<ReplyItem>;
   readonly #silence: IdleTimer;
   readonly #leave: () => void;
@@ -104,7 +104,7 @@ class Session {
     );
     this.#replies = new SendQueue({
       frameBytes: FRAME_BYTES,
-      departure: new NodeDeparture(),
+      departure: new NodeFlushScheduler(),
       stream,
       encode: (items) => this.#encode(items),
       onSent: () => this.#onSent(),
@@ -173,7 +173,7 @@ class Session {
     this.#leave();
     this.#replies.end();
     this.#seat.leave();
-    this.#stream.handlers = NOBODY;
+    this.#stream.handlers = NO_HANDLERS;
     this.#stream.end(error);
   }
 
