@@ -4,7 +4,7 @@
  * read. The entry point is not meant for applications, and may change in any release.
  */
 
-export { emptyBatchOf } from "./arrow/batch-of-columns.ts";
+export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
 export { type BatchAccess, BatchTable, batchTableOf, keyIndexOf } from "./row-api/batch-table.ts";

@@ -3,6 +3,9 @@ import { FileError } from "@khonsu/files";
 import { batchOf, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import { type Field, Float64, type RecordBatch, Schema, Type } from "apache-arrow";
 import { SqlError } from "./sql-error.ts";
+import type { Constant } from "./text/constants.ts";
+import type { Scalar } from "./values/scalar.ts";
+import { scalarAt } from "./values/scalar-column.ts";
 
 export type Parameter = Plain | Date | Uint8Array | Float32Array | Float64Array;
 
@@ -32,6 +35,21 @@ export function parameterRow(
     if (error instanceof CellError || error instanceof FileError) throw invalid(error.message);
     throw error;
   }
+}
+
+/**
+ * @param schema the parameters of the statement
+ * @returns undefined for a value that only the engine handles
+ */
+export function resolveConstant(
+  constant: Constant,
+  schema: Schema,
+  values: RecordBatch | undefined,
+  row: number,
+): Scalar | null | undefined {
+  if ("literal" in constant) return constant.literal;
+  const data = values?.data.children[schema.fields.findIndex(({ name }) => name === constant.parameter)];
+  return data && scalarAt(data, row);
 }
 
 function valuesOf(fields: readonly Field[], given: Parameters): readonly Plain[] {

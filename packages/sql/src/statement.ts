@@ -3,9 +3,11 @@ import { sameSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type Changed, runChange } from "./change/run-change.ts";
 import { runDefinition } from "./definition/run-definition.ts";
+import { aborted } from "./engine/engine.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { type Plan, planStatement } from "./query/plan.ts";
+import { resultOf } from "./query/run-query.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlCall, Work } from "./work.ts";
 
@@ -60,7 +62,7 @@ export class SqlStatement {
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
   async run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
     if (!this.hasRows) throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
-    if (this.kind === "change") return resultOf((await this.#change(parameters, call)).rows!);
+    if (this.kind === "change") return { ...resultOf((await this.#change(parameters, call)).rows!), readAt: undefined };
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,
@@ -86,6 +88,7 @@ export class SqlStatement {
   async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<Changed> {
     const { engine, cache } = await this.#host.get();
     const { signal } = call;
+    if (signal?.aborted) throw aborted(signal);
     return this.#work.write(call, async (snapshot) => {
       const context = { engine, cache, snapshot, signal };
       const { definition } = this.#plan;
@@ -100,15 +103,4 @@ export class SqlStatement {
   }
 
   async close(): Promise<void> {}
-}
-
-function resultOf(rows: RecordBatch): SnapshotResult {
-  return {
-    schema: rows.schema,
-    readAt: undefined,
-    close: async () => {},
-    async *[Symbol.asyncIterator]() {
-      if (rows.numRows > 0) yield rows;
-    },
-  };
 }

@@ -1,7 +1,8 @@
 /** Converts the rows that the engine returns to the types of a table. */
+import { batchOfColumns } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
-import { DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { type Data, DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { quotedName } from "../text/quote.ts";
 
@@ -43,6 +44,11 @@ export function batchFromColumns(
     new Schema([...fields], metadata),
     makeData({ type, length, nullCount: 0, children }),
   );
+}
+
+/** A batch of columns whose names do not matter. */
+export function batchFromTyped(columns: readonly Data[]): RecordBatch {
+  return batchOfColumns(new Schema(columns.map(({ type }, i) => new Field(`c${i}`, type, true))), columns);
 }
 
 function hasUnion(type: DataType): boolean {

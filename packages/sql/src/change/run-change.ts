@@ -6,6 +6,7 @@ import { concatBatches } from "@khonsu/core";
 
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
+import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import type { Engine } from "../engine/engine.ts";
 import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
@@ -84,7 +85,8 @@ async function attempt(
     const writer = new TableWriter(snapshot, table.ref.key!, shape);
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
     else {
-      rows = await run(table.isRead ? await readAll() : undefined);
+      rows =
+ runDirect(plan, shape, undefined, parameters) ?? (await run(table.isRead ? await readAll() : undefined));
       const added = fittedFrom(rows, 0, shape.schemaOfRows);
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
     }
@@ -97,7 +99,7 @@ async function attempt(
       );
     const some = isKeyLost ? undefined : await fetchByKey(snapshot, plan, shape, parameters);
     const value = some === undefined ? await readAll() : valueOfRows(some);
-    rows = await run(value);
+    rows = (some && runDirect(plan, shape, some, parameters)) ?? (await run(value));
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
     if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }

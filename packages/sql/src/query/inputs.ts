@@ -7,8 +7,7 @@ import type { Lease, TableCache } from "../tables/table-cache.ts";
 import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
 import { readValue, type Snapshot, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
-import { fetchByKey } from "./key-access.ts";
-import { type Plan, type PlannedTable, pathOf, schemaFor } from "./plan.ts";
+import { type PlannedTable, pathOf, schemaFor } from "./plan.ts";
 
 export interface Inputs {
   /** Makes the tables for the statement, in the engine. */
@@ -33,20 +32,6 @@ export async function currentValue(snapshot: Snapshot, table: PlannedTable): Pro
 /** Some rows of a table, which the engine does not keep. */
 export function valueOfRows(rows: RecordBatch): TableValue {
   return { schema: rows.schema, batches: [rows], identity: undefined };
-}
-
-/** As `openInputs`, with only the rows that the key or an index finds, if the query allows that. */
-export async function openQueryInputs(
-  cache: TableCache,
-  snapshot: Snapshot,
-  plan: Plan,
-  parameters: RecordBatch | undefined,
-): Promise<Inputs | undefined> {
-  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables);
-  const shape = await currentShape(snapshot, plan.tables[0]!);
-  if (shape === undefined) return undefined;
-  const rows = await fetchByKey(snapshot, plan, shape, parameters);
-  return openInputs(cache, snapshot, plan.tables, rows && valueOfRows(rows));
 }
 
 /** @returns undefined if a table has changed its columns since the statement was planned */

@@ -2,22 +2,23 @@
 import { isKhonsuError } from "@khonsu/core";
 import { batchTableOf, type IndexDefinition, keyIndexOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { batchOf } from "@khonsu/files/values";
-import { DataType, Field, Int64, type RecordBatch, Schema, Utf8 } from "apache-arrow";
-import { fitted } from "../change/fitted.ts";
+import { type RecordBatch, Schema } from "apache-arrow";
+import { batchFromTyped, fittedFrom } from "../change/fitted.ts";
+import { resolveConstant } from "../parameters.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import type { Snapshot } from "../tables/table-value.ts";
 import { isSameName } from "../text/clauses.ts";
-import type { Condition, Constant } from "../text/conditions.ts";
+import type { Condition } from "../text/conditions.ts";
+import type { Constant } from "../text/constants.ts";
+import { converted, type Scalar } from "../values/scalar.ts";
+import { columnOf } from "../values/scalar-column.ts";
 import type { Plan } from "./plan.ts";
 
 /** A range with more rows is read from the engine's copy of the table. */
 const RANGE_ROWS_MAX = 4096;
 
-type Value = bigint | string;
-
 /** The values that the conditions of a statement give for a column, by its name in the store. */
-type Values = (column: string, kind: Condition["kind"]) => readonly Value[] | undefined;
+type Values = (column: string, kind: Condition["kind"]) => readonly Scalar[] | undefined;
 
 /**
  * @param parameters the statement runs once for each row
@@ -66,35 +67,25 @@ export async function fetchByKey(
 }
 
 function valuesOf(plan: Plan, shape: TableShape, parameters: RecordBatch | undefined, row: number): Values {
-  const resolve = (constant: Constant): unknown => {
-    if ("value" in constant) return constant.value;
-    const vector = parameters?.getChildAt(
-      plan.parameters.fields.findIndex(({ name }) => name === constant.parameter),
-    );
-    const value: unknown = vector?.get(row);
-    if (typeof value === "string") return value;
-    return value !== null && DataType.isInt(vector?.type) ? BigInt(value as number) : undefined;
-  };
   return (name, kind) => {
-    const column = shape.columns[positionsIn(shape.schemaOfRows, [name])[0]!]!;
-    // With any other pair of types the engine casts the column, or compares inexactly.
-    const type = column.type === "VARCHAR" ? "string" : /^U?(\w+INT|INTEGER)$/.test(column.type) && "bigint";
+    const position = positionsIn(shape.schemaOfRows, [name])[0]!;
+    const column = shape.columns[position]!;
     if (column.isText) return undefined;
+    const { type } = shape.schemaOfRows.fields[position]!;
+    const exactly = (constant: Constant) => {
+      const scalar = resolveConstant(constant, plan.parameters, parameters, row);
+      return scalar ? converted(scalar, type) : undefined;
+    };
     return plan.conditions
       .filter((each) => each.kind === kind && isSameName(each.column, column.name))
-      .map(({ constants }) => constants.map(resolve))
-      .find((values): values is Value[] => values.every((value) => isExact(value, type)));
+      .map(({ constants }) => constants.map(exactly))
+      .find((values): values is Scalar[] => !values.includes(undefined));
   };
-}
-
-function isExact(value: unknown, type: string | false): boolean {
-  if (typeof value === "bigint") return type === "bigint" && BigInt.asIntN(64, value) === value;
-  return typeof value === "string" && type === "string" && !/\p{Surrogate}/u.test(value);
 }
 
 /** All combinations of the values for the columns of an index; undefined if a column has none. */
-function pointsOf({ on }: IndexDefinition, values: Values): readonly (readonly Value[])[] | undefined {
-  let points: readonly (readonly Value[])[] = [[]];
+function pointsOf({ on }: IndexDefinition, values: Values): readonly (readonly Scalar[])[] | undefined {
+  let points: readonly (readonly Scalar[])[] = [[]];
   for (const column of on) {
     const own = values(column, "in");
     if (own === undefined || own.length * points.length > RANGE_ROWS_MAX) return undefined;
@@ -105,14 +96,14 @@ function pointsOf({ on }: IndexDefinition, values: Values): readonly (readonly V
 
 interface Range {
   readonly index: IndexDefinition;
-  readonly low: readonly Value[];
-  readonly high: readonly Value[];
+  readonly low: readonly Scalar[];
+  readonly high: readonly Scalar[];
   /** Higher for a range that is likely to be narrower; 0 for the whole index. */
   readonly rank: number;
 }
 
 function rangeOf(index: IndexDefinition, values: Values): Range {
-  const [low, high]: [Value[], Value[]] = [[], []];
+  const [low, high]: [Scalar[], Scalar[]] = [[], []];
   for (const column of index.on) {
     const equal = values(column, "in");
     const isFixed = equal?.length === 1;
@@ -124,11 +115,13 @@ function rangeOf(index: IndexDefinition, values: Values): Range {
 }
 
 /** Rows with the first columns of an index, in the types of the table. */
-function batchFor(schema: Schema, { on }: IndexDefinition, rows: readonly (readonly Value[])[]): RecordBatch {
+function batchFor(schema: Schema, { on }: IndexDefinition, rows: readonly (readonly Scalar[])[]): RecordBatch {
   const fields = positionsIn(schema, on.slice(0, rows[0]!.length)).map((i) => schema.fields[i]!);
-  const plain = fields.map(
-    ({ name }, i) => new Field(name, typeof rows[0]![i] === "string" ? new Utf8() : new Int64()),
+  const columns = fields.map(({ type }, i) =>
+    columnOf(
+      type,
+      rows.map((row) => row[i]!),
+    ),
   );
-  const columns = fields.map((_, i) => rows.map((row) => row[i]!));
-  return fitted(batchOf(new Schema(plain), columns), new Schema(fields));
+  return fittedFrom(batchFromTyped(columns), 0, new Schema(fields));
 }

@@ -1,13 +1,17 @@
 /** Reads what a query needs from one snapshot, and begins to run it. */
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
+import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
+import { aborted } from "../engine/engine.ts";
 import type { Running } from "../engine/engine-host.ts";
+import type { TableCache } from "../tables/table-cache.ts";
 import type { Snapshot } from "../tables/table-value.ts";
 import type { SqlCall, Work } from "../work.ts";
-import { type Inputs, openQueryInputs } from "./inputs.ts";
+import { currentShape, type Inputs, openInputs, valueOfRows } from "./inputs.ts";
+import { fetchByKey } from "./key-access.ts";
 import { type Plan, planStatement, withAllColumns } from "./plan.ts";
-import { type QueryResult, runQuery } from "./run-query.ts";
+import { type QueryResult, resultOf, runQuery } from "./run-query.ts";
 
 export interface SnapshotResult extends QueryResult {
   /** The snapshot that the rows come from; undefined within a transaction of the caller. */
@@ -48,8 +52,9 @@ async function attempt(
   widen: (plan: Plan) => Plan,
 ): Promise<OpenQuery> {
   const { signal } = call;
+  if (signal?.aborted) throw aborted(signal);
   let plan!: Plan;
-  let inputs: Inputs | undefined;
+  let inputs: Inputs | Answer | undefined;
   let readAt: CommitTimestamp | undefined;
   let row: RecordBatch | undefined;
   try {
@@ -74,6 +79,27 @@ async function attempt(
     inputs?.release();
     throw error;
   }
-  const result = await runQuery(engine, plan.text, inputs, row, signal);
+  const result = "rows" in inputs ? resultOf(inputs.rows) : await runQuery(engine, plan.text, inputs, row, signal);
   return { plan, result: Object.assign(result, { readAt }) };
+}
+
+/** The result of a query that has run without the engine. */
+interface Answer extends Pick<Inputs, "release"> {
+  readonly rows: RecordBatch;
+}
+
+/** As `openInputs`, with only the rows that the key or an index finds, if the query allows that. */
+async function openQueryInputs(
+  cache: TableCache,
+  snapshot: Snapshot,
+  plan: Plan,
+  parameters: RecordBatch | undefined,
+): Promise<Inputs | Answer | undefined> {
+  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables);
+  const shape = await currentShape(snapshot, plan.tables[0]!);
+  if (shape === undefined) return undefined;
+  const found = await fetchByKey(snapshot, plan, shape, parameters);
+  const rows = found && runDirect(plan, shape, found, parameters);
+  if (rows !== undefined) return { rows, release: () => {} };
+  return openInputs(cache, snapshot, plan.tables, found && valueOfRows(found));
 }

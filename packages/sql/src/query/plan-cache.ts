@@ -2,15 +2,17 @@
 import type { Engine } from "../engine/engine.ts";
 import { keyOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/table-value.ts";
+import { withoutLiterals } from "../text/constants.ts";
+import { tokensOf } from "../text/tokens.ts";
 import { currentShape } from "./inputs.ts";
-import { type Plan, planStatement } from "./plan.ts";
+import { type Plan, planStatement, withLiterals } from "./plan.ts";
 
 const PLANS_MAX = 256;
 const TEXT_MAX = 10_000;
 
 export class PlanCache {
   readonly #engine: Engine;
-  /** In the order of their last use. */
+  /** In the order of their last use. A direct statement is kept under its text without the literals. */
   readonly #plans = new Map<string, Plan>();
 
   constructor(engine: Engine) {
@@ -19,14 +21,19 @@ export class PlanCache {
 
   /** @throws as `planStatement` */
   async get(snapshot: Snapshot, text: string, signal: AbortSignal | undefined): Promise<Plan> {
-    const known = this.#plans.get(text);
+    const isShort = text.length <= TEXT_MAX && !text.includes("\0");
+    const tokens = isShort && !this.#plans.has(text) ? tokensOf(text) : undefined;
+    const form = tokens && withoutLiterals(text, tokens);
+    const similar = form === undefined ? undefined : this.#plans.get(form);
+    const known = similar ? withLiterals(similar, text, tokens!) : isShort ? this.#plans.get(text) : undefined;
     const isValid = known !== undefined && (await holdsFor(snapshot, known));
     const plan = isValid ? known : await planStatement(this.#engine, snapshot, text, signal);
-    this.#plans.delete(text);
+    const name = plan.direct === undefined ? text : (form ?? text);
+    this.#plans.delete(name);
     // A name that was found in another case may stand for another key next time.
     const isStable =
       plan.definition === undefined && plan.tables.every((table) => table.ref.key === keyOf(table));
-    if (isStable && text.length <= TEXT_MAX) this.#plans.set(text, plan);
+    if (isStable && isShort) this.#plans.set(name, plan);
     if (this.#plans.size > PLANS_MAX) this.#plans.delete(this.#plans.keys().next().value!);
     return plan;
   }

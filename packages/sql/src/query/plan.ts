@@ -4,6 +4,7 @@
  */
 import { Schema } from "apache-arrow";
 import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
+import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
@@ -39,6 +40,8 @@ export interface Plan {
   readonly target: PlannedTarget | undefined;
   /** What each row of the only table has to meet. */
   readonly conditions: readonly Condition[];
+  /** Set if the statement is simple enough to run without the engine. */
+  readonly direct?: DirectStatement | undefined;
   /** The statement, if it creates, changes or drops a table or an index. */
   readonly definition?: Definition | undefined;
 }
@@ -110,6 +113,7 @@ export async function planStatement(
         parameters,
         tables,
         conditions: tables.length === 1 ? conditionsOf(text, tokens) : [],
+        direct: tables.length === 1 ? parseDirect(text, tokens, tables[0]!.columns) : undefined,
         target: targetTable && { ...target!, table: targetTable },
       };
     }
@@ -122,6 +126,14 @@ export async function planStatement(
     }
     found.push(await findTable(snapshot, parts));
   }
+}
+
+/** The plan of a direct statement for a text that differs only in its literals; undefined if it is not one. */
+export function withLiterals(plan: Plan, text: string, tokens: readonly Token[]): Plan | undefined {
+  const direct = parseDirect(text, tokens, plan.tables[0]!.columns);
+  if (direct === undefined) return undefined;
+  const target = plan.target && { ...changeTarget(text, tokens)!, table: plan.target.table };
+  return { ...plan, text, direct, target, conditions: conditionsOf(text, tokens) };
 }
 
 function withOwnCatalog(text: string, tokens: readonly Token[]): string {

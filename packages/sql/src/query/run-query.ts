@@ -36,6 +36,16 @@ export async function runQuery(
   }
 }
 
+export function resultOf(rows: RecordBatch): QueryResult {
+  return {
+    schema: rows.schema,
+    close: async () => {},
+    async *[Symbol.asyncIterator]() {
+      if (rows.numRows > 0) yield rows;
+    },
+  };
+}
+
 /** What is in progress in the engine. */
 interface Rest {
   readonly engine: Engine;

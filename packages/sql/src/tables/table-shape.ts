@@ -20,9 +20,20 @@ export interface TableShape {
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
   const head = await table?.head();
-  if (head !== undefined) return shapeOf(head, table!.defaultKey);
+  if (head !== undefined) return cachedShapeOf(head, table!.defaultKey);
   const value = await readValue(snapshot, ref);
   return value && { schemaOfRows: value.schema, columns: columnsOf(value.schema), head, constraints: [] };
+}
+
+/** The versions of a table share their schema object until its columns change. */
+const shapes = new WeakMap<Schema, TableShape>();
+
+function cachedShapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
+  const known = shapes.get(head.schema);
+  const isSame = known?.head?.definition === head.definition && known?.head?.keyColumn === head.keyColumn;
+  const shape = known !== undefined && isSame ? { ...known, head } : shapeOf(head, defaultKey);
+  shapes.set(head.schema, shape);
+  return shape;
 }
 
 function shapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
@@ -43,6 +54,7 @@ function shapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
 
 /** Whether a plan for one shape also holds for the other. */
 export function sameShape(a: TableShape, b: TableShape): boolean {
+  if (a.columns === b.columns && a.constraints === b.constraints) return true;
   return JSON.stringify([a.columns, a.constraints]) === JSON.stringify([b.columns, b.constraints]);
 }
 

@@ -3,9 +3,8 @@
  * statements that read one table once have any: the engine still applies the whole condition (SQ-4).
  */
 import { isName, isSameName, outermost, tableAt, withoutEnd } from "./clauses.ts";
+import { type Constant, ConstantReader } from "./constants.ts";
 import { isSymbol, isWord, type Token } from "./tokens.ts";
-
-export type Constant = { readonly value: bigint | string } | { readonly parameter: string };
 
 export interface Condition {
   readonly column: string;
@@ -64,17 +63,12 @@ const KINDS: Readonly<Record<string, Condition["kind"]>> = {
 };
 
 class ConditionReader {
-  readonly #text: string;
   readonly #table: string;
-  /** The number of each `?`. Empty if the statement also has other kinds of parameters. */
-  readonly #numbers: ReadonlyMap<Token, number>;
+  readonly #constants: ConstantReader;
 
   constructor(text: string, tokens: readonly Token[], table: string) {
-    this.#text = text;
     this.#table = table;
-    const parameters = tokens.filter(({ kind }) => kind === "parameter");
-    const areAnonymous = parameters.every((token) => token.text === "?");
-    this.#numbers = new Map(areAnonymous ? parameters.map((token, i) => [token, i + 1]) : []);
+    this.#constants = new ConstantReader(text, tokens);
   }
 
   /** @param term the tokens between two ANDs */
@@ -102,15 +96,8 @@ class ConditionReader {
   }
 
   #constant(tokens: readonly Token[]): Constant | undefined {
-    const isNegative = isSymbol(tokens[0], "-");
-    const token = tokens.at(-1);
-    if (token === undefined || tokens.length !== (isNegative ? 2 : 1)) return undefined;
-    if (token.kind === "number" && /^\d+$/.test(token.text))
-      return { value: isNegative ? -BigInt(token.text) : BigInt(token.text) };
-    if (isNegative) return undefined;
-    if (token.kind === "string" && this.#text[token.start] === "'") return { value: token.text };
-    const parameter = token.kind === "parameter" && (this.#numbers.get(token) ?? token.text.slice(1));
-    return parameter ? { parameter: String(parameter) } : undefined;
+    const found = this.#constants.at(tokens, 0);
+    return found?.next === tokens.length ? found.constant : undefined;
   }
 }
 

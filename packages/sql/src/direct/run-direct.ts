@@ -1,0 +1,223 @@
+/**
+ * Evaluates a simple statement on a few rows in this process, which costs less than one call of the engine.
+ * The result is the one that the engine would return. Anything that could round, overflow or fail makes it
+ * give up before it has an effect, and the engine then runs the statement (SQ-8).
+ */
+import { batchOfColumns } from "@khonsu/core/tables";
+import { type Data, DataType, Int64, Precision, type RecordBatch, type Schema } from "apache-arrow";
+import { batchFromTyped } from "../change/fitted.ts";
+import { resolveConstant } from "../parameters.ts";
+import type { Plan } from "../query/plan.ts";
+import type { TableShape } from "../tables/table-shape.ts";
+import type { Constant } from "../text/constants.ts";
+import { compareScalars, converted, type Scalar, valueTypeOf } from "../values/scalar.ts";
+import { columnOf, scalarAt } from "../values/scalar-column.ts";
+import { sqlTypeOf } from "../values/sql-type.ts";
+import type { Assignments, DirectStatement, Expression } from "./parse-direct.ts";
+
+/** The engine is faster for more comparisons or values than this. */
+const STEPS_MAX = 20_000;
+const NEEDS_ENGINE = new Error("The statement needs the engine");
+
+type Cell = Scalar | null;
+
+interface Row {
+  /** The position among the fetched rows; -1 for a new row. */
+  readonly position: number;
+  /** The values that the statement has assigned. */
+  readonly assigned: ReadonlyMap<number, Cell>;
+}
+
+/** A value with the types of the columns that it was computed from. */
+interface Computed {
+  readonly cell: Cell;
+  readonly types: readonly DataType[];
+}
+
+/**
+ * @param rows those that the key or an index has found; undefined for INSERT
+ * @param parameters the statement runs once for each row
+ * @returns the result of a query, or what `Scratch.text` describes; undefined if the engine has to run it
+ */
+export function runDirect(
+  plan: Plan,
+  shape: TableShape,
+  rows: RecordBatch | undefined,
+  parameters: RecordBatch | undefined,
+): RecordBatch | undefined {
+  const hasValues = (parameters?.numCols ?? 0) === plan.parameters.fields.length && parameters?.numRows !== 0;
+  if (plan.direct === undefined || !hasValues) return undefined;
+  try {
+    return new Evaluation(plan, shape, rows, parameters).result();
+  } catch (error) {
+    if (error === NEEDS_ENGINE) return undefined;
+    throw error;
+  }
+}
+
+function certain<T>(value: T | undefined): T {
+  if (value === undefined) throw NEEDS_ENGINE;
+  return value;
+}
+
+class Evaluation {
+  readonly #plan: Plan;
+  readonly #statement: DirectStatement;
+  readonly #shape: TableShape;
+  readonly #rows: RecordBatch | undefined;
+  readonly #parameters: RecordBatch | undefined;
+  /** The current row of the parameters. */
+  #run = 0;
+  #steps = 0;
+
+  constructor(plan: Plan, shape: TableShape, rows: RecordBatch | undefined, parameters: RecordBatch | undefined) {
+    this.#plan = plan;
+    this.#statement = plan.direct!;
+    this.#shape = shape;
+    this.#rows = rows;
+    this.#parameters = parameters;
+  }
+
+  result(): RecordBatch {
+    const { target, schema } = this.#plan;
+    const rows = this.#affectedRows();
+    const output = this.#output(rows, schema);
+    if (target === undefined) return batchOfColumns(schema, output);
+    const isInsert = this.#rows === undefined;
+    const written = isInsert ? this.#shape.columns.keys() : (this.#statement.assignments[0]?.keys() ?? []);
+    const columns = [...written].sort((a, b) => a - b).map((i) => this.#column(rows, i, this.#typeOf(i)));
+    const positions = rows.map(({ position }): Scalar => ({ kind: "integer", value: BigInt(position) }));
+    return batchFromTyped([...(isInsert ? [] : [columnOf(new Int64(), positions)]), ...columns, ...output]);
+  }
+
+  #affectedRows(): readonly Row[] {
+    const { assignments } = this.#statement;
+    const kind = this.#plan.target?.kind;
+    const current = new Map<number, Row>();
+    for (let position = 0; position < (this.#rows?.numRows ?? 0); position++)
+      current.set(position, { position, assigned: new Map() });
+    const affected: Row[] = [];
+    for (; this.#run < (this.#parameters?.numRows ?? 1); this.#run++) {
+      if (this.#rows === undefined) for (const row of this.#newRows()) affected.push(row);
+      for (const old of [...current.values()].filter(this.#condition())) {
+        const row = kind === "update" ? this.#updated(old, assignments[0]!) : old;
+        if (kind === "delete") current.delete(row.position);
+        else current.set(row.position, row);
+        affected.push(row);
+      }
+      // The engine reports a constant that does not fit even if no row matches.
+      for (const [column, value] of kind === "update" ? assignments[0]! : [])
+        this.#convert(this.#evaluate(value, undefined).cell, column);
+    }
+    return affected;
+  }
+
+  #newRows(): readonly Row[] {
+    const lists = this.#statement.assignments;
+    const none: Row = { position: -1, assigned: new Map() };
+    return lists.map((list) => {
+      const all = this.#shape.columns.map(({ default: value, isText }, i): [number, Expression] => {
+        if (isText) throw NEEDS_ENGINE;
+        return [i, list.get(i) ?? { literal: value === undefined ? null : { kind: "text", value } }];
+      });
+      return this.#updated(none, new Map(all));
+    });
+  }
+
+  #updated(row: Row, assignments: Assignments): Row {
+    const assigned = new Map(row.assigned);
+    for (const [column, expression] of assignments) {
+      const cell = this.#convert(this.#evaluate(expression, row).cell, column);
+      if (cell === null && !this.#shape.columns[column]!.isNullable) throw NEEDS_ENGINE;
+      assigned.set(column, cell);
+    }
+    return { position: row.position, assigned };
+  }
+
+  #condition(): (row: Row) => boolean {
+    const tests = this.#statement.where.map(({ column, signs, constants }) => {
+      const values = constants.flatMap((constant) => this.#convert(this.#constant(constant), column) ?? []);
+      return (row: Row) => {
+        const cell = this.#cell(row, column, values.length);
+        return cell !== null && values.some((value) => signs.includes(compareScalars(cell, value)));
+      };
+    });
+    return (row) => tests.every((test) => test(row));
+  }
+
+  /**
+   * Operands and results must fit the type of each column in the expression, so nothing can overflow.
+   *
+   * @param row undefined for a row of nulls
+   */
+  #evaluate(expression: Expression, row: Row | undefined): Computed {
+    if ("column" in expression)
+      return { cell: row ? this.#cell(row, expression.column) : null, types: [this.#typeOf(expression.column)] };
+    if (!("operator" in expression)) return { cell: this.#constant(expression), types: [] };
+    const [left, right] = [this.#evaluate(expression.left, row), this.#evaluate(expression.right, row)];
+    const types = [...left.types, ...right.types];
+    if (types.length === 0 || !types.every(hasArithmetic)) throw NEEDS_ENGINE;
+    const fitted = (cell: Cell) => {
+      if (!isOperand(cell)) throw NEEDS_ENGINE;
+      return cell && types.map((type) => certain(converted(cell, type)))[0]!;
+    };
+    const [a, b] = [fitted(left.cell), fitted(right.cell)];
+    if (a === null || b === null) return { cell: null, types };
+    const { operator } = expression;
+    if (operator === "*" && a.kind === "decimal") throw NEEDS_ENGINE;
+    // Both values are numbers, or both are bigints.
+    const [x, y] = [a.value as number, b.value as number];
+    const value = operator === "+" ? x + y : operator === "-" ? x - y : x * y;
+    return { cell: fitted({ ...a, value } as Scalar), types };
+  }
+
+  #output(rows: readonly Row[], { fields }: Schema): readonly Data[] {
+    const { output } = this.#statement;
+    if (fields.length !== output.length) throw NEEDS_ENGINE;
+    return output.map((column, i) => {
+      // The types of a plan are provisional while that of a parameter is unknown.
+      if (sqlTypeOf(fields[i]!) !== this.#shape.columns[column]!.type) throw NEEDS_ENGINE;
+      return this.#column(rows, column, fields[i]!.type);
+    });
+  }
+
+  #column(rows: readonly Row[], column: number, type: DataType): Data {
+    return columnOf(
+      type,
+      rows.map((row) => this.#cell(row, column)),
+    );
+  }
+
+  #cell({ position, assigned }: Row, column: number, steps = 1): Cell {
+    this.#count(steps);
+    if (assigned.has(column)) return assigned.get(column)!;
+    return certain(scalarAt(this.#rows!.data.children[column]!, position));
+  }
+
+  #constant(constant: Constant): Cell {
+    this.#count(1);
+    return certain(resolveConstant(constant, this.#plan.parameters, this.#parameters, this.#run));
+  }
+
+  #convert(cell: Cell, column: number): Cell {
+    return cell && certain(converted(cell, this.#typeOf(column)));
+  }
+
+  #typeOf(column: number): DataType {
+    return valueTypeOf(this.#shape.schemaOfRows.fields[column]!.type);
+  }
+
+  #count(steps: number): void {
+    this.#steps += steps;
+    if (this.#steps > STEPS_MAX) throw NEEDS_ENGINE;
+  }
+}
+
+function isOperand(cell: Cell): boolean {
+  return cell === null || cell.kind === "integer" || cell.kind === "decimal" || cell.kind === "float";
+}
+
+function hasArithmetic(type: DataType): boolean {
+  if (DataType.isFloat(type)) return type.precision === Precision.DOUBLE;
+  return DataType.isInt(type) || DataType.isDecimal(type);
+}
