@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { Khonsu } from "@khonsu/core";
 import { batchOfRows, rowsOf } from "@khonsu/files/values";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runOnNode } from "../src/client/sql/node-statements.ts";
+import { NodeTransaction, runOnNode } from "../src/client/sql/node-statements.ts";
 import { runPrompt } from "../src/client/sql/prompt.ts";
 import { openShell } from "../src/client/sql/shell.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
@@ -111,4 +111,26 @@ test("the prompt continues after an error, and a statement may take several line
   expect(shown).toContain("khonsu*> ");
   const kept = await db.transact((tx) => [...rowsOf(tx.read("t")!)]);
   expect(kept).toEqual([{ id: 1n }, { id: 2n }]);
+});
+
+test("a transaction runs on the node, conflicts at its commit, and stays lost with its connection", async () => {
+  const connection = { addresses: cluster.addresses, token: undefined, tls: undefined, timeoutMs: undefined };
+  const begin = async () => (await NodeTransaction.begin(connection, "serializable"))!;
+  const text = "update counter set n = n + 1 where id = 1";
+  await sql("create table counter (id int primary key, n int); insert into counter values (1, 0)");
+  const [first, second, third] = [await begin(), await begin(), await begin()];
+  for (const each of [first, second, third])
+    expect(await each.run({ text }, undefined)).toEqual({ changed: 1 });
+  await expect(first.run({ text: "selec" }, undefined)).rejects.toMatchObject({ code: "KHONSU_SQL_INVALID" });
+  await first.commit();
+  await expect(second.commit()).rejects.toMatchObject({
+    code: expect.stringMatching(/CONFLICT|SERIALIZATION/),
+  });
+  await cluster.stop(1);
+  await (await cluster.start(1)).ready();
+  await expect(third.run({ text }, undefined)).rejects.toThrow(/transaction was rolled back/);
+  await expect(third.commit()).rejects.toThrow(/transaction was rolled back/);
+  const script = `-- a comment\nbegin; ${text}; rollback to savepoint a`;
+  expect((await sql("", "--", script)).stderr).toMatch(/^1 row changed\n.*ROLLBACK is not supported/);
+  expect((await sql("select n from counter")).stdout).toBe("n\n1\n");
 });

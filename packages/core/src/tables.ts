@@ -12,7 +12,7 @@ export type { Selection } from "./row-api/range-reads.ts";
 export { exactRowOf, tableBy } from "./row-api/row-access.ts";
 export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
 export { describeTable, headOf, type TableHead } from "./row-api/table-head.ts";
-export { columnsOfKey, keyNameOf } from "./row-codec/composite-key.ts";
+export { columnsOfKey, isInferredKey, keyNameOf, plainKeyName } from "./row-codec/composite-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   constraintViolated,
@@ -44,6 +44,7 @@ export {
   defineOf,
   type TableChange,
 } from "./table-rules/table-change.ts";
+export { differenceSince, type TableDifference, type TableVersion } from "./table-rules/table-difference.ts";
 export {
   type ListOptions,
   type LoadOptions,

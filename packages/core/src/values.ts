@@ -25,6 +25,7 @@ export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
+export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stream.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
 export { PREFIX_BYTES, prefixBytesAt } from "./ipc/message-prefix.ts";

@@ -62,7 +62,8 @@ export class SqlStatement {
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
   async run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
     if (!this.hasRows) throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
-    if (this.kind === "change") return { ...resultOf((await this.#change(parameters, call)).rows!), readAt: undefined };
+    if (this.kind === "change")
+      return { ...resultOf((await this.#change(parameters, call)).rows!), readAt: undefined };
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,

@@ -4,6 +4,7 @@ import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
 import type { SqlDatabase } from "@khonsu/sql";
 import { connectionOf, keepOpenWhile, type StreamRoutes, toConnectError } from "@khonsu/transport-connect";
+import { SQL_MEMORY_PERCENT_DEFAULT } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import { memoryLimit } from "../node/resource-guard.ts";
 import { VERSION } from "../node/version.ts";
@@ -20,21 +21,32 @@ export interface FlightAccessOptions {
   readonly messageBytes: number;
   /** The most bytes of all calls in memory at a time. */
   readonly bytesTotalMax: number;
+  readonly sqlMemoryPercent?: number | undefined;
   readonly onFailure: (what: string, error: unknown) => void;
   /** Takes what has to be closed with the node. */
   readonly defer: (close: () => Promise<void>) => void;
 }
 
 export function flightAccess(options: FlightAccessOptions): (streams: StreamRoutes) => void {
-  const { access, defer, messageBytes, onFailure, session } = options;
+  const {
+    access,
+    defer,
+    messageBytes,
+    onFailure,
+    session,
+    sqlMemoryPercent = SQL_MEMORY_PERCENT_DEFAULT,
+  } = options;
   let opened: Promise<SqlDatabase> | undefined;
   const database = () => {
     opened ??= import("@khonsu/sql").then(({ SqlDatabase }) => {
-      const created = new SqlDatabase({
-        begin: (how) => session().begin(how),
-        transact: (body, how) => session().transact(body, how),
-        upload: (key, batches, how) => session().upload(key, batches, how),
-      });
+      const created = new SqlDatabase(
+        {
+          begin: (how) => session().begin(how),
+          transact: (body, how) => session().transact(body, how),
+          upload: (key, batches, how) => session().upload(key, batches, how),
+        },
+        { memoryBytes: (memoryLimit() * sqlMemoryPercent) / 100 },
+      );
       defer(() => created.close());
       return created;
     });

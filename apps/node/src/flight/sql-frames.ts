@@ -4,11 +4,15 @@ import type { RecordBatch } from "apache-arrow";
 
 export const SQL_ACTION = "khonsu.sql";
 
+export const TRANSACTION_STEPS = ["begin", "continue", "commit", "rollback"] as const;
+
 /** The body of the action, as JSON. */
 export interface SqlRequest {
   readonly text: string;
   readonly values?: readonly string[] | undefined;
   readonly isolation?: string | undefined;
+  /** For the transaction of the connection. Only "continue" runs the text. Default: a transaction of its own. */
+  readonly transaction?: (typeof TRANSACTION_STEPS)[number] | undefined;
 }
 
 export interface SqlFailure {

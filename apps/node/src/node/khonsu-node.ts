@@ -111,6 +111,10 @@ export class KhonsuNode implements RunningNode {
     this.#room = new ResourceGuard({
       memoryPercent,
       disk: new FreeSpace(data),
+      storedBytes: (key) =>
+        this.#member?.node.replicas
+          .map(({ log }) => log.machine.versions.newest(key)?.value?.byteLength)
+          .find((bytes) => bytes !== undefined),
       logsFull: () => this.#groups.fullBecause,
       now: systemRuntime.now,
     });
@@ -431,6 +435,7 @@ export class KhonsuNode implements RunningNode {
       access,
       messageBytes: limits.messageBytes,
       bytesTotalMax: requestBytesMax(this.#config),
+      sqlMemoryPercent: limits.sqlMemoryPercent,
       defer: (close) => this.#closers.defer(close),
       onFailure: (what, err) =>
         log.error({ what, err }, "a call of Flight failed in a way that should not be"),

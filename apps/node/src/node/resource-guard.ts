@@ -23,6 +23,8 @@ export interface RoomOptions {
   readonly disk: Pick<FreeSpace, "refusal">;
   /** Default: that of this process. */
   readonly memory?: () => MemoryUse;
+  /** The size of the value of a key; undefined if this node has no replica of it. */
+  readonly storedBytes?: (key: string) => number | undefined;
   /** Why the logs take no entry at all, not even a deletion. Default: they always do. */
   readonly logsFull?: () => string | undefined;
   /** In milliseconds. */
@@ -49,6 +51,11 @@ export class ResourceGuard {
 
   constructor(options: RoomOptions) {
     this.#options = options;
+  }
+
+  /** Whether a write of the whole key frees memory, as DELETE does in a table without a key. */
+  isSmaller(key: string, value: Uint8Array): boolean {
+    return value.length < (this.#options.storedBytes?.(key) ?? 0);
   }
 
   /** ClusterError `KHONSU_STORAGE_FULL` while nothing can be written. */
@@ -109,7 +116,9 @@ export function withinRoom(inner: CommitCoordinator, room: ResourceGuard): Commi
     commit: (id, requests) => {
       const parts = [...requests.values()];
       const full = room.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
-      const refusal = room.writeRefusal() ?? (full !== undefined && parts.some(addsData) ? full : undefined);
+      const refusal =
+        room.writeRefusal() ??
+        (full !== undefined && parts.some((part) => addsData(part, room)) ? full : undefined);
       return refusal === undefined ? inner.commit(id, requests) : Promise.reject(refusal);
     },
     recover: (id, participants) => inner.recover(id, participants),
@@ -127,11 +136,12 @@ function writtenBytes({ writes }: ShardTransaction): number {
   return bytes;
 }
 
-function addsData({ writes }: ShardTransaction): boolean {
-  return writes.some(({ operation }) =>
+function addsData({ writes }: ShardTransaction, room: ResourceGuard): boolean {
+  return writes.some(({ key, operation }) =>
     operation.kind === "rows"
       ? operation.steps.some(({ put }) => put !== undefined)
-      : operation.kind === "merge" || (operation.kind === "put" && !isEmptyTable(operation.value)),
+      : operation.kind === "merge" ||
+        (operation.kind === "put" && !isEmptyTable(operation.value) && !room.isSmaller(key, operation.value)),
   );
 }
 

@@ -56,13 +56,17 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
   };
   const described = (key: string) => transact((tx) => tx.describeTable(key));
 
-  test("put --append may repeat the column of an earlier --upsert, but not a key that cannot be null", async () => {
+  test("put --append may repeat the column of an earlier --upsert, but not the key of a program", async () => {
     const words = file("words.csv", "id,word\n1,one\n2,two\n");
     for (const [key, schema] of [
       ["loose", "word: utf8"],
+      ["loose", "word: utf8 not null"],
+      ["strict", "word: utf8"],
       ["strict", "word: utf8 not null"],
     ] as const) {
       await must("put", key, words, "--schema", `id: int32, ${schema}`);
+      if (key === "strict")
+        await transact(async (tx) => tx.upsert(key, (await tx.read(key))!, { keyColumn: "word" }));
       await must("put", key, words, "--upsert", "--key-column", "word");
       const { stderr } = await run("put", key, words, "--append");
       expect(stderr).toMatch(key === "loose" ? /2 rows, committed/ : /KHONSU_KEY_COLUMN_DUPLICATE/);

@@ -425,6 +425,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return new BatchTable(this, key, {
       defaultKey: rows.defaultKey,
       isWritten: () => state.writes.get(key) !== undefined,
+      keepsInferredKeys: () => state.knowsTables(key),
       head: () =>
         state.operations.modify(
           () => rows.head(),
@@ -433,6 +434,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       find: (type, row) => state.operations.read(() => rows.find(type, row)),
       select: (keyColumn, query) => rows.select(keyColumn, query),
       readAll: () => this.#value(key),
+      changesSince: (since) =>
+        state.operations.read(async () => {
+          // Under read committed a later write has to be based on the rows that were read (RW-11).
+          const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
+          const isRemote = state.writes.get(key) === undefined && state.consistency !== "available";
+          return isRemote && !needsRows ? state.tables.changesSince(key, since) : undefined;
+        }),
       write: (keyColumn, { schema }, writes) => {
         this.#checkWritable(key);
         state.operations.write(() => changeRows(state, key, keyColumn, schema, writes, policy));

@@ -53,7 +53,7 @@ function keysOf(schema: Schema, keyColumn: string, deletions: readonly RowChange
   const keys = keySchemaOf(schema, keyColumn);
   const rowOf = (plainKey: unknown) =>
     keys.fields.length === 1
-      ? { [keyColumn]: plainKey }
+      ? { [keys.fields[0]!.name]: plainKey }
       : Object.fromEntries(keys.fields.map(({ name }, i) => [name, (plainKey as unknown[])[i]]));
   return batchOfWrites(
     keys,

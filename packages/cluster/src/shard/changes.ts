@@ -5,7 +5,7 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { columnsOfKey } from "@khonsu/core/tables";
+import { columnsOfKey, plainKeyName } from "@khonsu/core/tables";
 import { hasDictionaries } from "@khonsu/core/values";
 import type { EpochRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
@@ -107,7 +107,8 @@ function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTi
 function forEarlierClient(change: ChangedKey, value: ShardValue | undefined): ChangedKey {
   if (change.rows === undefined || value === undefined) return change;
   if (columnsOfKey(value.keyColumn!).length > 1) return { key: change.key, value };
-  return hasDictionaries(value.decode().schema) ? { ...change, value } : change;
+  const rows = change.rows.map((each) => ({ ...each, keyColumn: plainKeyName(each.keyColumn) }));
+  return hasDictionaries(value.decode().schema) ? { ...change, rows, value } : { ...change, rows };
 }
 
 /**

@@ -14,7 +14,7 @@ import type { ShardMigration } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundRows } from "./tables/table-queries.ts";
-import { runTableQuery } from "./tables/table-queries.ts";
+import { findChanges, runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
@@ -250,6 +250,8 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   const visible = shard.versions.at(key, at);
   const version = shard.versions.identityOf(visible);
   if (visible?.value === undefined) return { key, version, since: at, found: undefined };
+  if (query !== undefined && read.changedSince !== undefined)
+    return { key, version, since: visible.timestamp, ...findChanges(shard, visible.value, version, read) };
   if (query !== undefined && rows.length === 0) {
     return { key, version, since: visible.timestamp, ...runTableQuery(visible.value, read) };
   }

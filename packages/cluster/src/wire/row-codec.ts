@@ -85,6 +85,7 @@ export const rowsRead: Codec<RowsRead> = checked(
     rows: list(3, rowKey),
     query: optional(text(4)),
     isCountOnly: flag(5),
+    changedSince: optional(presentUint(6)),
   }),
   (value) => {
     if (value.rows.length === 0 && value.query === undefined) throw malformed("no rows were read");
@@ -100,6 +101,7 @@ export const foundRows: Codec<FoundRows> = record<FoundRows>("rows that were fou
   definition: optional(text(5)),
   keyColumn: optional(text(6)),
   count: optional(presentUint(7)),
+  positions: optional(text(8)),
 });
 
 /** A list that is undefined if it has no items. */

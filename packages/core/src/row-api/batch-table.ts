@@ -7,8 +7,10 @@ import { toRecordBatch } from "../arrow/batch-input.ts";
 import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { columnsOfKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { isKhonsuError } from "../errors.ts";
+import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
+import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
@@ -17,13 +19,14 @@ import { deletionsOf, findRows, keysIn } from "../table/rows-by-key.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import { FIRST, type IndexQuery, LAST } from "../table-index/index-range.ts";
 import { type SortValue, sortReader } from "../table-index/sort-value.ts";
+import type { TableVersion } from "../table-rules/table-difference.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 import type { Selection } from "./range-reads.ts";
 import { tableBy } from "./row-access.ts";
 import { type FoundRow, upsertsOf } from "./row-changes.ts";
 import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
-import { rowTypeOf, type TableHead } from "./table-head.ts";
+import { type TableHead, typeByKey } from "./table-head.ts";
 
 /**
  * The operations that a store supplies for one table in one transaction. Reads include the transaction's
@@ -33,11 +36,14 @@ import { rowTypeOf, type TableHead } from "./table-head.ts";
 export interface BatchAccess {
   readonly defaultKey: string | undefined;
   isWritten(): boolean;
+  /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
+  keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
   head(): MaybePromise<TableHead | undefined>;
   find(type: SomeRowType, key: KeyValue): MaybePromise<FoundRow | undefined>;
   select(keyColumn: string, query: IndexQuery): MaybePromise<Selection | undefined>;
   readAll(): MaybePromise<StoredValue | undefined>;
+  changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
   write(keyColumn: string, rows: RecordBatch, writes: readonly RowWrite[]): void;
 }
 
@@ -75,6 +81,11 @@ export class BatchTable {
     return this.#access.defaultKey;
   }
 
+  /** The name under which to change rows by a column that no program has made the key. Call `head` first. */
+  inferredKey(column: string): string {
+    return this.#access.keepsInferredKeys() ? inferredKey(column) : column;
+  }
+
   /** Whether the transaction has written the table. */
   get isWritten(): boolean {
     return this.#access.isWritten();
@@ -83,6 +94,16 @@ export class BatchTable {
   /** It does not count as a read of the rows. */
   async head(): Promise<TableHead | undefined> {
     return this.#access.head();
+  }
+
+  /**
+   * Counts as a read of the whole table, but fetches only the rows that have changed since an earlier call.
+   *
+   * @param since the version that the earlier call gave
+   * @returns undefined if the table is absent, or if the caller has to read its rows to learn its version
+   */
+  async changesSince(since: number | undefined): Promise<TableVersion | undefined> {
+    return this.#access.changesSince(since);
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
@@ -134,8 +155,8 @@ export class BatchTable {
       await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
     const kept = new Set(old.numRows === 0 ? [] : keys);
     let deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
-    const type = rowTypeOf(name, { ...head, keyColumn }, undefined);
-    if (deletions.some(({ key, plainKey }) => type.keyOfStored(plainKey) !== key)) {
+    const type = typeByKey(head, keyColumn);
+    if (deletions.some(({ key, plainKey }) => !isKeyOf(type, plainKey, key))) {
       // A deletion is sent as a plain key, which cannot hold every timestamp exactly (TB-4).
       const table = tableBy((await this.#access.readAll())!, keyColumn, name);
       this.#tx.write(name, table.apply(deletions, name).toBatch());
@@ -182,7 +203,7 @@ export class BatchTable {
       if (value === undefined) return emptyBatchOf(head.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
-    const type = rowTypeOf(name, head, access.defaultKey) as SomeRowType;
+    const type = typeByKey(head, head.keyColumn!) as SomeRowType;
     const lookUp = async ([key, row]: readonly [KeyValue, number]) => {
       if (index.name === "") return batchOfFound(await access.find(type, key));
       const bound = values.slice(row, row + 1);
@@ -192,6 +213,16 @@ export class BatchTable {
       each?.numRows ? [each] : [],
     );
     return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
+  }
+}
+
+function isKeyOf(type: SomeRowType<Row>, plainKey: unknown, key: KeyValue | null): boolean {
+  try {
+    return type.keyOfStored(plainKey) === key;
+  } catch (error) {
+    // The plain key is beyond the range of its column.
+    if (isKhonsuError(error)) return false;
+    throw error;
   }
 }
 

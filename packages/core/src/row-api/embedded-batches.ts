@@ -1,7 +1,8 @@
 /** The reads and writes of `BatchTable` in an embedded store. */
 import { rowPolicy } from "../store/options.ts";
+import { differenceSince } from "../table-rules/table-difference.ts";
 import { definitionOf } from "../table-rules/table-writes.ts";
-import { readValue } from "../transaction/reads.ts";
+import { readCommitted, readValue } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import type { BatchAccess } from "./batch-table.ts";
 import { EmbeddedRanges } from "./range-access.ts";
@@ -14,6 +15,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
   return {
     defaultKey: state.policy.keyColumn,
     isWritten: () => state.entry(name) !== undefined,
+    keepsInferredKeys: () => true,
     head: () => {
       const value = definingValue(state, name);
       // Merged rows can give an undeclared value its working key.
@@ -29,6 +31,13 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       return new EmbeddedRanges(state, name, keyColumn).select(query);
     },
     readAll,
+    changesSince: (since) => {
+      const value = readAll();
+      if (value === undefined) return undefined;
+      const version = state.entry(name) === undefined ? readCommitted(state, name)!.timestamp : undefined;
+      const difference = differenceSince(state.host, name, value, version, since);
+      return { version, schema: value.schema, difference };
+    },
     write: (keyColumn, { schema }, writes) => {
       state.checkWritable(scope);
       changeRows(state, name, keyColumn, schema, writes, rowPolicy(state.policy, undefined));

@@ -118,7 +118,8 @@ export function exactRowOf<R extends object>(
  */
 export function tableBy(value: StoredValue, keyColumn: string, table: string): Rows {
   if (value instanceof Rows && value.keyColumn === keyColumn) return value;
-  return tableOver(value, keyColumnIndex(value.schema, keyColumn, table));
+  const rows = tableOver(value, keyColumnIndex(value.schema, keyColumn, table));
+  return rows === value ? rows : rows.keyedAs(keyColumn);
 }
 
 /** All rows as of the call, in table order. The objects are created lazily. */

@@ -248,7 +248,9 @@ export class RowsOperation {
 
   #tableOf(value: StoredValue): Rows {
     if (value instanceof Rows && value.keyColumn === this.#keyColumn) return value;
-    return tableOver(value, keyColumnIndex(value.schema, this.#keyColumn, this.#table));
+    return tableOver(value, keyColumnIndex(value.schema, this.#keyColumn, this.#table)).keyedAs(
+      this.#keyColumn,
+    );
   }
 
   #own(): readonly RowChange[] {

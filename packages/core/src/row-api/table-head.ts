@@ -2,7 +2,7 @@
 import { Field, Schema } from "apache-arrow";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { KhonsuError } from "../errors.ts";
-import { columnsOfKey } from "../row-codec/composite-key.ts";
+import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
 import type { TableDefinition } from "../table/definition.ts";
@@ -15,7 +15,7 @@ import type { TableDescription } from "./table-api.ts";
 export interface TableHead {
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
-  /** The key of the definition, or else the column by which rows were last changed. */
+  /** The key of the definition, or else the column by which rows were last changed, maybe as `inferredKey`. */
   readonly keyColumn: string | undefined;
 }
 
@@ -30,7 +30,12 @@ export function describeTable(
   rowCount: number,
 ): TableDescription {
   const indexes = (definition?.indexes ?? []).map(({ name, on, unique }) => [name, { on: [...on], unique }]);
-  const key = definition === undefined ? (keyColumn === undefined ? [] : [keyColumn]) : [...definition.key];
+  const key =
+    definition === undefined
+      ? keyColumn === undefined
+        ? []
+        : [plainKeyName(keyColumn)]
+      : [...definition.key];
   const isNullable = (name: string) => definition === undefined || !key.includes(name);
   return {
     columns: declaredSchema(schema).fields.map(({ name, type, nullable }) => ({
@@ -45,7 +50,7 @@ export function describeTable(
   };
 }
 
-const knownTypes = new WeakMap<Schema, SomeRowType<Row>>();
+const knownTypes = new WeakMap<Schema, Map<string, SomeRowType<Row>>>();
 
 /**
  * The row type of `tx.table(name)`.
@@ -71,14 +76,24 @@ export function rowTypeOf(
     const message = `Cannot use ${table} without a row type: it has no key. Call defineTable(${table}, { key })`;
     throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", message);
   }
-  let type = knownTypes.get(schema);
-  if (type?.keyColumn !== keyColumn) {
-    const key = head.definition === undefined ? [keyColumn] : columnsOfKey(keyColumn);
+  return typeByKey(head, plainKeyName(keyColumn));
+}
+
+/**
+ * @internal
+ * @param keyColumn may name an inferred key, which the type then keeps as it is
+ */
+export function typeByKey({ schema, definition }: TableHead, keyColumn: string): SomeRowType<Row> {
+  const known = knownTypes.get(schema) ?? new Map<string, SomeRowType<Row>>();
+  let type = known.get(keyColumn);
+  if (type === undefined) {
+    const key = definition === undefined ? [plainKeyName(keyColumn)] : columnsOfKey(keyColumn);
     const fields = declaredSchema(schema).fields.map((field) =>
       key.includes(field.name) ? new Field(field.name, field.type, false, field.metadata) : field,
     );
-    type = new RowType<Row, string, unknown>(new Schema(fields), key.length === 1 ? keyColumn : key);
-    knownTypes.set(schema, type);
+    const names = key.length === 1 ? key[0]! : key;
+    type = new RowType<Row, string, unknown>(new Schema(fields), names, {}, [], keyColumn);
+    knownTypes.set(schema, known.set(keyColumn, type));
   }
   return type;
 }

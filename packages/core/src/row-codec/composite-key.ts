@@ -13,7 +13,26 @@ export function keyNameOf(columns: readonly string[]): string {
 
 /** @internal */
 export function columnsOfKey(keyName: string): string[] {
-  return keyName.split(SEPARATOR);
+  return plainKeyName(keyName).split(SEPARATOR);
+}
+
+/** The name of an inferred key has this in front, so logs, storages and threads keep how the key arose. */
+const INFERRED = "\u001einferred\u001e";
+
+/**
+ * Names a column as a working key that no program has asked for. Rows are changed by it, but it does not make
+ * a duplicate from `append` an error. A change by the plain name turns it into an ordinary working key.
+ */
+export function inferredKey(column: string): string {
+  return INFERRED + column;
+}
+
+export function isInferredKey(keyName: string): boolean {
+  return keyName.startsWith(INFERRED);
+}
+
+export function plainKeyName(keyName: string): string {
+  return isInferredKey(keyName) ? keyName.slice(INFERRED.length) : keyName;
 }
 
 /**

@@ -121,13 +121,14 @@ export class RowType<
     key: string | readonly string[],
     indexes: Readonly<Record<string, IndexOptions>> = {},
     types: readonly (ColumnType | undefined)[] = [],
+    keyName?: string,
   ) {
     super(schema);
     const names = Array.isArray(key) && key.length > 0 ? [...key] : [key as string];
     this.#positions = names.map((name) => keyPosition(schema, name));
     if (new Set(names).size < names.length) throw invalidOption("The key lists a column twice");
     this.keyColumns = names as K[];
-    this.keyColumn = keyNameOf(names) as K;
+    this.keyColumn = (keyName ?? keyNameOf(names)) as K;
     this.#isKeyArray = Array.isArray(key);
     this.#keyReaders = this.#positions.map((position) => plainKeyReader(schema, position));
     this.indexes = Object.fromEntries(
@@ -282,7 +283,7 @@ export class RowType<
    * @internal
    */
   storedKeyOf(row: KeptRow): unknown {
-    return this.keyColumns.length === 1 ? row[this.keyColumn] : this.keyColumns.map((name) => row[name]);
+    return this.keyColumns.length === 1 ? row[this.keyColumns[0]!] : this.keyColumns.map((name) => row[name]);
   }
 
   /** @internal */

@@ -30,7 +30,12 @@ export function byVector(type: DataType): ValueCodec {
   // A number of milliseconds cannot hold every value of a finer unit.
   const isWholeMilliseconds =
     DataType.isDate(type) || (DataType.isTimestamp(type) && type.unit <= TimeUnit.MILLISECOND);
-  const read = (column: Data, row: number): unknown => new Vector([column]).get(row);
+  const unitsInMs = DataType.isTimestamp(type) ? UNITS_IN_MS[type.unit] : undefined;
+  const read = (column: Data, row: number): unknown => {
+    // apache-arrow throws for a time this far away, such as SQL's infinity.
+    const ms = unitsInMs === undefined ? 0 : Number(column.values[row]) / unitsInMs;
+    return Math.abs(ms) > Number.MAX_SAFE_INTEGER ? ms : new Vector([column]).get(row);
+  };
   return {
     ...vectorValues(type),
     keep: (value) => read(columnOf([value]), 0),

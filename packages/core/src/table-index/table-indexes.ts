@@ -6,7 +6,7 @@ import type { Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
-import { columnsOfKey } from "../row-codec/composite-key.ts";
+import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
 import { constraintViolated, type IndexDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
@@ -33,7 +33,9 @@ function plansOf(shape: TableShape): readonly IndexPlan[] {
   let plans = plansOfShape.get(shape);
   if (plans === undefined) {
     const { schema, keyColumn, definition } = shape;
-    const key = definition?.key ?? (typeof shape.column === "number" ? [keyColumn] : columnsOfKey(keyColumn));
+    const key =
+      definition?.key ??
+      (typeof shape.column === "number" ? [plainKeyName(keyColumn)] : columnsOfKey(keyColumn));
     // The hash index of the keys enforces that they are unique.
     const primary: IndexDefinition = { name: "", on: key, unique: false };
     plans = [primary, ...(definition?.indexes ?? [])].map((index) => new IndexPlan(schema, key, index));

@@ -9,7 +9,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
-import { columnsOfKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { columnsOfKey, isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
@@ -71,7 +71,7 @@ export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string
 }
 
 /**
- * The result of `append` or `upsert`. A table that was changed by key rejects a duplicate key.
+ * The result of `append` or `upsert`. A table that a program has changed by key rejects a duplicate key.
  *
  * @param keyColumn undefined to append
  * @throws KhonsuError as `appendRows`; `KHONSU_CONSTRAINT_VIOLATED`
@@ -89,7 +89,8 @@ export function mergeRows(
     keyColumn,
     key,
   );
-  if (keyColumn === undefined && result instanceof Rows) result.assertUniqueKeys(key);
+  const hasKey = result instanceof Rows && !isInferredKey(result.keyColumn);
+  if (keyColumn === undefined && hasKey) result.assertUniqueKeys(key);
   return result;
 }
 

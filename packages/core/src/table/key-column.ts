@@ -3,7 +3,14 @@ import { type Data, type DataType, type Decimal, type Dictionary, type Schema, T
 import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { layoutOf } from "../arrow/layout.ts";
 import { KhonsuError } from "../errors.ts";
-import { columnsOfKey, joinKey, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
+import {
+  columnsOfKey,
+  isInferredKey,
+  joinKey,
+  keyNameOf,
+  plainKeyName,
+  splitKey,
+} from "../row-codec/composite-key.ts";
 
 /** The position of the key column, or the positions of a composite key. Equal positions share one array. */
 export type KeyColumns = number | readonly number[];
@@ -20,6 +27,7 @@ const knownPositions = new Map<string, readonly number[]>();
 export function keyColumnIndex(schema: Schema, keyColumn: string, key: string): KeyColumns {
   const column = schema.fields.findIndex((field) => field.name === keyColumn);
   if (column >= 0 && isKeyType(schema.fields[column]!.type)) return column;
+  if (isInferredKey(keyColumn)) return keyColumnIndex(schema, plainKeyName(keyColumn), key);
   const names = column < 0 ? columnsOfKey(keyColumn) : [];
   if (names.length > 1) return interned(names.map((name) => keyColumnIndex(schema, name, key) as number));
   const where = `key column ${JSON.stringify(keyColumn)} of ${JSON.stringify(key)}`;

@@ -71,7 +71,7 @@ export function deleteRows(
 ): StoredValue {
   const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
   const writes = new Map(deletionsOf(keys, keyColumn, key).map((write) => [write.key, write]));
-  return table.apply([...writes.values()], key);
+  return table.keyedAs(keyColumn).apply([...writes.values()], key);
 }
 
 /** The deletions of the rows with the keys in a batch. */

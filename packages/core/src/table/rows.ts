@@ -17,9 +17,11 @@ import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
+import { plainKeyName } from "../row-codec/composite-key.ts";
 import { keptRowsOf } from "../row-codec/kept-rows.ts";
 import type { RowFormat } from "../row-codec/row-format.ts";
 import { TableIndexes } from "../table-index/table-indexes.ts";
+import { continueHistory } from "../table-rules/change-history.ts";
 import { type Load, loadOf } from "./capacity.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
 import { batchesOf, compactAll, readAll } from "./compaction.ts";
@@ -40,6 +42,7 @@ import {
   nextNumber,
   noContents,
   Origin,
+  positionsOf,
   rowsAt,
   rowsFrom,
   withColumns,
@@ -54,6 +57,9 @@ const VERIFIED_PLACES = 8192;
 
 /** The tables over single batches: a batch that is written to a key becomes the same table each time. */
 const rowsOfBatch = new WeakMap<RecordBatch, Rows>();
+
+/** The same version under the other name of its key, so that each builds its index once. */
+const renamedRows = new WeakMap<Rows, Rows>();
 
 export class Rows implements KeyedPlaces, RowTable {
   #shape: TableShape;
@@ -144,12 +150,34 @@ export class Rows implements KeyedPlaces, RowTable {
    * @internal
    */
   declared(definition: TableDefinition): Rows {
-    const next = new Rows({ ...this.#shape, definition }, this.#contents, this.#index, this.#indexed);
+    const keyColumn = plainKeyName(this.keyColumn);
+    const next = new Rows(
+      { ...this.#shape, definition, keyColumn },
+      this.#contents,
+      this.#index,
+      this.#indexed,
+    );
     next.#batches = this.#batches;
     next.#origin = new Origin(this.#number, NONE, this.places, NONE);
     next.#areKeysChecked = this.#areKeysChecked;
     next.indexes.adopt(this.indexes);
     return next;
+  }
+
+  /**
+   * The same version with its key under this name, which is plain or inferred.
+   *
+   * @internal
+   */
+  keyedAs(keyColumn: string): Rows {
+    if (keyColumn === this.keyColumn || this.#shape.definition !== undefined) return this;
+    let same = renamedRows.get(this);
+    if (same?.keyColumn === keyColumn) return same;
+    same = new Rows({ ...this.#shape, keyColumn }, this.#contents, this.#index, this.#indexed);
+    same.#number = this.#number;
+    same.#batches = this.#batches;
+    renamedRows.set(this, same);
+    return same;
   }
 
   /**
@@ -227,6 +255,7 @@ export class Rows implements KeyedPlaces, RowTable {
 
   /** Builds the indexes of this version, which derives from `base`, and enforces the definition (TB-2). */
   #follow(base: Rows, name: string): Rows {
+    continueHistory(base, this, this.places, this.changesSince(base));
     if (base.#indexes === undefined || this === base) return this;
     const changes = this.changesSince(base);
     if (this.#shape.definition === undefined) {
@@ -515,6 +544,15 @@ export class Rows implements KeyedPlaces, RowTable {
     return rowsAt(this.#shape, this.#contents, places);
   }
 
+  /**
+   * For each of these places, which ascend, the number of rows before it.
+   *
+   * @internal
+   */
+  positionsOf(places: readonly number[]): readonly number[] {
+    return positionsOf(this.#shape, this.#contents, places);
+  }
+
   chunk(number: number): TableChunk | undefined {
     return chunkAt(this.#shape, this.#contents, number);
   }
@@ -617,7 +655,7 @@ export class Rows implements KeyedPlaces, RowTable {
     const isFull = this.places + rows > placesMax && this.places > this.numRows;
     if (!isFull) return this;
     const packed = Rows.over(compacting(this.#shape, this.#contents, compactAll), column, this.#shape);
-    return definition === undefined ? packed : packed.declared(definition);
+    return definition === undefined ? packed.keyedAs(this.keyColumn) : packed.declared(definition);
   }
 
   #put(places: readonly number[], rows: readonly ChangedRow[], load: TableLoad): Rows {

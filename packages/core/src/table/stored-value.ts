@@ -9,6 +9,7 @@ import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
+import { continueHistory } from "../table-rules/change-history.ts";
 import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { IncomingRows } from "./incoming-rows.ts";
@@ -73,10 +74,14 @@ export function appendRows(
     return rows;
   }
   if (keyColumn !== undefined) {
-    return tableOver(value, keyColumns(value, rows, keyColumn, key)).upsert(rows, key);
+    return tableOver(value, keyColumns(value, rows, keyColumn, key))
+      .keyedAs(keyColumn)
+      .upsert(rows, key);
   }
   if (value instanceof Rows) return value.append(rows, key);
-  return (value instanceof ChunkedValue ? value : ChunkedValue.of(value)).append(rows, key);
+  const longer = (value instanceof ChunkedValue ? value : ChunkedValue.of(value)).append(rows, key);
+  continueHistory(value, longer, longer.numRows, { changed: [] });
+  return longer;
 }
 
 /**

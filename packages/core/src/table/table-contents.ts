@@ -4,7 +4,7 @@ import type { RecordBatch } from "apache-arrow";
 import { haveSameIndexTypes } from "../arrow/index-types.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { type ChangedRow, DELETED } from "./changed-row.ts";
-import { missingPlaces } from "./chunk-places.ts";
+import { countRows, missingPlaces, ranksOf } from "./chunk-places.ts";
 import { compactAll, compactChunk, type Directory } from "./compaction.ts";
 import { keysReader } from "./key-column.ts";
 import { Chunk, Source } from "./row-chunk.ts";
@@ -216,6 +216,29 @@ export function rowsAt(
     }
   }
   return collector.write();
+}
+
+/** As `Rows.positionsOf`. */
+export function positionsOf(
+  { chunkBits, column }: TableShape,
+  { chunks, stamp, places, numRows }: Contents,
+  wanted: readonly number[],
+): readonly number[] {
+  if (places === numRows) return wanted;
+  const size = 1 << chunkBits;
+  let [number, before] = [-1, 0];
+  let chunk: Chunk | undefined;
+  let ranks: Uint16Array | undefined;
+  return wanted.map((place) => {
+    const isNext = number < place >>> chunkBits;
+    while (number < place >>> chunkBits) {
+      before += chunk === undefined ? 0 : countRows(chunk);
+      chunk = chunks[++number]?.asOf(stamp, column);
+    }
+    if (chunk === undefined) return before;
+    if (isNext) ranks = ranksOf(chunk, size);
+    return before + (ranks?.[place % size] ?? Math.min(place % size, countRows(chunk)));
+  });
 }
 
 /** See `RowTable.chunk`. */

@@ -106,7 +106,9 @@ export function tableOf(records: TableRecords, key: string): Rows {
   const final = widenedShape(shape, measured[0]!.schema);
   const load = tableLoad(final.schema, measured.map((batch) => loadOf(batch)).reduce(addLoads));
   const table = Rows.restore(final, new Contents(chunks, stamp, places, numRows, nextNumber(), load));
-  return records.definition === undefined ? table : table.declared(decodeDefinition(records.definition));
+  return records.definition === undefined
+    ? table.keyedAs(records.keyColumn)
+    : table.declared(decodeDefinition(records.definition));
 }
 
 interface Segment {

@@ -3,6 +3,8 @@
  * accessors return times as milliseconds in a double and decimals without their point.
  */
 import {
+  Binary,
+  BinaryView,
   type Data,
   type DataType,
   type Date_,
@@ -14,6 +16,7 @@ import {
   type Int,
   type Interval,
   IntervalUnit,
+  LargeBinary,
   Precision,
   type Struct,
   type Time,
@@ -67,12 +70,26 @@ function valueReader(data: Data): Reader {
       return (row) => intervalText(data, row);
     case Type.Dictionary:
       return dictionaryReader(data);
+    case Type.Utf8:
+      return textReader(data.clone(new Binary()));
+    case Type.LargeUtf8:
+      return textReader(data.clone(new LargeBinary()));
+    case Type.Utf8View:
+      return textReader(data.clone(new BinaryView()));
     default:
       return nestedReader(data) ?? accessorReader(data);
   }
 }
 
-/** Reads booleans, text and bytes, for which apache-arrow's accessors are exact. */
+/** apache-arrow's accessor drops a byte order mark at the start of a text. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+function textReader(bytes: Data): Reader {
+  const vector = new Vector([bytes]);
+  return (row) => decoder.decode(vector.get(row));
+}
+
+/** Reads booleans and bytes, for which apache-arrow's accessors are exact. */
 function accessorReader(data: Data): Reader {
   const vector = new Vector([data]);
   return (row) => {

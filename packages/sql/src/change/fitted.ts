@@ -22,6 +22,10 @@ export function columnsAt(
 
 /** The first columns from a position on, as rows of `schema`. */
 export function fittedFrom(rows: RecordBatch, start: number, schema: Schema): RecordBatch {
+  const columns = rows.data.children.slice(start, start + schema.fields.length);
+  const fits = ({ type, nullable }: Field, i: number) =>
+    columns[i]?.type === type && (nullable || columns[i]!.nullCount === 0);
+  if (columns.length > 0 && schema.fields.every(fits)) return batchOfColumns(schema, columns);
   const names = schema.fields.map(({ name }) => name);
   return fitted(
     columnsAt(

@@ -1,10 +1,13 @@
 /** Puts the rows that a change returns into the rows of its table. */
 import { concatBatches } from "@khonsu/core";
+import { batchOfColumns } from "@khonsu/core/tables";
 import { concatWidening, narrowed } from "@khonsu/core/values";
-import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { type RecordBatch, Schema } from "apache-arrow";
 
 /** The rows at these positions, in this order. */
 export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
+  const isAll = batches.length === 1 && batches[0]!.numRows === positions.length;
+  if (isAll && positions.every((position, i) => position === i)) return batches[0]!;
   const parts: RecordBatch[] = [];
   for (let i = 0; i < positions.length; ) {
     let end = i + 1;
@@ -76,15 +79,13 @@ export function removeRows(current: RecordBatch, positions: readonly number[]): 
 
 /** The batch with the columns of `changed` in place of those with the same names. */
 function withColumns(batch: RecordBatch, changed: RecordBatch): RecordBatch {
-  const { schema, numRows: length } = batch;
+  const { schema } = batch;
   const found = schema.fields.map((field) =>
     changed.schema.fields.findIndex(({ name }) => name === field.name),
   );
   const children = found.map((at, i) => (at < 0 ? batch.data.children[i]! : changed.data.children[at]!));
   // The dictionary of a changed column may have other indices.
   const fields = found.map((at, i) => (at < 0 ? schema.fields[i]! : changed.schema.fields[at]!));
-  return new RecordBatch(
-    new Schema(fields, schema.metadata),
-    makeData({ type: new Struct(fields), length, nullCount: 0, children }),
-  );
+  const isSame = fields.every(({ type }, i) => type === schema.fields[i]!.type);
+  return batchOfColumns(isSame ? schema : new Schema(fields, schema.metadata), children);
 }

@@ -28,12 +28,7 @@ export async function insertResolving(
 ): Promise<RecordBatch> {
   const { constraints, schemaOfRows: schema, columns } = writer.shape;
   const assigned = positionsOf(columns, target.assigned);
-  const [key] = constraints;
-  if (key === undefined)
-    throw new SqlError(
-      "KHONSU_SQL_INVALID",
-      "ON CONFLICT needs a key. Add one with ALTER TABLE … ADD PRIMARY KEY.",
-    );
+  const key = constraints[0]!;
   if (positionsIn(schema, key.on).some((i) => assigned.includes(i)))
     throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
   let found = target.table.isRead ? undefined : await runOnColliding(writer, run);

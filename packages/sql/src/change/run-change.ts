@@ -3,7 +3,7 @@
  * target, and says with RETURNING what it did. That becomes a write of the transaction.
  */
 import { concatBatches } from "@khonsu/core";
-
+import { plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
@@ -78,7 +78,12 @@ async function attempt(
   const { table } = target;
   const shape = planned(await currentShape(snapshot, table));
   const run: RunOn = (value) => runOn(context, plan, value, parameters);
-  const readAll = async () => planned(await currentValue(snapshot, table));
+  const readAll = async () => {
+    // This brings the engine's copy up to date, so that it need not be loaded again.
+    if (table.ref.key !== undefined)
+      (await context.cache.follow(snapshot, table.ref.key, table.columns, []))?.release();
+    return planned(await currentValue(snapshot, table));
+  };
   let rows: RecordBatch;
   let ownStart = table.columns.length;
   if (isInsert(target)) {
@@ -86,16 +91,19 @@ async function attempt(
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
     else {
       rows =
- runDirect(plan, shape, undefined, parameters) ?? (await run(table.isRead ? await readAll() : undefined));
+        runDirect(plan, shape, undefined, parameters) ??
+        (await run(table.isRead ? await readAll() : undefined));
       const added = fittedFrom(rows, 0, shape.schemaOfRows);
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
     }
   } else {
     // To assign an inferred key writes the whole table, since the new values may repeat.
+    const keyColumn = shape.head?.keyColumn;
     const isKeyLost =
+      keyColumn !== undefined &&
       shape.constraints.length === 0 &&
       positionsOf(table.columns, target.assigned).some(
-        (i) => shape.schemaOfRows.fields[i]!.name === shape.head?.keyColumn,
+        (i) => shape.schemaOfRows.fields[i]!.name === plainKeyName(keyColumn),
       );
     const some = isKeyLost ? undefined : await fetchByKey(snapshot, plan, shape, parameters);
     const value = some === undefined ? await readAll() : valueOfRows(some);
@@ -120,7 +128,7 @@ async function runOn(
   const others = plan.tables.filter((each) => each !== table);
   const inputs = planned(await openInputs(cache, snapshot, others));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
-  const lease = await (value && cache.lease(value, table.columns, needed))?.catch((error: unknown) => {
+  const lease = await (value && cache.leaseOnce(value, table.columns, needed))?.catch((error: unknown) => {
     inputs.release();
     throw error;
   });
@@ -128,11 +136,16 @@ async function runOn(
     lease?.release();
     inputs.release();
   };
-  const { setup, text } = scratchFor(target, lease);
+  const { setup, fill, text } = scratchFor(target, lease);
   const result = await runQuery(
     engine,
     text,
-    { setup: `${inputs.setup}\n${setup}`, release },
+    {
+      setup: `${inputs.setup}\n${lease?.inline?.setup ?? ""}${setup}`,
+      rows: lease?.inline?.rows,
+      fill,
+      release,
+    },
     parameters,
     signal,
   );

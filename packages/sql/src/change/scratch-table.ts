@@ -13,6 +13,8 @@ const SCRATCH = quotedName("khonsu:target");
 
 export interface Scratch {
   readonly setup: string;
+  /** Copies the rows into the table. */
+  readonly fill: string | undefined;
   /**
    * It returns all columns for INSERT, and otherwise the position and the assigned columns. The columns of
    * the statement's own RETURNING follow.
@@ -29,26 +31,27 @@ export function scratchFor(target: PlannedTarget, lease: Lease | undefined): Scr
   const { table, returning } = target;
   const create = (path: string, parts: readonly string[], values: readonly string[]) => {
     const fill = lease && `INSERT INTO ${path} SELECT ${values.join(", ")} FROM ${lease.source};`;
-    return `${schemaFor(table)}CREATE TABLE ${path} (${parts.join(", ")});${fill ?? ""}`;
+    return { setup: `${schemaFor(table)}CREATE TABLE ${path} (${parts.join(", ")});`, fill };
   };
   const path = pathOf(table);
   const own = returning === undefined ? "" : `, ${returning}`;
   if (isInsert(target)) {
     const parts = [...table.columns.map(definitionOf), ...(target.resolves ? constraintsOf(table) : [])];
     const values = table.columns.map((_, i) => `c${i}`);
-    return { setup: create(path, parts, values), text: `${target.text} RETURNING *${own}` };
+    return { ...create(path, parts, values), text: `${target.text} RETURNING *${own}` };
   }
   // Only the needed columns exist, so that any other one is an error and not null (SQ-2).
   const parts = [...table.needed.map((i) => definitionOf(table.columns[i]!)), `${ROW} BIGINT`];
-  const values = [...table.needed.map((i) => `c${i}`), "rowid"];
+  const values = [...table.needed.map((i) => `c${i}`), lease?.position ?? ""];
   if (target.kind === "truncate")
-    return { setup: create(path, parts, values), text: `DELETE FROM ${path} RETURNING ${ROW}` };
+    return { ...create(path, parts, values), text: `DELETE FROM ${path} RETURNING ${ROW}` };
   const assigned = positionsOf(table.columns, target.assigned).map((i) => quotedName(table.columns[i]!.name));
   const text = `${target.text} RETURNING ${[ROW, ...assigned].join(", ")}${own}`;
   const hidden = withoutRowColumn(target, text);
-  if (!hidden.isRenamed) return { setup: create(path, parts, values), text: hidden.text };
+  if (!hidden.isRenamed) return { ...create(path, parts, values), text: hidden.text };
   const view = `CREATE VIEW ${path} AS SELECT * EXCLUDE (${ROW}) FROM ${SCRATCH};`;
-  return { setup: create(SCRATCH, parts, values) + view, text: hidden.text };
+  const { setup, fill } = create(SCRATCH, parts, values);
+  return { setup: setup + view, fill, text: hidden.text };
 }
 
 const IN_FROM = ["from", "join", "using"];

@@ -3,7 +3,14 @@
  * of the table does not change the outcome (SQ-5).
  */
 import { concatBatches, isKhonsuError } from "@khonsu/core";
-import { type BatchTable, batchTableOf, type IndexDefinition, keyNameOf, tableBy } from "@khonsu/core/tables";
+import {
+  type BatchTable,
+  batchTableOf,
+  type IndexDefinition,
+  keyNameOf,
+  plainKeyName,
+  tableBy,
+} from "@khonsu/core/tables";
 import {
   concatWidening,
   fromChunks,
@@ -15,6 +22,7 @@ import {
 import type { RecordBatch } from "apache-arrow";
 import { NO_KEY } from "../tables/catalog.ts";
 import type { TableShape } from "../tables/table-shape.ts";
+import { needsKey } from "../text/check-statement.ts";
 import type { WorkSnapshot } from "../work.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
 
@@ -72,7 +80,10 @@ export class TableWriter {
     if (key === undefined) {
       const { tx, written } = this.#snapshot;
       await tx.has(this.#key);
-      tx.upsert(this.#key, rows);
+      const keyColumn = this.#inferredKey();
+      if (this.shape.schemaOfRows.metadata.has(NO_KEY) && keyColumn === undefined)
+        throw needsKey("INSERT OR REPLACE");
+      tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn });
       written.add(this.#key);
       return;
     }
@@ -102,7 +113,8 @@ export class TableWriter {
       return this.#write(narrowed(batches[0]!.slice(0, 0)));
     const keyColumn = isWhole ? this.#keyOfWhole(batches) : head!.keyColumn;
     const old = takeRows(batches, positions);
-    const movesKeys = values?.schema.fields.some(({ name }) => name === keyColumn) === true;
+    const movesKeys =
+      values?.schema.fields.some(({ name }) => name === plainKeyName(keyColumn ?? "")) === true;
     const isByRow =
       keyColumn !== undefined &&
       (constraints.length > 0 || !movesKeys) &&
@@ -114,18 +126,27 @@ export class TableWriter {
 
   /** The key, or the store's key column if it tells these rows apart. */
   #keyOfWhole(batches: readonly RecordBatch[]): string | undefined {
-    const { head, schemaOfRows: schema } = this.shape;
+    const { head } = this.shape;
     if (head === undefined || head.definition !== undefined) return head?.keyColumn;
-    const keyColumn = head.keyColumn ?? (schema.metadata.has(NO_KEY) ? undefined : this.#table!.defaultKey);
+    const keyColumn = this.#inferredKey();
     if (keyColumn === undefined) return undefined;
     try {
       tableBy(fromChunks([...batches]), keyColumn, this.#key).assertUniqueKeys(this.#key);
-      return batches.some((batch) => batch.getChild(keyColumn)!.nullCount > 0) ? undefined : keyColumn;
+      return batches.some((batch) => batch.getChild(plainKeyName(keyColumn))!.nullCount > 0)
+        ? undefined
+        : keyColumn;
     } catch (error) {
       // There is no such column, or its values repeat or cannot be compared.
       if (isKhonsuError(error)) return undefined;
       throw error;
     }
+  }
+
+  /** The working key, or else the store's key column as an inferred one. */
+  #inferredKey(): string | undefined {
+    const { head, schemaOfRows: schema } = this.shape;
+    const column = schema.metadata.has(NO_KEY) ? undefined : this.#table?.defaultKey;
+    return head?.keyColumn ?? (column === undefined ? undefined : this.#table!.inferredKey(column));
   }
 
   #write(rows: RecordBatch): void {

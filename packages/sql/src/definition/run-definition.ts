@@ -10,7 +10,7 @@ import { SqlError } from "../sql-error.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { nameOf } from "../tables/names.ts";
-import { unsupported } from "../text/check-statement.ts";
+import { needsKey, unsupported } from "../text/check-statement.ts";
 import { isSameName } from "../text/clauses.ts";
 import { atomically, type Work } from "../work.ts";
 import { alterTable } from "./alter-table.ts";
@@ -111,8 +111,7 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
     throw new SqlError("KHONSU_SQL_INVALID", `The table already has an index ${JSON.stringify(name)}`);
   }
   const key = table.constraints[0]?.on;
-  if (key === undefined)
-    throw unsupported("An index on a table without a key", "Add one with ALTER TABLE … ADD PRIMARY KEY.");
+  if (key === undefined) throw needsKey("CREATE INDEX");
   const on = statement.on.map((column) => columnNamed(table, column));
   snapshot.written.add(table.key);
   await snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true });

@@ -170,7 +170,8 @@ class Parser {
         return [low, compared("<=")];
       }
       let operator = "";
-      while (["<", ">", "=", "!"].some((each) => this.#take(each))) operator += this.#tokens[this.#at - 1]!.text;
+      while (["<", ">", "=", "!"].some((each) => this.#take(each)))
+        operator += this.#tokens[this.#at - 1]!.text;
       return [compared(operator)];
     }).flat();
   }

@@ -70,7 +70,12 @@ class Evaluation {
   #run = 0;
   #steps = 0;
 
-  constructor(plan: Plan, shape: TableShape, rows: RecordBatch | undefined, parameters: RecordBatch | undefined) {
+  constructor(
+    plan: Plan,
+    shape: TableShape,
+    rows: RecordBatch | undefined,
+    parameters: RecordBatch | undefined,
+  ) {
     this.#plan = plan;
     this.#statement = plan.direct!;
     this.#shape = shape;
@@ -152,7 +157,10 @@ class Evaluation {
    */
   #evaluate(expression: Expression, row: Row | undefined): Computed {
     if ("column" in expression)
-      return { cell: row ? this.#cell(row, expression.column) : null, types: [this.#typeOf(expression.column)] };
+      return {
+        cell: row ? this.#cell(row, expression.column) : null,
+        types: [this.#typeOf(expression.column)],
+      };
     if (!("operator" in expression)) return { cell: this.#constant(expression), types: [] };
     const [left, right] = [this.#evaluate(expression.left, row), this.#evaluate(expression.right, row)];
     const types = [...left.types, ...right.types];

@@ -1,5 +1,6 @@
 /** Schemas and rows as Arrow streams, on both sides of the process boundary. */
 import { batchForIpc } from "@khonsu/core";
+import { readFlatStream, rememberSchema, writeFlatStream } from "@khonsu/core/values";
 import {
   type RecordBatch,
   RecordBatchStreamWriter,
@@ -8,6 +9,9 @@ import {
   tableFromIPC,
   tableToIPC,
 } from "apache-arrow";
+
+/** For so few rows, apache-arrow takes longer to write or read a schema than the engine takes to run. */
+const SMALL_BYTES_MAX = 2 ** 16;
 
 export function schemaBytes(schema: Schema): Uint8Array {
   return tableToIPC(new Table(schema), "stream");
@@ -18,14 +22,21 @@ export function schemaFrom(bytes: Uint8Array): Schema {
 }
 
 export function batchBytes(batch: RecordBatch): Uint8Array {
-  return RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
+  const isSmall = batch.data.byteLength <= SMALL_BYTES_MAX;
+  const flat = isSmall ? writeFlatStream([batch], 0) : undefined;
+  return flat ?? RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
 }
 
 /** @returns the batch of a stream that `batchBytes` made */
 export function batchFrom(bytes: Uint8Array): RecordBatch {
-  return tableFromIPC(bytes).batches[0]!;
+  return tableFrom(bytes).batches[0]!;
 }
 
-export function tableFrom(bytes: Uint8Array): Table {
-  return tableFromIPC(bytes);
+export function tableFrom(bytes: Uint8Array): Pick<Table, "schema" | "batches"> {
+  if (bytes.length > SMALL_BYTES_MAX) return tableFromIPC(bytes);
+  const batches = readFlatStream(bytes);
+  if (batches !== undefined) return { schema: batches[0]!.schema, batches };
+  const table = tableFromIPC(bytes);
+  if (table.numRows > 0) rememberSchema(bytes, table.batches[0]!.schema);
+  return table;
 }

@@ -2,15 +2,15 @@
  * The engine of a database with the tables that it has: started for the first statement, and again if it has
  * ended.
  */
-import { totalmem } from "node:os";
 import { PlanCache } from "../query/plan-cache.ts";
 import { TableCache } from "../tables/table-cache.ts";
 import { Engine } from "./engine.ts";
+import { engineBytes, processMemory, residentBytesMax } from "./memory-budget.ts";
 
 export interface EngineOptions {
   /**
    * The memory of the engine in bytes, for kept columns and for queries. Default: a quarter of the machine's
-   * or the container's.
+   * or the container's. The engine gets less while this process leaves less.
    */
   readonly memoryBytes?: number | undefined;
   /** Default: as many as the machine has processors. */
@@ -26,10 +26,10 @@ export interface Running {
 /** The share of the engine's memory that kept columns may take. */
 const KEPT_SHARE = 0.5;
 
-/** Without a limit, the system reports 0 or more than the machine's memory. */
-function memoryLimit(): number {
-  return Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
-}
+const CHECK_MS = 500;
+/** An engine that started while memory was short ends after so many idle checks, if it could have more. */
+const IDLE_CHECKS = 10;
+const GROWTH_MIN = 1.5;
 
 export class EngineHost {
   readonly #options: EngineOptions;
@@ -54,8 +54,28 @@ export class EngineHost {
   }
 
   async #start(): Promise<Running> {
-    const { memoryBytes = memoryLimit() / 4, threads } = this.#options;
+    const { memoryBytes: wanted, threads } = this.#options;
+    const memoryBytes = engineBytes(processMemory(), wanted);
     const engine = await Engine.start({ memoryBytes, threads });
+    keepWithinBudget(engine, memoryBytes, wanted);
     return { engine, plans: new PlanCache(engine), cache: new TableCache(engine, memoryBytes * KEPT_SHARE) };
   }
+}
+
+/** Follows the memory that this process leaves, until the engine has ended. */
+function keepWithinBudget(engine: Engine, memoryBytes: number, wanted: number | undefined): void {
+  let sent: number | undefined;
+  let [idleAt, idleChecks] = [engine.idleAt, 0];
+  const check = () => {
+    if (engine.hasEnded) return clearInterval(timer);
+    const memory = processMemory();
+    const bytesMax = residentBytesMax(memory, memoryBytes);
+    if (bytesMax !== sent) engine.limitMemory(bytesMax);
+    sent = bytesMax;
+    idleChecks = idleAt !== undefined && idleAt === engine.idleAt ? idleChecks + 1 : 0;
+    idleAt = engine.idleAt;
+    if (idleChecks >= IDLE_CHECKS && engineBytes(memory, wanted) >= memoryBytes * GROWTH_MIN) engine.close();
+  };
+  const timer = setInterval(check, CHECK_MS).unref();
+  check();
 }

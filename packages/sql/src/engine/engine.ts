@@ -33,6 +33,8 @@ export class Engine {
   readonly catalog = `khonsu_${randomBytes(16).toString("hex")}`;
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
+  /** The results that have more rows. */
+  readonly #results = new Set<number>();
   #count = 0;
   #ended: Error | undefined;
 
@@ -73,12 +75,23 @@ export class Engine {
     if (this.#ended !== undefined) return Promise.reject(failed(this.#ended));
     if (signal?.aborted) return Promise.reject(aborted(signal));
     const id = ++this.#count;
+    if (operation === "end") this.#results.delete((request as Requests["end"]).result);
     const answer = new Promise<Answers[O]>((resolve, reject) => {
       this.#waiting.set(id, { resolve: resolve as Waiting["resolve"], reject });
     });
     if (this.#waiting.size === 1) this.#work();
     this.#send({ id, operation, request });
     return signal === undefined ? answer : this.#cancellable(id, answer, signal);
+  }
+
+  /** The number of requests so far; undefined while a request or a result is open. */
+  get idleAt(): number | undefined {
+    return this.#waiting.size + this.#results.size === 0 ? this.#count : undefined;
+  }
+
+  /** The process ends, with its statements, if its resident size exceeds this. */
+  limitMemory(residentBytesMax: number): void {
+    this.#send({ residentBytesMax });
   }
 
   close(): void {
@@ -119,7 +132,11 @@ export class Engine {
     this.#waiting.delete(message.id);
     if (this.#waiting.size === 0) this.#rest();
     if ("fault" in message) waiting?.reject(errorOf(message.fault));
-    else waiting?.resolve(message.answer as never);
+    else {
+      const { result } = (message.answer ?? {}) as { readonly result?: number };
+      if (result !== undefined) this.#results.add(result);
+      waiting?.resolve(message.answer as never);
+    }
   }
 
   #end(why: Error): void {

@@ -2,6 +2,9 @@
  * What the library and the process of the engine say to each other. Rows and schemas travel as Arrow streams.
  */
 
+/** The table that takes the rows which travel with a statement. */
+export const INLINE_TABLE = "khonsu:rows";
+
 export interface Requests {
   /** Opens the engine. `catalog` is the database in which tables are kept. */
   readonly open: { readonly settings: EngineSettings; readonly catalog: string };
@@ -11,6 +14,16 @@ export interface Requests {
   readonly exec: { readonly sql: string };
   /** Adds rows to a table that `exec` has created. */
   readonly load: { readonly table: string; readonly rows: Uint8Array };
+  /** Changes the rows of such a table. Rows are named by the engine's ids. */
+  readonly patch: {
+    readonly table: string;
+    readonly updated: readonly number[];
+    readonly deleted: readonly number[];
+    /** The updated rows, and then the new ones. */
+    readonly rows: Uint8Array;
+    /** The request fails unless the last new row gets this id. */
+    readonly lastId: number | undefined;
+  };
   /** Begins to run a statement. `setup` makes what it reads; the end of the result undoes that. */
   readonly run: {
     readonly setup: string;
@@ -18,6 +31,10 @@ export interface Requests {
     /** One statement of the user that defines a table. It runs between `setup` and `text`. */
     readonly definition?: string | undefined;
     readonly parameters?: Uint8Array | undefined;
+    /** Rows for `INLINE_TABLE`, which `setup` creates. */
+    readonly rows?: Uint8Array | undefined;
+    /** Statements that fill tables of `setup`. They run after `rows` are added. */
+    readonly fill?: string | undefined;
   };
   readonly next: { readonly result: number };
   readonly end: { readonly result: number };
@@ -28,6 +45,7 @@ export interface Answers {
   readonly plan: PlanAnswer;
   readonly exec: undefined;
   readonly load: undefined;
+  readonly patch: undefined;
   readonly run: Piece & {
     /** What `next` and `end` need; undefined if these are all rows, and the statement has ended. */
     readonly result: number | undefined;
@@ -95,7 +113,9 @@ export interface Fault {
 export type ToEngine =
   | { readonly id: number; readonly operation: Operation; readonly request: Requests[Operation] }
   /** Stops what runs for the request `id`. */
-  | { readonly cancel: number };
+  | { readonly cancel: number }
+  /** The process ends if it takes more memory. */
+  | { readonly residentBytesMax: number };
 
 export type FromEngine =
   | { readonly id: number; readonly answer: Answers[Operation] }

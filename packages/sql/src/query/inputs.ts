@@ -14,6 +14,10 @@ export interface Inputs {
   readonly setup: string;
   /** A statement of the user that defines a table. It runs after `setup`. */
   readonly definition?: string | undefined;
+  /** The rows of the table for `Lease.inline`, which `setup` creates. */
+  readonly rows?: Uint8Array | undefined;
+  /** Statements that run after `setup`, for each run again. */
+  readonly fill?: string | undefined;
   release(): void;
 }
 
@@ -48,22 +52,36 @@ export async function openInputs(
   try {
     const setup: string[] = [];
     for (const table of tables) {
-      const value = given ?? (await currentValue(snapshot, table));
-      if (value === undefined) {
+      const { columns, needed } = table;
+      const lease = given
+        ? await cache.leaseOnce(given, columns, needed)
+        : await leaseAll(cache, snapshot, table);
+      if (lease === undefined) {
         release();
         return undefined;
       }
-      const lease = await cache.lease(value, table.columns, table.needed);
       leases.push(lease);
       setup.push(
-        `${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS SELECT ${selectList(table.columns, lease)} FROM ${lease.source};`,
+        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS SELECT ${selectList(table.columns, lease)} FROM ${lease.source};`,
       );
     }
-    return { setup: setup.join("\n"), release };
+    return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, release };
   } catch (error) {
     release();
     throw error;
   }
+}
+
+async function leaseAll(
+  cache: TableCache,
+  snapshot: Snapshot,
+  table: PlannedTable,
+): Promise<Lease | undefined> {
+  const { ref, columns, needed } = table;
+  const followed = ref.key === undefined ? undefined : await cache.follow(snapshot, ref.key, columns, needed);
+  if (followed !== undefined) return followed;
+  const value = await currentValue(snapshot, table);
+  return value && cache.lease(value, columns, needed);
 }
 
 /** All columns under their names. Reading one that the engine does not have fails the statement (SQ-1). */

@@ -115,7 +115,11 @@ function rangeOf(index: IndexDefinition, values: Values): Range {
 }
 
 /** Rows with the first columns of an index, in the types of the table. */
-function batchFor(schema: Schema, { on }: IndexDefinition, rows: readonly (readonly Scalar[])[]): RecordBatch {
+function batchFor(
+  schema: Schema,
+  { on }: IndexDefinition,
+  rows: readonly (readonly Scalar[])[],
+): RecordBatch {
   const fields = positionsIn(schema, on.slice(0, rows[0]!.length)).map((i) => schema.fields[i]!);
   const columns = fields.map(({ type }, i) =>
     columnOf(

@@ -79,13 +79,14 @@ async function attempt(
     inputs?.release();
     throw error;
   }
-  const result = "rows" in inputs ? resultOf(inputs.rows) : await runQuery(engine, plan.text, inputs, row, signal);
+  const result =
+    "answer" in inputs ? resultOf(inputs.answer) : await runQuery(engine, plan.text, inputs, row, signal);
   return { plan, result: Object.assign(result, { readAt }) };
 }
 
 /** The result of a query that has run without the engine. */
 interface Answer extends Pick<Inputs, "release"> {
-  readonly rows: RecordBatch;
+  readonly answer: RecordBatch;
 }
 
 /** As `openInputs`, with only the rows that the key or an index finds, if the query allows that. */
@@ -99,7 +100,7 @@ async function openQueryInputs(
   const shape = await currentShape(snapshot, plan.tables[0]!);
   if (shape === undefined) return undefined;
   const found = await fetchByKey(snapshot, plan, shape, parameters);
-  const rows = found && runDirect(plan, shape, found, parameters);
-  if (rows !== undefined) return { rows, release: () => {} };
+  const answer = found && runDirect(plan, shape, found, parameters);
+  if (answer !== undefined) return { answer, release: () => {} };
   return openInputs(cache, snapshot, plan.tables, found && valueOfRows(found));
 }

@@ -25,7 +25,11 @@ export class PlanCache {
     const tokens = isShort && !this.#plans.has(text) ? tokensOf(text) : undefined;
     const form = tokens && withoutLiterals(text, tokens);
     const similar = form === undefined ? undefined : this.#plans.get(form);
-    const known = similar ? withLiterals(similar, text, tokens!) : isShort ? this.#plans.get(text) : undefined;
+    const known = similar
+      ? withLiterals(similar, text, tokens!)
+      : isShort
+        ? this.#plans.get(text)
+        : undefined;
     const isValid = known !== undefined && (await holdsFor(snapshot, known));
     const plan = isValid ? known : await planStatement(this.#engine, snapshot, text, signal);
     const name = plan.direct === undefined ? text : (form ?? text);

@@ -14,7 +14,7 @@ import { INFORMATION, LIST, MAIN, refOf, type TableName, type TableRef } from ".
 import { constraintsOf, readShape, type TableShape } from "../tables/table-shape.ts";
 import type { Snapshot } from "../tables/table-value.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
-import { checkStatement, checkText, isShowTables } from "../text/check-statement.ts";
+import { checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
 import { type Condition, conditionsOf } from "../text/conditions.ts";
 import { quotedName } from "../text/quote.ts";
 import { readsUnnamedColumns } from "../text/target-use.ts";
@@ -124,7 +124,10 @@ export async function planStatement(
         "The statement names a table in a way that cannot be followed",
       );
     }
-    found.push(await findTable(snapshot, parts));
+    const table = await findTable(snapshot, parts);
+    if (target?.resolves && isSame(table, nameIn(target.parts)) && table.constraints.length === 0)
+      throw new SqlError("KHONSU_SQL_INVALID", needsKey("ON CONFLICT or OR IGNORE").message);
+    found.push(table);
   }
 }
 

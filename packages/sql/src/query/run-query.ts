@@ -22,11 +22,8 @@ export async function runQuery(
 ): Promise<QueryResult> {
   const rows = parameters === undefined ? undefined : batchBytes(toRecordBatch(parameters));
   try {
-    const first = await engine.ask(
-      "run",
-      { setup: inputs.setup, definition: inputs.definition, text, parameters: rows },
-      signal,
-    );
+    const { release: _, ...request } = inputs;
+    const first = await engine.ask("run", { ...request, text, parameters: rows }, signal);
     const { result } = first;
     if (result === undefined) inputs.release();
     return new Rows(first, result === undefined ? undefined : { engine, result, inputs, signal });

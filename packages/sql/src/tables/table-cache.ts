@@ -1,37 +1,29 @@
 /**
- * The columns that the engine has. A column is handed over when a statement needs it, and is kept for the
- * next one as long as its rows are the same and there is room.
+ * The copies of tables that the engine has. A column is handed over when a statement needs it, and is kept
+ * while there is room. The newest copy of a key follows its changed rows (SQ-7).
  */
-import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
-import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
+import { type BatchTable, batchTableOf, type TableDifference } from "@khonsu/core/tables";
+import { toRecordBatch } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { Column } from "./columns.ts";
-import { type BatchLayout, layoutOf, runsOf } from "./shared-rows.ts";
-import type { TableValue } from "./table-value.ts";
+import { INLINE_TABLE } from "../engine/protocol.ts";
+import { type Column, columnsOf, sameColumns } from "./columns.ts";
+import { engineColumns, selected } from "./engine-rows.ts";
+import { TableCopy } from "./table-copy.ts";
+import { identityOf, type Snapshot, type TableValue } from "./table-value.ts";
 
-/** Rows are handed over in pieces of about this size. */
-const PIECE_BYTES = 2 ** 24;
-/** With more parts, or a larger share of changed rows, a table is handed over again. */
-const RUNS_MAX = 32;
-const CHANGED_SHARE = 0.25;
+/** Rows up to this size that are not kept travel with their statement, which saves three requests. */
+const INLINE_BYTES_MAX = 2 ** 20;
 
 interface Entry {
-  readonly identity: string | undefined;
-  readonly rows: number;
-  readonly key: string | undefined;
-  /** Empty unless the rows are those of one key. */
-  readonly layout: readonly BatchLayout[];
-  /** The last version that was read as these rows with changes. */
-  followedBy?: string | undefined;
-  /** The table of the engine; undefined as long as it has no column. */
-  table: string | undefined;
-  readonly columns: Set<number>;
-  /** Tables that `table` has replaced. Statements that are in progress may read them. */
-  readonly replaced: string[];
-  bytes: number;
+  readonly copy: TableCopy;
+  /** Undefined if the copy is dropped after its last use. */
+  identity: string | undefined;
+  /** Set for a version of one key. */
+  of: { readonly key: string; readonly version: number } | undefined;
   uses: number;
-  /** Columns are handed over one after the other. */
+  /** Work on the copy is done in turn. It rejects if the copy is useless. */
   ready: Promise<void>;
 }
 
@@ -39,203 +31,170 @@ interface Entry {
 export interface Lease {
   /** What stands after FROM. */
   readonly source: string;
+  /** An expression for the position of a row. */
+  readonly position: string;
   readonly columns: ReadonlySet<number>;
+  /** Rows that the statement has to bring, and the SQL that creates their table. */
+  readonly inline?: { readonly setup: string; readonly rows: Uint8Array } | undefined;
   release(): void;
 }
 
 export class TableCache {
   readonly #engine: Engine;
   readonly #bytesMax: number;
-  /** In the order of their last use. */
+  /** By identity, in the order of their last use. */
   readonly #entries = new Map<string, Entry>();
-  #tables = 0;
-  #bytes = 0;
+  /** The entry of each key with its highest version. */
+  readonly #newest = new Map<string, Entry>();
 
   constructor(engine: Engine, bytesMax: number) {
     this.#engine = engine;
     this.#bytesMax = bytesMax;
   }
 
-  /** @param wanted the positions of the columns that the statement needs */
-  async lease(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
-    return (
-      (await this.#follow(value, columns, wanted)) ??
-      this.#lease(this.#entryOf(value), value, columns, wanted)
-    );
-  }
-
-  /** The value as parts of an earlier version that the engine has, and the changed chunks (SQ-7). */
-  async #follow(
-    value: TableValue,
+  /**
+   * The transaction's version of a key from what the engine has, and at most the changed rows. That counts as
+   * a read of the whole table.
+   *
+   * @returns undefined if the caller has to read the rows and call `lease`
+   */
+  async follow(
+    { tx }: Snapshot,
+    key: string,
     columns: readonly Column[],
     wanted: readonly number[],
   ): Promise<Lease | undefined> {
-    const { identity, key } = value;
-    if (key === undefined || wanted.length === 0 || (identity !== undefined && this.#entries.has(identity)))
-      return undefined;
-    const base = [...this.#entries.values()].findLast((entry) => entry.key === key);
-    if (base === undefined || !wanted.every((i) => base.columns.has(i))) return undefined;
-    // A version that is read again gets a copy of its own, which is faster to scan.
-    if (identity !== undefined && base.followedBy === identity) return undefined;
-    const { runs, changed } = runsOf(base.layout, value.batches, wanted);
-    const changedRows = changed.reduce((sum, batch) => sum + batch.numRows, 0);
-    if (changed.length === 0 || runs.length > RUNS_MAX || changedRows > base.rows * CHANGED_SHARE)
-      return undefined;
-    base.followedBy = identity;
-    const old = await this.#lease(base, value, columns, []);
-    const changes = { schema: value.schema, batches: changed, identity: undefined };
-    const patch = await this.#lease(this.#entryOf(changes), changes, columns, wanted).catch(
-      (error: unknown) => {
-        old.release();
-        throw error;
-      },
+    const table = batchTableOf(tx, key);
+    const entry = table && (await this.#entryFor(table, key, columns));
+    if (entry === undefined) return undefined;
+    const isUsable = await entry.ready.then(
+      () => wanted.every((column) => entry.copy.columns.includes(column)),
+      () => false,
     );
-    let position = 0;
-    const parts = runs.map(({ isShared, start, rows }) => {
-      const list = [`p.rowid + ${position - start} AS rowid`, ...wanted.map((i) => `c${i}`)].join(", ");
-      position += rows;
-      return `SELECT ${list} FROM ${(isShared ? old : patch).source} AS p WHERE p.rowid BETWEEN ${start} AND ${start + rows - 1}`;
-    });
-    const release = () => {
-      patch.release();
-      old.release();
-    };
-    return { source: `(${parts.join(" UNION ALL ")})`, columns: new Set(wanted), release };
+    if (isUsable) return this.#leaseOf(entry);
+    this.#release(entry);
+    return undefined;
   }
 
-  async #lease(
-    entry: Entry,
-    value: TableValue,
-    columns: readonly Column[],
-    wanted: readonly number[],
-  ): Promise<Lease> {
-    entry.uses++;
-    const missing = () => wanted.filter((column) => !entry.columns.has(column));
-    entry.ready = entry.ready.catch(() => {}).then(() => this.#load(entry, value, columns, missing()));
-    const release = () => {
-      entry.uses--;
-      this.#shrink(entry);
-    };
+  /** @param wanted the positions of the columns that the statement needs */
+  async lease(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
+    const { identity, of, batches } = value;
+    const known = identity === undefined ? undefined : this.#entries.get(identity);
+    const rows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
+    const entry = this.#use(known ?? this.#add(new TableCopy(this.#engine, rows), identity, of));
+    const before = entry.ready;
+    const loaded = before.then(() => entry.copy.load(batches, columns, wanted));
+    // A copy stays valid if further columns cannot be loaded.
+    entry.ready = loaded.catch(() => before);
+    entry.ready.catch(() => {});
     try {
-      await entry.ready;
+      await loaded;
+      return this.#leaseOf(entry);
     } catch (error) {
-      release();
+      this.#release(entry);
+      // A change that failed has removed the copy.
+      if (entry === known && entry.identity === undefined) return this.lease(value, columns, wanted);
       throw error;
     }
-    const source =
-      entry.table === undefined ? `range(${entry.rows}) AS rows(rowid)` : this.#path(entry.table);
-    return { source, columns: new Set(entry.columns), release };
   }
 
-  #entryOf({ identity, key, batches }: TableValue): Entry {
-    const known = identity === undefined ? undefined : this.#entries.get(identity);
-    if (identity !== undefined) this.#entries.delete(identity);
-    const rows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
-    const entry = known ?? {
-      identity,
-      key,
-      layout: key === undefined || identity === undefined ? [] : batches.map(layoutOf),
-      rows,
-      table: undefined,
-      columns: new Set(),
-      replaced: [],
-      bytes: 0,
-      uses: 0,
-      ready: Promise.resolve(),
+  /** As `lease`, for the only table of a statement whose rows are not kept. */
+  async leaseOnce(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
+    const [batch, other] = value.batches;
+    const isOne = value.identity === undefined && wanted.length > 0 && other === undefined;
+    if (!isOne || batch!.data.byteLength > INLINE_BYTES_MAX) return this.lease(value, columns, wanted);
+    const setup = `CREATE TABLE "${INLINE_TABLE}" (${engineColumns(columns, wanted)});`;
+    const inline = { setup, rows: batchBytes(selected(batch!, columns, wanted)) };
+    // The ids of rows that are not committed do not begin at 0.
+    const position = "row_number() OVER () - 1";
+    return {
+      source: `main."${INLINE_TABLE}"`,
+      position,
+      columns: new Set(wanted),
+      inline,
+      release: () => {},
     };
-    if (identity !== undefined) this.#entries.set(identity, entry);
+  }
+
+  /** An entry that is in use for the caller. */
+  async #entryFor(table: BatchTable, key: string, columns: readonly Column[]): Promise<Entry | undefined> {
+    const since = this.#newest.get(key)?.of?.version;
+    const seen = await table.changesSince(since);
+    if (seen === undefined || !sameColumns(columnsOf(seen.schema), columns)) return undefined;
+    const { version, difference } = seen;
+    const known = version === undefined ? undefined : this.#entries.get(identityOf(key, version));
+    if (known !== undefined) return this.#use(known);
+    // Another statement may have moved the copy meanwhile.
+    const base = since === undefined ? undefined : this.#entries.get(identityOf(key, since));
+    if (base === undefined || difference === undefined) return undefined;
+    const rows: RecordBatch = toRecordBatch(difference.rows);
+    if (!base.copy.canApply(difference, columns)) return undefined;
+    return this.#advance(
+      base,
+      version === undefined ? undefined : { key, version },
+      { ...difference, rows },
+      columns,
+    );
+  }
+
+  /** Changes the copy itself if nothing else needs it, and otherwise a second one. */
+  #advance(base: Entry, of: Entry["of"], difference: TableDifference, columns: readonly Column[]): Entry {
+    const isShared = base.uses > 0 || of === undefined;
+    const copy = isShared ? new TableCopy(this.#engine, 0) : base.copy;
+    if (isShared) this.#use(base);
+    if (of !== undefined) this.#remove(base);
+    const entry = this.#use(this.#add(copy, of && identityOf(of.key, of.version), of));
+    const filled = isShared ? base.ready.then(() => copy.copyFrom(base.copy)) : base.ready;
+    entry.ready = filled
+      .finally(() => isShared && this.#release(base))
+      .then(() => copy.apply(difference, columns))
+      .catch((error: unknown) => {
+        this.#remove(entry);
+        throw error;
+      });
     return entry;
   }
 
-  async #load(
-    entry: Entry,
-    value: TableValue,
-    columns: readonly Column[],
-    missing: readonly number[],
-  ): Promise<void> {
-    if (missing.length === 0) return;
-    const table = `t${++this.#tables}`;
-    const definitions = missing.map((i) => `c${i} ${columns[i]!.type}`);
-    await this.#exec(`CREATE TABLE ${this.#path(table)} (${definitions.join(", ")})`);
-    let bytes = 0;
-    try {
-      for (const batch of value.batches)
-        for (const piece of piecesOf(selected(batch, columns, missing))) {
-          bytes += piece.data.byteLength;
-          await this.#engine.ask("load", { table, rows: batchBytes(piece) });
-        }
-      if (entry.table === undefined) entry.table = table;
-      else await this.#merge(entry, table);
-    } catch (error) {
-      this.#drop(table);
-      throw error;
-    }
-    for (const column of missing) entry.columns.add(column);
-    entry.bytes += bytes;
-    this.#bytes += bytes;
+  #add(copy: TableCopy, identity: string | undefined, of: Entry["of"]): Entry {
+    const entry: Entry = { copy, identity, of, uses: 0, ready: Promise.resolve() };
+    const newest = of && this.#newest.get(of.key);
+    if (of !== undefined && (newest?.of?.version ?? 0) <= of.version) this.#newest.set(of.key, entry);
+    return entry;
   }
 
-  /** Puts new columns beside those that are there. */
-  async #merge(entry: Entry, more: string): Promise<void> {
-    const merged = `t${++this.#tables}`;
-    const [a, b] = [this.#path(entry.table!), this.#path(more)];
-    await this.#exec(
-      `CREATE TABLE ${this.#path(merged)} AS SELECT * FROM ${a} POSITIONAL JOIN ${b}; DROP TABLE ${b}`,
-    );
-    entry.replaced.push(entry.table!);
-    entry.table = merged;
+  #use(entry: Entry): Entry {
+    entry.uses++;
+    if (entry.identity === undefined) return entry;
+    this.#entries.delete(entry.identity);
+    this.#entries.set(entry.identity, entry);
+    return entry;
+  }
+
+  /** Later statements no longer find the entry. */
+  #remove(entry: Entry): void {
+    if (entry.identity !== undefined) this.#entries.delete(entry.identity);
+    if (entry.of !== undefined && this.#newest.get(entry.of.key) === entry) this.#newest.delete(entry.of.key);
+    entry.identity = entry.of = undefined;
+  }
+
+  #leaseOf(entry: Entry): Lease {
+    const { source, position, columns } = entry.copy;
+    return { source, position, columns: new Set(columns), release: () => this.#release(entry) };
   }
 
   /** Drops what is not in use, the oldest first, until the rest has room. */
-  #shrink(released: Entry): void {
-    if (released.uses === 0) for (const table of released.replaced.splice(0)) this.#drop(table);
-    if (released.identity === undefined && released.uses === 0) this.#forget(released);
-    for (const [identity, entry] of this.#entries) {
-      if (this.#bytes <= this.#bytesMax) return;
+  #release(released: Entry): void {
+    if (--released.uses > 0) return;
+    if (released.identity === undefined) released.copy.drop();
+    else released.copy.dropReplaced();
+    let bytes = 0;
+    for (const { copy } of this.#entries.values()) bytes += copy.bytes;
+    for (const entry of this.#entries.values()) {
+      if (bytes <= this.#bytesMax) return;
       if (entry.uses > 0) continue;
-      this.#entries.delete(identity);
-      this.#forget(entry);
+      bytes -= entry.copy.bytes;
+      this.#remove(entry);
+      entry.copy.drop();
     }
   }
-
-  #forget(entry: Entry): void {
-    this.#bytes -= entry.bytes;
-    if (entry.table !== undefined) this.#drop(entry.table);
-  }
-
-  #drop(table: string): void {
-    // If the engine has ended, the table has gone with it.
-    this.#exec(`DROP TABLE ${this.#path(table)}`).catch(() => {});
-  }
-
-  #path(table: string): string {
-    return `${this.#engine.catalog}.main.${table}`;
-  }
-
-  async #exec(sql: string): Promise<void> {
-    await this.#engine.ask("exec", { sql });
-  }
-}
-
-/** The columns at these positions, under the names that the engine's tables have. */
-function selected(batch: RecordBatch, columns: readonly Column[], positions: readonly number[]): RecordBatch {
-  const children = positions.map((i) => (columns[i]!.isText ? textOf(batch, i) : batch.data.children[i]!));
-  const fields = positions.map((i, at) => new Field(`c${i}`, children[at]!.type, true));
-  const schema = new Schema(fields);
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(fields), length: batch.numRows, nullCount: 0, children }),
-  );
-}
-
-function textOf(batch: RecordBatch, column: number): Data {
-  const read = columnReaders(batch)[column]!;
-  const texts = Array.from({ length: batch.numRows }, (_, row) => toText(read(row)));
-  return buildColumn(new Field("text", new Utf8(), true), texts);
-}
-
-function* piecesOf(batch: RecordBatch): Generator<RecordBatch> {
-  const count = Math.ceil(batch.data.byteLength / PIECE_BYTES);
-  const rows = Math.ceil(batch.numRows / Math.max(count, 1));
-  for (let start = 0; start < batch.numRows; start += rows) yield batch.slice(start, start + rows);
 }

@@ -1,5 +1,11 @@
 /** What a statement needs to know of a table before it reads rows: columns, key and indexes. */
-import { batchTableOf, type IndexDefinition, keyIndexOf, type TableHead } from "@khonsu/core/tables";
+import {
+  batchTableOf,
+  type IndexDefinition,
+  isInferredKey,
+  keyIndexOf,
+  type TableHead,
+} from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
@@ -20,7 +26,7 @@ export interface TableShape {
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
   const head = await table?.head();
-  if (head !== undefined) return cachedShapeOf(head, table!.defaultKey);
+  if (head !== undefined) return cachedShapeOf(head);
   const value = await readValue(snapshot, ref);
   return value && { schemaOfRows: value.schema, columns: columnsOf(value.schema), head, constraints: [] };
 }
@@ -28,23 +34,18 @@ export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<Tabl
 /** The versions of a table share their schema object until its columns change. */
 const shapes = new WeakMap<Schema, TableShape>();
 
-function cachedShapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
+function cachedShapeOf(head: TableHead): TableShape {
   const known = shapes.get(head.schema);
   const isSame = known?.head?.definition === head.definition && known?.head?.keyColumn === head.keyColumn;
-  const shape = known !== undefined && isSame ? { ...known, head } : shapeOf(head, defaultKey);
+  const shape = known !== undefined && isSame ? { ...known, head } : shapeOf(head);
   shapes.set(head.schema, shape);
   return shape;
 }
 
-function shapeOf(head: TableHead, defaultKey: string | undefined): TableShape {
+function shapeOf(head: TableHead): TableShape {
   const schema = ownSchema(head.schema);
   const { definition, keyColumn } = head;
-  // SQL may have inferred this key, which must not turn a later duplicate into an error.
-  const isInferred =
-    definition === undefined &&
-    keyColumn === defaultKey &&
-    schema.fields.some(({ name, nullable }) => name === keyColumn && nullable);
-  const key = keyColumn === undefined || isInferred ? [] : [keyIndexOf(keyColumn)];
+  const key = keyColumn === undefined || isInferredKey(keyColumn) ? [] : [keyIndexOf(keyColumn)];
   const constraints = [...key, ...(definition?.indexes.filter(({ unique }) => unique) ?? [])];
   const columns = columnsOf(schema).map((column, i) =>
     definition?.key.includes(schema.fields[i]!.name) ? { ...column, isNullable: false } : column,

@@ -26,8 +26,12 @@ export interface TableValue {
   readonly batches: readonly RecordBatch[];
   /** The same for the same rows; undefined if they are not committed. */
   readonly identity: string | undefined;
-  /** Set if these are all rows of one key. */
-  readonly key?: string | undefined;
+  /** Set if these are all committed rows of one key. */
+  readonly of?: { readonly key: string; readonly version: number } | undefined;
+}
+
+export function identityOf(key: string, version: number): string {
+  return JSON.stringify([key, version]);
 }
 
 /** A transaction, with the keys that it has written so far. */
@@ -67,8 +71,8 @@ async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | un
   return {
     schema: batches[0]!.schema,
     batches,
-    key,
-    identity: version === undefined ? undefined : JSON.stringify([key, version]),
+    identity: version === undefined ? undefined : identityOf(key, version),
+    of: version === undefined ? undefined : { key, version },
   };
 }
 

@@ -74,3 +74,7 @@ export function explainedIndex(tokens: readonly Token[]): number {
 export function unsupported(what: string, alternative: string, position?: number): SqlError {
   return new SqlError("KHONSU_SQL_UNSUPPORTED", `${what} is not supported. ${alternative}`, { position });
 }
+
+export function needsKey(what: string): SqlError {
+  return unsupported(`${what} on a table without a key`, "Add one with ALTER TABLE … ADD PRIMARY KEY.");
+}

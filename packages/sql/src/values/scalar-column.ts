@@ -1,6 +1,16 @@
 /** Reads scalars from Arrow columns, and builds columns of them. */
 import { buildColumn } from "@khonsu/files/values";
-import { Binary, type Data, DataType, Field, makeData, Precision, Utf8, Vector } from "apache-arrow";
+import {
+  Binary,
+  BinaryView,
+  type Data,
+  DataType,
+  Field,
+  makeData,
+  Precision,
+  Utf8,
+  Vector,
+} from "apache-arrow";
 import { isBytes, isText, type Scalar, timeOf, timeScalar, valueTypeOf } from "./scalar.ts";
 
 /** Undefined for a value that only the engine handles, such as a list or NaN. */
@@ -42,26 +52,13 @@ function stringAt(data: Data, row: number): Scalar | undefined {
   const isView = DataType.isUtf8View(type) || DataType.isBinaryView(type);
   const bytes: Uint8Array =
     isView || DataType.isFixedSizeBinary(type)
-      ? bytesAt(data, row, isView)
+      ? new Vector([isView ? data.clone(new BinaryView()) : data]).get(row)
       : values.subarray(Number(valueOffsets[row]), Number(valueOffsets[row + 1]));
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (isBytes(type)) return { kind: "bytes", value: buffer.toString("latin1") };
   const value = buffer.toString();
   // The character may stand for bytes that are not UTF-8.
   return value.includes("\ufffd") ? undefined : { kind: "text", value };
-}
-
-const VIEW_BYTES = 16;
-const INLINE_BYTES_MAX = 12;
-
-function bytesAt(data: Data, row: number, isView: boolean): Uint8Array {
-  if (!isView) return new Vector([data]).get(row) as Uint8Array;
-  const { buffer, byteOffset } = data.values as Uint8Array;
-  const view = new DataView(buffer, byteOffset + row * VIEW_BYTES, VIEW_BYTES);
-  const length = view.getInt32(0, true);
-  if (length <= INLINE_BYTES_MAX) return new Uint8Array(buffer, view.byteOffset + 4, length);
-  const start = view.getInt32(12, true);
-  return data.variadicBuffers[view.getInt32(8, true)]!.subarray(start, start + length);
 }
 
 /**

@@ -50,7 +50,8 @@ export function isBytes(type: DataType): boolean {
 
 /** The engine's type and the nanoseconds of a stored unit; undefined if the engine rounds the values. */
 export function timeOf(type: DataType): { readonly type: TimeType; readonly nanos: bigint } | undefined {
-  if (DataType.isDate(type)) return type.unit === DateUnit.DAY ? { type: "date", nanos: NANOS.date } : undefined;
+  if (DataType.isDate(type))
+    return type.unit === DateUnit.DAY ? { type: "date", nanos: NANOS.date } : undefined;
   if (!DataType.isTimestamp(type) || (type.timezone && type.unit === TimeUnit.NANOSECOND)) return undefined;
   return { type: type.timezone ? "zoned" : type.unit, nanos: NANOS[type.unit] };
 }
@@ -92,12 +93,15 @@ export function converted(scalar: Scalar, stored: DataType): Scalar | undefined 
   if (isBytes(type)) return asBytes(scalar, type);
   if (DataType.isBool(type)) {
     if (scalar.kind !== "text") return scalar.kind === "boolean" ? scalar : undefined;
-    return /^(true|false)$/.test(scalar.value) ? { kind: "boolean", value: scalar.value === "true" } : undefined;
+    return /^(true|false)$/.test(scalar.value)
+      ? { kind: "boolean", value: scalar.value === "true" }
+      : undefined;
   }
   if (timeOf(type) !== undefined) return asTime(scalar, type);
   const number = scalar.kind === "text" ? parseNumber(scalar.value) : scalar;
   if (number === undefined) return undefined;
-  if (DataType.isInt(type)) return number.kind === "integer" && fitsInt(number.value, type) ? number : undefined;
+  if (DataType.isInt(type))
+    return number.kind === "integer" && fitsInt(number.value, type) ? number : undefined;
   if (DataType.isDecimal(type)) return asDecimal(number, type);
   // As text, -0 keeps its sign.
   if (scalar.kind === "text" && number.value === 0n && scalar.value.startsWith("-")) return undefined;
@@ -146,13 +150,16 @@ function asDecimal(number: Scalar, { precision, scale }: Decimal): Scalar | unde
 function asFloat(number: Scalar, precision: Precision): Scalar | undefined {
   let value: number | undefined;
   if (number.kind === "float") value = number.value;
-  else if (number.kind === "integer" && Number.isSafeInteger(Number(number.value))) value = Number(number.value);
+  else if (number.kind === "integer" && Number.isSafeInteger(Number(number.value)))
+    value = Number(number.value);
   else if (number.kind === "decimal" && precision === Precision.DOUBLE) {
     const isShort = magnitude(number.value) < 10n ** BigInt(DOUBLE_DIGITS) && number.scale <= DOUBLE_DIGITS;
     if (isShort) value = Number(`${number.value}e-${number.scale}`);
   }
   if (value === undefined || !Number.isFinite(value) || precision === Precision.HALF) return undefined;
-  return precision === Precision.DOUBLE || Math.fround(value) === value ? { kind: "float", value } : undefined;
+  return precision === Precision.DOUBLE || Math.fround(value) === value
+    ? { kind: "float", value }
+    : undefined;
 }
 
 function magnitude(value: bigint): bigint {

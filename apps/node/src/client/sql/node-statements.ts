@@ -30,17 +30,77 @@ export async function runOnNode(
 ): Promise<NodeOutcome | undefined> {
   const session = await open(connection).catch(() => undefined);
   if (session === undefined) return undefined;
-  const frames = framesOf(session, connection, request, signal);
-  try {
-    const first = (await frames.next()).value!;
-    if ("rows" in first) return { batches: batchesOf(first.rows, frames) };
-    await frames.return();
-    return first;
-  } catch (error) {
-    const { code } = error as { readonly code?: unknown };
-    if (code === "KHONSU_SQL_ENGINE_ABSENT" || REFUSALS.includes(code)) return undefined;
-    throw error;
+  return send(session, connection, request, signal).catch(unlessRefused);
+}
+
+/** A transaction that a node keeps for as long as its connection lasts. */
+export class NodeTransaction {
+  readonly #session: ClientHttp2Session;
+  readonly #connection: Connection;
+
+  private constructor(session: ClientHttp2Session, connection: Connection) {
+    this.#session = session;
+    this.#connection = connection;
   }
+
+  /** @returns undefined if no node can run it, so that the caller can */
+  static async begin(connection: Connection, isolation: string): Promise<NodeTransaction | undefined> {
+    const session = await open(connection).catch(() => undefined);
+    if (session === undefined) return undefined;
+    try {
+      await send(session, connection, { text: "", isolation, transaction: "begin" }, undefined);
+      return new NodeTransaction(session, connection);
+    } catch (error) {
+      session.destroy();
+      return unlessRefused(error);
+    }
+  }
+
+  /** @throws CommandError */
+  async run(request: SqlRequest, signal: AbortSignal | undefined): Promise<NodeOutcome> {
+    if (this.#isLost) throw lostTransaction();
+    return send(this.#session, this.#connection, { ...request, transaction: "continue" }, signal);
+  }
+
+  async commit(): Promise<void> {
+    if (this.#isLost) throw lostTransaction();
+    await send(this.#session, this.#connection, { text: "", transaction: "commit" }, undefined);
+  }
+
+  async rollback(): Promise<void> {
+    const request = { text: "", transaction: "rollback" } as const;
+    // The node also rolls back if the connection ends.
+    await send(this.#session, this.#connection, request, undefined).catch(() => {});
+  }
+
+  get #isLost(): boolean {
+    return this.#session.closed || this.#session.destroyed;
+  }
+}
+
+function lostTransaction(cause?: Error): CommandError {
+  const message =
+    "The connection was lost, and the transaction was rolled back. Run it again after ROLLBACK.";
+  return new CommandError(message, { code: "KHONSU_UNAVAILABLE", cause });
+}
+
+function unlessRefused(error: unknown): undefined {
+  const { code } = error as { readonly code?: unknown };
+  if (code === "KHONSU_SQL_ENGINE_ABSENT" || REFUSALS.includes(code)) return undefined;
+  throw error;
+}
+
+async function send(
+  session: ClientHttp2Session,
+  connection: Connection,
+  request: SqlRequest,
+  signal: AbortSignal | undefined,
+): Promise<NodeOutcome> {
+  const frames = framesOf(session, connection, request, signal);
+  const first = (await frames.next()).value!;
+  if ("rows" in first) return { batches: batchesOf(first.rows, frames) };
+  await frames.return();
+  return first;
 }
 
 async function open({ addresses, tls, timeoutMs = ANSWER_MS }: Connection): Promise<ClientHttp2Session> {
@@ -87,20 +147,27 @@ async function* framesOf(
       else throw Object.assign(new Error(frame.failure.message), frame.failure);
     }
   } catch (error) {
-    throw explained(error as Error & { readonly code?: unknown }, signal);
+    throw explained(error as Error & { readonly code?: unknown }, request, signal);
   } finally {
-    session.destroy();
+    if (request.transaction !== "begin" && request.transaction !== "continue") session.destroy();
   }
 }
 
-function explained(error: Error & { readonly code?: unknown }, signal: AbortSignal | undefined): Error {
+function explained(
+  error: Error & { readonly code?: unknown },
+  { transaction }: SqlRequest,
+  signal: AbortSignal | undefined,
+): Error {
+  const effect = transaction === "continue" ? "be part of the transaction" : "have been committed before";
   if (signal?.aborted)
-    return new CommandError("The statement was cancelled. A change may have been committed before.", {
+    return new CommandError(`The statement was cancelled. A change may ${effect}.`, {
       code: "KHONSU_ABORTED",
     });
-  if (String(error.code).startsWith("KHONSU_") || REFUSALS.includes(error.code)) return error;
+  const canRunHere = REFUSALS.includes(error.code) && (transaction === undefined || transaction === "begin");
+  if (String(error.code).startsWith("KHONSU_") || canRunHere) return error;
   const [, code, message] = /(KHONSU_[A-Z_]+): (.*)/s.exec(error.message) ?? [];
   if (code !== undefined) return new CommandError(message!, { code });
+  if (transaction === "begin" || transaction === "continue") return lostTransaction(error);
   const lost = "The connection was lost while the statement ran. A change may have been committed.";
   return new CommandError(lost, { code: "KHONSU_IN_DOUBT", cause: error });
 }

@@ -37,8 +37,14 @@ export async function runPrompt(
     historySize: HISTORY_MAX,
     removeHistoryDuplicates: true,
   });
-  lines.on("history", (history: readonly string[]) => writeHistory(file, history));
   let typed = "";
+  // A statement of several lines becomes one entry, so that one key recalls it.
+  lines.on("history", (history: string[]) => {
+    const [line, before] = history;
+    const canJoin = typed !== "" && before !== undefined && isOneLine(`${before}\n${line}`, typed);
+    if (canJoin) history.splice(0, 2, `${before} ${line!.trim()}`);
+    writeHistory(file, history);
+  });
   let running: AbortController | undefined;
   // The input may end while a statement runs.
   let hasEnded = false;
@@ -53,36 +59,52 @@ export async function runPrompt(
   lines.on("SIGINT", () => {
     if (running !== undefined) return running.abort("Ctrl-C");
     typed = "";
-    output.write("\n");
+    for (const name of ["e", "u"]) lines.write(null, { ctrl: true, name });
+    output.write("^C\n");
     ask();
   });
+  /** @returns whether it was not cancelled */
   const perform = async (work: (signal: AbortSignal) => Promise<void>) => {
     running = new AbortController();
+    const { signal } = running;
     try {
-      await work(running.signal);
+      await work(signal);
     } catch (error) {
       output.write(`${describeFailure(error)}\n`);
     } finally {
       running = undefined;
     }
+    return !signal.aborted;
   };
   output.write("Statements end with a semicolon; .help shows more.\n");
   ask();
   for await (const line of lines) {
     const word = typed === "" ? line.trim() : "";
     if (word === ".exit" || word === "exit" || word === "quit") break;
-    if (word === ".tables") await perform(() => shell.printTables());
+    if (/^\.tables;?$/.test(word)) await perform((signal) => shell.printTables(signal));
     else if (/^\.describe\s/.test(word))
       await perform((signal) => shell.describe(word.replace(/^\S+|;$/g, ""), signal));
     else if (word.startsWith(".")) output.write(HELP);
     else {
-      const { complete, rest } = shell.split(`${typed}${line}\n`);
-      typed = rest === "" ? "" : `${rest}\n`;
-      for (const statement of complete) await perform((signal) => shell.run(statement, undefined, signal));
+      const all = `${typed}${line}\n`;
+      const { complete, rest } = shell.split(all);
+      // The blanks at the end may be part of a string.
+      typed = rest === "" ? "" : all.slice(all.lastIndexOf(rest));
+      for (const statement of complete) {
+        if (await perform((signal) => shell.run(statement, undefined, signal))) continue;
+        typed = "";
+        break;
+      }
     }
     ask();
   }
   lines.close();
+}
+
+/** Whether a line break between two entries means no more than a space. */
+function isOneLine(entries: string, typed: string): boolean {
+  const isInQuotes = typed.replace(/'[^']*'|"[^"]*"/g, "").search(/['"]|\$\w*\$/) >= 0;
+  return !isInQuotes && !entries.includes("--");
 }
 
 function readHistory(file: string): string[] {

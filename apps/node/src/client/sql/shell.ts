@@ -1,6 +1,7 @@
 /** Runs statements one after the other, keeps the transaction that BEGIN opened, and prints results. */
 import { toRecordBatch } from "@khonsu/core/values";
 import { writeBatches } from "@khonsu/files";
+import { printable } from "@khonsu/files/printable";
 import type { SqlDatabase, SqlSession, SqlTransaction } from "@khonsu/sql";
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
 import type { ConnectionFlags, OutputFlags } from "../../commands/options.ts";
@@ -8,7 +9,7 @@ import { CommandError } from "../../failure.ts";
 import type { Connection } from "../connection.ts";
 import type { StoreClient } from "../store-client.ts";
 import { withExcerpt } from "./excerpt.ts";
-import type { NodeOutcome } from "./node-statements.ts";
+import type { NodeOutcome, NodeTransaction } from "./node-statements.ts";
 
 /** What the command was called with. */
 export interface SqlFlags extends ConnectionFlags, OutputFlags {
@@ -18,7 +19,8 @@ export interface SqlFlags extends ConnectionFlags, OutputFlags {
 /** The first words of the statements that begin and end a transaction. */
 const BEGIN = /^(begin|start\s+transaction)\b/i;
 const COMMIT = /^(commit|end)\b/i;
-const ROLLBACK = /^(rollback|abort)\b/i;
+const ROLLBACK = /^(rollback|abort)\b(?!.*\bto\b)/is;
+const LEADING_COMMENTS = /^(\s*(--.*\n|\/\*[\s\S]*?\*\/))*\s*/;
 
 const DESCRIBE = `SELECT column_name AS "column", data_type AS type, is_nullable AS nullable,
   column_default AS "default", (SELECT string_agg(constraint_name, ', ' ORDER BY constraint_name)
@@ -37,6 +39,7 @@ export async function openShell(
   return new Shell(new SqlDatabase(store), splitStatements, flags, store, connection);
 }
 
+type Transaction = SqlTransaction | NodeTransaction;
 type Split = typeof import("@khonsu/sql").splitStatements;
 
 export class Shell implements AsyncDisposable {
@@ -46,7 +49,7 @@ export class Shell implements AsyncDisposable {
   readonly #flags: SqlFlags;
   readonly #store: StoreClient;
   readonly #connection: Connection | undefined;
-  #transaction: SqlTransaction | undefined;
+  #transaction: Transaction | undefined;
   /** Whether a node may have committed something that this client has not seen. */
   #isBehind = false;
 
@@ -83,10 +86,11 @@ export class Shell implements AsyncDisposable {
 
   /** @throws CommandError */
   async run(statement: string, values?: readonly string[], signal?: AbortSignal): Promise<void> {
+    const words = statement.replace(LEADING_COMMENTS, "");
     try {
-      if (BEGIN.test(statement)) await this.#begin();
-      else if (COMMIT.test(statement)) await this.#end((transaction) => transaction.commit(), "committed");
-      else if (ROLLBACK.test(statement)) await this.#end((transaction) => transaction.rollback(), "undone");
+      if (BEGIN.test(words)) await this.#begin();
+      else if (COMMIT.test(words)) await this.#end((transaction) => transaction.commit(), "committed");
+      else if (ROLLBACK.test(words)) await this.#end((transaction) => transaction.rollback(), "undone");
       else await this.#execute(statement, values, signal);
     } catch (error) {
       throw withExcerpt(statement, error);
@@ -94,19 +98,22 @@ export class Shell implements AsyncDisposable {
   }
 
   /** Prints the names of all tables. */
-  async printTables(): Promise<void> {
-    await this.#catchUp();
-    const tables = await this.#session.tables({ transaction: this.#transaction });
+  async printTables(signal?: AbortSignal): Promise<void> {
+    const tables = await this.#tables(signal);
     const names = tables.map(({ schema, name }) => (schema === "main" ? name : `${schema}.${name}`));
-    process.stdout.write(names.map((name) => `${name}\n`).join(""));
+    process.stdout.write(names.map((name) => `${printable(name)}\n`).join(""));
   }
 
   /** Prints the columns of a table, with their defaults and the constraints that they are part of. */
   async describe(name: string, signal?: AbortSignal): Promise<void> {
-    // This fails with suggestions if there is no such table.
-    await this.#catchUp();
-    const statement = await this.#session.prepare(`FROM ${name}`, { transaction: this.#transaction, signal });
-    const key = statement.tables[0]?.ref.key;
+    const parts = name.trim().match(/"(?:[^"]|"")*"|[^."]+/g) ?? [];
+    const path = parts.map((part) => part.replace(/^"(.*)"$/s, "$1").replaceAll('""', '"')).join("/");
+    const keys = (await this.#tables(signal)).map(({ schema, name }) =>
+      schema === "main" ? name : `${schema}/${name}`,
+    );
+    const similar = keys.filter((key) => key.toLowerCase() === path.toLowerCase());
+    const key = keys.includes(path) ? path : similar.length === 1 ? similar[0] : undefined;
+    // DESCRIBE also takes several keys as one table, and suggests names if there is no such table.
     if (key === undefined) await this.#execute(`DESCRIBE ${name}`, undefined, signal);
     else await this.#execute(DESCRIBE, [key], signal);
   }
@@ -118,11 +125,26 @@ export class Shell implements AsyncDisposable {
 
   async #begin(): Promise<void> {
     if (this.isInTransaction) throw new CommandError("A transaction is open already");
+    if (this.#connection !== undefined) {
+      const { NodeTransaction } = await import("./node-statements.ts");
+      this.#transaction = await NodeTransaction.begin(this.#connection, this.#flags.isolation);
+    }
+    if (this.#transaction !== undefined) {
+      this.#isBehind = true;
+      return;
+    }
     await this.#catchUp();
     this.#transaction = await this.#session.begin();
   }
 
-  async #end(end: (transaction: SqlTransaction) => Promise<void>, done: string): Promise<void> {
+  async #tables(signal: AbortSignal | undefined): Promise<readonly { schema: string; name: string }[]> {
+    const tables: { schema: string; name: string }[] = [];
+    for await (const batch of (await this.#outcome("SHOW TABLES", undefined, signal)).batches!)
+      for (const { schema, name } of batch) tables.push({ schema, name });
+    return tables;
+  }
+
+  async #end(end: (transaction: Transaction) => Promise<void>, done: string): Promise<void> {
     const transaction = this.#transaction;
     if (transaction === undefined) throw new CommandError("No transaction is open: BEGIN opens one");
     this.#transaction = undefined;
@@ -135,8 +157,7 @@ export class Shell implements AsyncDisposable {
     values: readonly string[] | undefined,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { batches, changed } =
-      (await this.#onNode(statement, values, signal)) ?? (await this.#locally(statement, values, signal));
+    const { batches, changed } = await this.#outcome(statement, values, signal);
     if (batches === undefined) process.stderr.write(`${changed} ${changed === 1 ? "row" : "rows"} changed\n`);
     else
       await writeBatches(this.#flags.output, batches, {
@@ -145,28 +166,23 @@ export class Shell implements AsyncDisposable {
       });
   }
 
-  /** A transaction of several statements belongs to this client, so they run here. */
-  async #onNode(
-    text: string,
-    values: readonly string[] | undefined,
-    signal: AbortSignal | undefined,
-  ): Promise<NodeOutcome | undefined> {
-    if (this.#connection === undefined || this.isInTransaction) return undefined;
-    const { runOnNode } = await import("./node-statements.ts");
-    this.#isBehind = true;
-    return runOnNode(this.#connection, { text, values, isolation: this.#flags.isolation }, signal);
-  }
-
-  async #locally(
+  /** Runs a statement on a node if one can, and otherwise in this process. */
+  async #outcome(
     text: string,
     values: readonly string[] | undefined,
     signal: AbortSignal | undefined,
   ): Promise<NodeOutcome> {
+    const transaction = this.#transaction;
+    const request = { text, values, isolation: this.#flags.isolation };
+    if (transaction !== undefined && "run" in transaction) return transaction.run(request, signal);
+    if (transaction === undefined && this.#connection !== undefined) {
+      const { runOnNode } = await import("./node-statements.ts");
+      this.#isBehind = true;
+      const outcome = await runOnNode(this.#connection, request, signal);
+      if (outcome !== undefined) return outcome;
+    }
     await this.#catchUp();
-    const { rows, changed } = await this.#session.execute(text, values, {
-      transaction: this.#transaction,
-      signal,
-    });
+    const { rows, changed } = await this.#session.execute(text, values, { transaction, signal });
     return rows === undefined ? { changed } : { batches: atLeastOne(rows.schema, rows) };
   }
 

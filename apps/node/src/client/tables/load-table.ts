@@ -4,6 +4,7 @@ import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/
 import { codeOf } from "@khonsu/core/errors";
 import {
   applyTableChange,
+  batchTableOf,
   defineOf,
   definitionOf,
   emptyBatchOf,
@@ -142,34 +143,28 @@ async function commit(
   const write = async (tx: TransactionContext) => {
     const declaration = adds && tableOptions(how, rows.schema);
     if (declaration !== undefined) await tx.defineTable(key, declaration);
-    rows.writeIn(tx, options);
+    rows.writeIn(tx, adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options);
     tx.onCommit((timestamp) => {
       committed = timestamp;
     });
   };
   try {
-    await store.transact(write).catch((error: unknown) => {
-      if (adds !== "append" || codeOf(error) !== "KHONSU_KEY_COLUMN_DUPLICATE") throw error;
-      return store.transact(async (tx) => {
-        if (!(await dropWorkingKey(tx, key))) throw error;
-        await write(tx);
-      });
-    });
+    await store.transact(write);
   } finally {
     await rows.drop();
   }
   return { rows: rows.numRows, committed };
 }
 
-/**
- * The column of an earlier `--upsert` does not restrict `--append`, so the table is written again without it.
- * A key that cannot be null comes from a row type or a definition, and stays.
- *
- * @returns whether the key was dropped
- */
-async function dropWorkingKey(tx: TransactionContext, key: string): Promise<boolean> {
-  const table = await tx.describeTable(key);
-  if (table?.columns.find(({ name }) => name === table.key[0])?.nullable !== true) return false;
-  tx.write(key, (await tx.read(key))!);
-  return true;
+/** `--upsert` by a column that is not the key of the table does not restrict a later `--append`. */
+async function upsertKey(
+  tx: TransactionContext,
+  key: string,
+  how: LoadHow,
+): Promise<Pick<LoadOptions, "keyColumn">> {
+  const table = batchTableOf(tx, key)!;
+  const column = how.keyColumn ?? table.defaultKey;
+  const head = await table.head();
+  const isKey = head?.definition !== undefined || head?.keyColumn === column;
+  return isKey || !column ? {} : { keyColumn: table.inferredKey(column) };
 }

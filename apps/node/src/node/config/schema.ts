@@ -107,6 +107,7 @@ const tls = z
 // Programs may make a whole `NodeConfig`, so a setting that came after the first release is optional there,
 // and has its default here.
 export const MEMORY_PERCENT_DEFAULT = 85;
+export const SQL_MEMORY_PERCENT_DEFAULT = 25;
 
 export const configSchema = z
   .strictObject({
@@ -267,6 +268,13 @@ export const configSchema = z
           .optional()
           .meta({ default: MEMORY_PERCENT_DEFAULT })
           .describe("The share of its memory above which the node takes no more data, in percent."),
+        sqlMemoryPercent: z
+          .int()
+          .min(1)
+          .max(100)
+          .optional()
+          .meta({ default: SQL_MEMORY_PERCENT_DEFAULT })
+          .describe("The share of its memory that SQL may use while the data leaves that much, in percent."),
       })
       .prefault({}),
     retention: z

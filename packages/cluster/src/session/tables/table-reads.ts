@@ -8,6 +8,7 @@ import {
   type IndexQuery,
   LAST,
   type TableHead,
+  type TableVersion,
   withDefinition,
 } from "@khonsu/core/tables";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
@@ -35,6 +36,8 @@ interface ReadingState {
   fetchRows(read: RowsRead): Promise<FoundRows>;
   followKeys(): unknown;
 }
+
+const ALL: IndexQuery = { index: "", low: FIRST, high: LAST, isReverse: false, limit: 0 };
 
 type OwnerQuery = Parameters<typeof versionOfOwner>;
 
@@ -117,10 +120,27 @@ export class TableReads {
   async count(key: string): Promise<number | undefined> {
     const head = await this.head(key);
     if (head?.definition === undefined) return undefined;
-    const all = { index: "", low: FIRST, high: LAST, isReverse: false, limit: 0 };
-    const found = await this.range(key, head.keyColumn!, all, true);
-    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(all));
+    const found = await this.range(key, head.keyColumn!, ALL, true);
+    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(ALL));
     return found?.count;
+  }
+
+  /** As `BatchTable.changesSince`, for a key that the transaction has not written. */
+  async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
+    if (!(await this.keepsDefinitions(key))) return undefined;
+    const query = encodeQuery(ALL);
+    const { found, positions, version } = await this.#ask({
+      key,
+      keyColumn: "",
+      rows: [],
+      query,
+      changedSince: since ?? 0,
+    });
+    if (found === undefined) return undefined;
+    this.#state.reads.rows.addQuery(key, "", query);
+    const rows = toBatch(decodeRows(found));
+    const [updated, deleted] = JSON.parse(positions ?? "[]") as readonly (readonly number[])[];
+    return { version, schema: rows.schema, difference: updated && deleted && { updated, deleted, rows } };
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeQuery, emptyBatchOf, hasRowInRange, tableBy } from "@khonsu/core/tables";
+import { decodeQuery, differenceSince, emptyBatchOf, hasRowInRange, tableBy } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
@@ -30,6 +30,24 @@ export function runTableQuery(
     return { ...head, found: encodeBatches([table.rowsAt(places)]), count: places.length };
   } catch (error) {
     if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
+    throw error;
+  }
+}
+
+/** The difference depends on what this replica has been asked before. It is never part of the state. */
+export function findChanges(
+  replica: object,
+  value: ShardValue,
+  version: VersionIdentity,
+  { key, changedSince }: RowsRead,
+): Pick<FoundRows, "found" | "positions"> {
+  try {
+    const rows = value.decode();
+    const difference = differenceSince(replica, key, rows, version, changedSince || undefined);
+    const positions = difference && JSON.stringify([difference.updated, difference.deleted]);
+    return { found: encodeBatches([difference?.rows ?? emptyBatchOf(rows.schema)]), positions };
+  } catch (error) {
+    if (error instanceof RowError || isKhonsuError(error)) return { found: undefined };
     throw error;
   }
 }
@@ -77,4 +95,6 @@ export interface FoundRows {
   readonly keyColumn?: string | undefined;
   /** Only for a query: the number of rows in its range, or in the table if it has none. */
   readonly count?: number | undefined;
+  /** Only if `found` is the difference from `changedSince`: its updated and deleted positions, as JSON. */
+  readonly positions?: string | undefined;
 }

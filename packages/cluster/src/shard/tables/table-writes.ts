@@ -12,6 +12,7 @@ import {
   decodeTableChange,
   definitionOf,
   emptyBatchOf,
+  isInferredKey,
   mergeRows,
   tableBy,
 } from "@khonsu/core/tables";
@@ -135,7 +136,8 @@ export function withRows(
   }
   const value = ShardValue.merge(base, rows, by, key, rules, origin);
   // Rows that an earlier feature version has voted for are not refused later (TX-40).
-  if (by === undefined && rules.isVote === true && !isDeclared && base.keyColumn !== undefined) {
+  const hasKey = base.keyColumn !== undefined && !isInferredKey(base.keyColumn);
+  if (by === undefined && rules.isVote === true && !isDeclared && hasKey) {
     aboutRows(() => tableBy(value.decode(), base.keyColumn!, key).assertUniqueKeys(key));
   }
   return value;

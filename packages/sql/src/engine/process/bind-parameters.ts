@@ -13,6 +13,7 @@ import {
   Type,
   Vector,
 } from "apache-arrow";
+import { scalarAt } from "../../values/scalar-column.ts";
 import { EngineFault } from "./fault.ts";
 import { microsOf } from "./micros.ts";
 
@@ -22,16 +23,29 @@ export function bindParameters(prepared: PreparedStatement, parameters: RecordBa
   const wanted = duckdb.nparams(prepared);
   if (parameters.numCols !== wanted)
     throw invalid(`The statement has ${wanted} parameters, and ${parameters.numCols} values are given`);
+  bindRow(prepared, parameters, row);
+}
+
+/** Binds the first parameters, as many as the batch has columns. */
+export function bindRow(prepared: PreparedStatement, parameters: RecordBatch, row: number): void {
   for (const [i, data] of parameters.data.children.entries()) {
-    const value = new Vector([data]).get(row);
+    const value = valueAt(data, row);
     if (value === null) duckdb.bind_null(prepared, i + 1);
     else duckdb.bind_value(prepared, i + 1, boundValue(data, value, row));
   }
 }
 
+/** apache-arrow cannot read every timestamp as a number, and `boundValue` takes its raw value. */
+function valueAt(data: Data, row: number): unknown {
+  if (data.typeId === Type.Timestamp) return data.getValid(row) ? data.values[row] : null;
+  return new Vector([data]).get(row);
+}
+
 function boundValue(data: Data, value: unknown, row: number): Value {
   const { type } = data;
-  if (typeof value === "string") return duckdb.create_varchar(value);
+  // apache-arrow drops a byte order mark at the start of a text.
+  if (typeof value === "string")
+    return duckdb.create_varchar((scalarAt(data, row)?.value as string) ?? value);
   if (typeof value === "boolean") return duckdb.create_bool(value);
   switch (type.typeId) {
     case Type.Int:
@@ -74,9 +88,8 @@ function boundValue(data: Data, value: unknown, row: number): Value {
 
 function listValue(list: Vector): Value {
   const items = list.data.flatMap((data) => {
-    const part = new Vector([data]);
     return Array.from({ length: data.length }, (_, row) => {
-      const item = part.get(row);
+      const item = valueAt(data, row);
       return item === null ? undefined : boundValue(data, item, row);
     });
   });

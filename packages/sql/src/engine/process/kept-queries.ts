@@ -1,7 +1,7 @@
 /**
- * Queries that have come twice are kept, each with its views and its plan, since making these takes as long
- * as many a query. The views of a kept query are committed, so it has a workplace of its own. They do not
- * keep the memory of a table that is dropped.
+ * A setup that has come twice is kept, with the statement that ran on it last, since making it takes longer
+ * than many statements. Its views and empty tables are committed, so it has a workplace of its own. They do
+ * not keep the memory of a table that is dropped.
  */
 import type { PreparedStatement } from "@duckdb/node-bindings";
 import type { Workplace } from "./workplaces.ts";
@@ -30,19 +30,20 @@ export class KeptQueries {
     this.#remove = remove;
   }
 
-  /** The query, for its caller alone, until `keep` gives it back. */
+  /** A workplace with this setup, for its caller alone, until `keep` gives it back. */
   take(setup: string, text: string): ReadyQuery | undefined {
-    const found = this.#kept.findLast((each) => each.text === text && each.setup === setup);
+    if (setup.length + text.length > TEXT_MAX) return undefined;
+    const same = this.#kept.filter((each) => each.setup === setup);
+    const found = same.findLast((each) => each.text === text) ?? same[0];
     if (found !== undefined) this.#kept = this.#kept.filter((each) => each !== found);
     return found;
   }
 
-  /** Whether the query has come before, and is to be kept. */
+  /** Whether the setup has come before, and is to be kept. */
   isAgain(setup: string, text: string): boolean {
     if (setup.length + text.length > TEXT_MAX) return false;
-    const query = `${setup}\0${text}`;
-    const isAgain = this.#seen.delete(query);
-    this.#seen.add(query);
+    const isAgain = this.#seen.delete(setup);
+    this.#seen.add(setup);
     for (const oldest of this.#seen) {
       if (this.#seen.size <= SEEN_MAX) break;
       this.#seen.delete(oldest);

@@ -22,6 +22,7 @@ function endFull(): void {
   process.send!({ full: true } satisfies FromEngine, end);
 }
 
+const limitMemory = watchMemory(endFull);
 const running = new Map<number, AbortController>();
 
 async function answer(id: number, operation: Operation, request: Requests[Operation]): Promise<void> {
@@ -29,7 +30,6 @@ async function answer(id: number, operation: Operation, request: Requests[Operat
   running.set(id, controller);
   try {
     const { handlers } = await work;
-    if (operation === "open") watchMemory((request as Requests["open"]).settings.memoryBytes, endFull);
     const handler = handlers[operation] as (
       request: unknown,
       signal: AbortSignal,
@@ -49,6 +49,7 @@ function send(message: FromEngine): void {
 
 process.on("message", (message: ToEngine) => {
   if ("cancel" in message) running.get(message.cancel)?.abort();
+  else if ("residentBytesMax" in message) limitMemory(message.residentBytesMax);
   else void answer(message.id, message.operation, message.request);
 });
 process.on("disconnect", end);

@@ -3,13 +3,14 @@ import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@
 import { concatBatches } from "@khonsu/core";
 import { Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
-import type { Answers, Piece, Requests } from "../protocol.ts";
+import { type Answers, INLINE_TABLE, type Piece, type Requests } from "../protocol.ts";
 import { bindParameters } from "./bind-parameters.ts";
 import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
 import { KeptQueries } from "./kept-queries.ts";
 import { readVector } from "./read-vector.ts";
 import { arrowTypeOf, distinctNames } from "./result-type.ts";
+import { append } from "./tables.ts";
 import { type Workplace, Workplaces } from "./workplaces.ts";
 
 /** A piece of a result has at least so many rows, or bytes, unless it is the last one. */
@@ -19,8 +20,9 @@ const PIECE_BYTES = 2 ** 22;
 interface Running {
   readonly place: Workplace;
   readonly prepared: PreparedStatement;
-  /** Whether the workplace has committed views, and is only for this query. */
+  /** Whether the setup of the workplace is committed. */
   readonly isKept: boolean;
+  readonly isInTransaction: boolean;
   /** The result for one row of parameters. */
   result: Result;
   /** Runs the statement with the next row of parameters, if there is one. */
@@ -39,31 +41,39 @@ export class Results {
     this.#places = new Workplaces(instance);
   }
 
-  async run(
-    { setup, text, definition, parameters }: Requests["run"],
-    signal: AbortSignal,
-  ): Promise<Answers["run"]> {
+  async run(request: Requests["run"], signal: AbortSignal): Promise<Answers["run"]> {
+    const { setup, text, definition, parameters, rows, fill } = request;
     const ready = definition === undefined ? this.#kept.take(setup, text) : undefined;
-    const isKept = ready !== undefined;
+    const isKept = ready !== undefined || (definition === undefined && this.#kept.isAgain(setup, text));
     const place = ready?.place ?? (await this.#places.take(setup));
+    const { connection } = place;
+    let isInTransaction = ready === undefined;
     try {
-      const running = await interruptible(place, signal, async () => {
+      const running = await interruptible(place, signal, async (): Promise<Running> => {
+        if (isKept && isInTransaction) await this.#places.commit(place);
+        isInTransaction = !isKept;
         if (definition !== undefined)
-          await duckdb.execute_prepared(await duckdb.prepare(place.connection, definition));
-        const prepared = ready?.prepared ?? (await duckdb.prepare(place.connection, text));
-        return { place, prepared, isKept, ...(await start(prepared, parameters)) };
+          await duckdb.execute_prepared(await duckdb.prepare(connection, definition));
+        const prepared = ready?.text === text ? ready.prepared : await duckdb.prepare(connection, text);
+        const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
+        if (isKept && (!isQuery || rows !== undefined || fill !== undefined)) {
+          await duckdb.query(connection, "BEGIN");
+          isInTransaction = true;
+        }
+        if (rows !== undefined) append(connection, place.catalog, INLINE_TABLE, batchFrom(rows));
+        if (fill !== undefined) await duckdb.query(connection, fill);
+        return { place, prepared, isKept, isInTransaction, ...(await start(prepared, parameters)) };
       });
       const piece = await interruptible(place, signal, () => pieceOf(running));
       if (piece.isLast) {
-        if (definition === undefined) await this.#finish(running, setup, text);
-        else await this.#leave(running);
+        await this.#finish(running, setup, text);
         return { ...piece, result: undefined };
       }
       const result = ++this.#count;
       this.#running.set(result, running);
       return { ...piece, result };
     } catch (error) {
-      await this.#leave({ place, isKept });
+      await this.#leave({ place, isKept, isInTransaction });
       throw error;
     }
   }
@@ -82,16 +92,17 @@ export class Results {
   }
 
   /** After all rows have come. */
-  async #finish({ isKept, place, prepared }: Running, setup: string, text: string): Promise<void> {
-    const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
-    if (isKept || (isQuery && this.#kept.isAgain(setup, text))) {
-      if (!isKept) await this.#places.commit(place);
-      this.#kept.keep({ setup, text, place, prepared });
-    } else void this.#places.give(place);
+  async #finish({ isKept, isInTransaction, place, prepared }: Running, setup: string, text: string) {
+    if (!isKept) return void this.#places.give(place);
+    if (isInTransaction) await duckdb.query(place.connection, "ROLLBACK");
+    this.#kept.keep({ setup, text, place, prepared });
   }
 
-  async #leave({ isKept, place }: Pick<Running, "isKept" | "place">): Promise<void> {
-    await (isKept ? this.#places.remove(place) : this.#places.give(place));
+  async #leave({ isKept, isInTransaction, place }: Pick<Running, "isKept" | "isInTransaction" | "place">) {
+    if (!isKept) return this.#places.give(place);
+    // An interrupted BEGIN or COMMIT may have left no transaction.
+    if (isInTransaction) await duckdb.query(place.connection, "ROLLBACK").catch(() => {});
+    await this.#places.remove(place).catch(() => {});
   }
 }
 

@@ -27,6 +27,7 @@ export const handlers: Handlers = {
   plan: (request) => engine().planner.plan(request),
   exec: ({ sql }) => engine().tables.exec(sql),
   load: ({ table, rows }) => engine().tables.load(table, rows),
+  patch: (request) => engine().tables.patch(request),
   run: (request, signal) => engine().results.run(request, signal),
   next: ({ result }, signal) => engine().results.next(result, signal),
   end: ({ result }) => engine().results.end(result),

@@ -1,0 +1,48 @@
+/**
+ * The recent changes of tables of which a reader keeps a copy, such as the SQL engine. A history begins when
+ * such a reader first sees a version, and each later version adds the places that it changes. It holds no
+ * rows and no earlier version, so it keeps none of them in memory.
+ */
+import type { ChangedPlaces } from "../table/row-table.ts";
+
+/** A history starts again after so many changed rows and versions. Readers then read the whole table. */
+const WEIGHT_MAX = 16_384;
+
+export class Step {
+  readonly before: Step | undefined;
+  /** The places that differ from the version before. */
+  readonly changed: readonly number[];
+  /** The number of places, or of rows in a value without a key. */
+  readonly places: number;
+  readonly weight: number;
+  /** Names the committed version that a reader has seen this value as. */
+  label: string | undefined = undefined;
+
+  constructor(places: number, before?: Step, changed: readonly number[] = []) {
+    this.before = before;
+    this.changed = changed;
+    this.places = places;
+    this.weight = before === undefined ? 0 : before.weight + changed.length + 1;
+  }
+}
+
+const steps = new WeakMap<object, Step>();
+
+/** The last step of a value. If it has no history, one begins here. */
+export function stepOf(value: object, places: number): Step {
+  if (!steps.has(value)) steps.set(value, new Step(places));
+  return steps.get(value)!;
+}
+
+/** @param changes undefined if the rows have new places */
+export function continueHistory(
+  base: object,
+  next: object,
+  places: number,
+  changes: Pick<ChangedPlaces, "changed"> | undefined,
+): void {
+  const before = steps.get(base);
+  if (before === undefined || next === base) return;
+  const continues = changes !== undefined && before.weight + changes.changed.length < WEIGHT_MAX;
+  steps.set(next, continues ? new Step(places, before, changes.changed) : new Step(places));
+}

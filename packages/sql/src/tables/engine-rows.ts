@@ -1,0 +1,39 @@
+/** Rows in the form in which the engine takes them. */
+import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
+import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
+import type { Column } from "./columns.ts";
+
+/** Rows are handed over in pieces of about this size. */
+export const PIECE_BYTES = 2 ** 24;
+
+/** The columns of a table of the engine, as CREATE TABLE lists them. */
+export function engineColumns(columns: readonly Column[], positions: readonly number[]): string {
+  return positions.map((i) => `c${i} ${columns[i]!.type}`).join(", ");
+}
+
+/** The columns at these positions, under the names that the engine's tables have. */
+export function selected(
+  batch: RecordBatch,
+  columns: readonly Column[],
+  positions: readonly number[],
+): RecordBatch {
+  const children = positions.map((i) => (columns[i]!.isText ? textOf(batch, i) : batch.data.children[i]!));
+  const fields = positions.map((i, at) => new Field(`c${i}`, children[at]!.type, true));
+  const schema = new Schema(fields);
+  return new RecordBatch(
+    schema,
+    makeData({ type: new Struct(fields), length: batch.numRows, nullCount: 0, children }),
+  );
+}
+
+function textOf(batch: RecordBatch, column: number): Data {
+  const read = columnReaders(batch)[column]!;
+  const texts = Array.from({ length: batch.numRows }, (_, row) => toText(read(row)));
+  return buildColumn(new Field("text", new Utf8(), true), texts);
+}
+
+export function* piecesOf(batch: RecordBatch): Generator<RecordBatch> {
+  const count = Math.ceil(batch.data.byteLength / PIECE_BYTES);
+  const rows = Math.ceil(batch.numRows / Math.max(count, 1));
+  for (let start = 0; start < batch.numRows; start += rows) yield batch.slice(start, start + rows);
+}

@@ -1,0 +1,128 @@
+/** The engine's copy of some columns of one version of a table. */
+import type { TableDifference } from "@khonsu/core/tables";
+import type { RecordBatch } from "apache-arrow";
+import { batchBytes } from "../engine/arrow-stream.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { Column } from "./columns.ts";
+import { engineColumns, PIECE_BYTES, piecesOf, selected } from "./engine-rows.ts";
+import { RowIds } from "./row-ids.ts";
+
+/** After so many deletions a copy is written again, which frees their memory and speeds up scans. */
+const UNUSED_MAX = 4096;
+
+let tables = 0;
+
+export class TableCopy {
+  readonly #engine: Engine;
+  /** The table of the engine; undefined as long as it has no column. */
+  #table: string | undefined;
+  /** Tables that `#table` has replaced. Statements that are in progress may read them. */
+  readonly #replaced: string[] = [];
+  #ids: RowIds;
+  /** The positions in the store's table, in the order of the copy. */
+  columns: readonly number[] = [];
+  bytes = 0;
+
+  constructor(engine: Engine, rows: number) {
+    this.#engine = engine;
+    this.#ids = new RowIds(rows);
+  }
+
+  /** What stands after FROM. */
+  get source(): string {
+    return this.#table === undefined ? `range(${this.#ids.rows}) AS rows(rowid)` : this.#path(this.#table);
+  }
+
+  /** An expression for the position of a row of `source`. */
+  get position(): string {
+    return this.#ids.unused.length === 0 ? "rowid" : "row_number() OVER () - 1";
+  }
+
+  /** Adds the wanted columns that the copy lacks. */
+  async load(batches: readonly RecordBatch[], columns: readonly Column[], wanted: readonly number[]) {
+    const missing = wanted.filter((column) => !this.columns.includes(column));
+    if (missing.length === 0) return;
+    const table = `t${++tables}`;
+    await this.#exec(`CREATE TABLE ${this.#path(table)} (${engineColumns(columns, missing)})`);
+    let bytes = 0;
+    try {
+      for (const batch of batches)
+        for (const piece of piecesOf(selected(batch, columns, missing))) {
+          bytes += piece.data.byteLength;
+          await this.#engine.ask("load", { table, rows: batchBytes(piece) });
+        }
+      if (this.#table === undefined) this.#table = table;
+      else await this.#rewrite(`${this.source} POSITIONAL JOIN ${this.#path(table)}`);
+    } finally {
+      if (this.#table !== table) this.#drop(table);
+    }
+    this.columns = [...this.columns, ...missing];
+    this.bytes += bytes;
+  }
+
+  /** Whether `apply` can make this change. */
+  canApply({ rows, updated }: TableDifference, columns: readonly Column[]): boolean {
+    // The engine moves a row to the end when it updates a list in it.
+    const hasLists = this.columns.some((i) => /\[|MAP\(/.test(columns[i]!.type));
+    return (updated.length === 0 || !hasLists) && rows.data.byteLength <= PIECE_BYTES;
+  }
+
+  /** Makes this the copy of a later version. No statement may be reading it. It is useless after a failure. */
+  async apply(difference: TableDifference, columns: readonly Column[]): Promise<void> {
+    if (!this.canApply(difference, columns)) throw new Error("The copy has got a column of lists meanwhile");
+    const { rows, ...positions } = difference;
+    const ids = this.#ids;
+    const [updated, deleted] = [ids.at(positions.updated), ids.at(positions.deleted)];
+    this.#ids = ids.after(deleted, rows.numRows - updated.length);
+    if (this.#table === undefined) {
+      this.#ids = new RowIds(this.#ids.rows);
+      return;
+    }
+    const own = selected(rows, columns, this.columns);
+    // A checkpoint lets the engine use the ids at the end again.
+    const isEndUnused = ids.unused.at(-1) === ids.next - 1 || deleted.at(-1) === ids.next - 1;
+    const lastId = isEndUnused && this.#ids.next > ids.next ? this.#ids.next - 1 : undefined;
+    await this.#engine.ask("patch", { table: this.#table, updated, deleted, rows: batchBytes(own), lastId });
+    this.bytes += own.data.byteLength;
+    if (this.#ids.unused.length > UNUSED_MAX) await this.#rewrite(this.source);
+  }
+
+  /** Fills this copy, which is empty, from another one. */
+  async copyFrom(other: TableCopy): Promise<void> {
+    const { source, columns, bytes } = other;
+    this.#ids = new RowIds(other.#ids.rows);
+    if (other.#table !== undefined) await this.#rewrite(source);
+    [this.columns, this.bytes] = [columns, bytes];
+  }
+
+  /** No statement may be reading the copy. */
+  dropReplaced(): void {
+    for (const table of this.#replaced.splice(0)) this.#drop(table);
+  }
+
+  drop(): void {
+    this.dropReplaced();
+    if (this.#table !== undefined) this.#drop(this.#table);
+  }
+
+  async #rewrite(source: string): Promise<void> {
+    const table = `t${++tables}`;
+    await this.#exec(`CREATE TABLE ${this.#path(table)} AS SELECT * FROM ${source}`);
+    if (this.#table !== undefined) this.#replaced.push(this.#table);
+    this.#table = table;
+    this.#ids = new RowIds(this.#ids.rows);
+  }
+
+  #drop(table: string): void {
+    // If the engine has ended, the table has gone with it.
+    this.#exec(`DROP TABLE ${this.#path(table)}`).catch(() => {});
+  }
+
+  #path(table: string): string {
+    return `${this.#engine.catalog}.main.${table}`;
+  }
+
+  async #exec(sql: string): Promise<void> {
+    await this.#engine.ask("exec", { sql });
+  }
+}

@@ -1,0 +1,71 @@
+/** The engine's version, and the memory that it shares with the process of the store (SQ-9). */
+import { Khonsu } from "@khonsu/core";
+import { afterEach, expect, test, vi } from "vitest";
+import { errorOf } from "../src/engine/fault-error.ts";
+import { engineBytes, residentBytesMax } from "../src/engine/memory-budget.ts";
+import { faultOf } from "../src/engine/process/fault.ts";
+import { openInstance } from "../src/engine/process/instance.ts";
+import { SqlDatabase } from "../src/index.ts";
+
+const MIB = 2 ** 20;
+const installed = vi.hoisted(() => ({ version: "" }));
+vi.mock("@duckdb/node-bindings", () => ({ default: { library_version: () => installed.version } }));
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
+
+test.for(["v1.5.6", "v0.10.3"])(
+  "the engine refuses to open DuckDB %s, and names the remedy",
+  async (version) => {
+    installed.version = version;
+    const error = await openInstance({ memoryBytes: MIB, threads: 1 }).catch((cause) =>
+      errorOf(faultOf(cause)),
+    );
+    expect(error).toMatchObject({
+      code: "KHONSU_SQL_ENGINE_ABSENT",
+      message: expect.stringMatching(`version 2 of DuckDB, and ${version} is installed: npm install`),
+    });
+  },
+);
+
+test("the engine and the store together stay within the limit, and a full store leaves enough to start", () => {
+  const limitBytes = 4096 * MIB;
+  for (let usedBytes = 0; usedBytes <= limitBytes * 0.9; usedBytes += 64 * MIB) {
+    for (const wanted of [undefined, 2 * limitBytes]) {
+      const bytes = engineBytes({ limitBytes, usedBytes }, wanted);
+      const resident = residentBytesMax({ limitBytes, usedBytes }, bytes);
+      expect(usedBytes + resident).toBeLessThanOrEqual(limitBytes);
+      expect(resident).toBeGreaterThan(bytes);
+    }
+  }
+  expect(engineBytes({ limitBytes, usedBytes: 0 }, undefined)).toBe(1024 * MIB);
+  expect(engineBytes({ limitBytes, usedBytes: limitBytes }, undefined)).toBe(64 * MIB);
+});
+
+test("in a container the engine gets its share, yields to stored data, and grows again", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  vi.spyOn(process, "constrainedMemory").mockReturnValue(2048 * MIB);
+  const usage = vi.spyOn(process, "memoryUsage");
+  const use = (mebibytes: number) =>
+    usage.mockReturnValue({ rss: 0, heapUsed: 0, arrayBuffers: 0, heapTotal: 0, external: mebibytes * MIB });
+  use(100);
+  await using db = await Khonsu.open();
+  await using database = new SqlDatabase(db, { threads: 1 });
+  const first = async (text: string) => {
+    for await (const batch of (await database.openSession().execute(text)).rows!)
+      return batch.getChildAt(0)!.get(0);
+  };
+  const limit = () => first("select current_setting('memory_limit')");
+  expect(await limit()).toBe("512.0 MiB");
+  use(1900);
+  vi.advanceTimersByTime(500);
+  // It would fit into 512 MiB, and runs until the engine's process ends.
+  const large =
+    "select count(*) from (select list(i) as l from range(20000000) r(i)), range(1e15::bigint) where l[range + 1] = -1";
+  await expect(first(large)).rejects.toMatchObject({ code: "KHONSU_SQL_TOO_LARGE" });
+  await vi.waitFor(async () => expect(await limit()).toBe("64.0 MiB"), { timeout: 20_000 });
+  use(100);
+  vi.advanceTimersByTime(6000);
+  expect(await limit()).toBe("512.0 MiB");
+}, 60_000);
