@@ -1,4 +1,4 @@
-"""Runs the examples of docs/flight.md and two checks of SQL against a node: pandas, Polars, DuckDB, pyarrow and JDBC.
+"""Runs the examples of docs/flight.md and the checks of SQL against a node: pandas, Polars, DuckDB, pyarrow and JDBC.
 
     python3 tools/other-programs/flight.py
 
@@ -75,7 +75,9 @@ def main():
         text = (ROOT / "docs/flight.md").read_text()
         examples = re.findall(r"```(python|java)\n(.*?)```", text, re.S)
         here = pathlib.Path(__file__).parent
-        examples += [("python", (here / "sql_frames.py").read_text()), ("java", (here / "sql_catalog.java").read_text())]
+        examples += [("python", path.read_text()) for path in sorted(here.glob("sql_*.py"))]
+        examples.append(("java", (here / "sql_catalog.java").read_text()))
+        os.environ.update(KHONSU_ROOT=str(ROOT), KHONSU_COMMAND=json.dumps([str(part) for part in KHONSU]))
         commands = {"python": python(folder), "java": java(folder)}
         for language in [language for language, command in commands.items() if command is None]:
             print(f"SKIPPED: the examples in {language} of docs/flight.md, since their packages cannot be installed")

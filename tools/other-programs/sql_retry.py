@@ -1,4 +1,4 @@
-"""The retry loop of docs/sql.md survives conflicts at a statement and at commit(). flight.py runs this."""
+"""The retry loop of docs/flight.md survives conflicts at a statement and at commit(). flight.py runs this."""
 
 import os
 import pathlib
@@ -7,9 +7,10 @@ import re
 from adbc_driver_flightsql import dbapi
 
 ADDRESS = "grpc://127.0.0.1:50052"
-manual = (pathlib.Path(os.environ["KHONSU_ROOT"]) / "docs/sql.md").read_text()
+manual = (pathlib.Path(os.environ["KHONSU_ROOT"]) / "docs/flight.md").read_text()
 example = {}
-exec(re.search(r"```python\n(.*?)```", manual, re.S)[1], example)
+(loop,) = [code for code in re.findall(r"```python\n(.*?)```", manual, re.S) if "def transact" in code]
+exec(loop.split("def visit")[0], example)
 
 with dbapi.connect(ADDRESS, autocommit=True) as other, other.cursor() as rival:
     rival.execute("create or replace table tally (id int primary key, n int)")

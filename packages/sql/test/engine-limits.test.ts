@@ -4,30 +4,25 @@ import { afterEach, expect, test, vi } from "vitest";
 import { errorOf } from "../src/engine/fault-error.ts";
 import { engineBytes, residentBytesMax } from "../src/engine/memory-budget.ts";
 import { faultOf } from "../src/engine/process/fault.ts";
-import { openInstance } from "../src/engine/process/instance.ts";
+import { checkVersion } from "../src/engine/process/instance.ts";
 import { SqlDatabase } from "../src/index.ts";
 
 const MIB = 2 ** 20;
-const installed = vi.hoisted(() => ({ version: "" }));
-vi.mock("@duckdb/node-bindings", () => ({ default: { library_version: () => installed.version } }));
 afterEach(() => {
   vi.restoreAllMocks();
   vi.useRealTimers();
 });
 
-test.for(["v1.5.6", "v0.10.3"])(
-  "the engine refuses to open DuckDB %s, and names the remedy",
-  async (version) => {
-    installed.version = version;
-    const error = await openInstance({ memoryBytes: MIB, threads: 1 }).catch((cause) =>
-      errorOf(faultOf(cause)),
-    );
-    expect(error).toMatchObject({
+test("the engine refuses DuckDB before version 2, and names the remedy", async () => {
+  for (const version of ["v2.0.0", "v10.1.0-dev5"]) checkVersion(version);
+  for (const version of ["v1.5.6", "v0.10.3", "unknown"]) {
+    const check = async () => checkVersion(version);
+    expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
       code: "KHONSU_SQL_ENGINE_ABSENT",
       message: expect.stringMatching(`version 2 of DuckDB, and ${version} is installed: npm install`),
     });
-  },
-);
+  }
+});
 
 test("the engine and the store together stay within the limit, and a full store leaves enough to start", () => {
   const limitBytes = 4096 * MIB;

@@ -11,7 +11,9 @@ export interface SqlRequest {
   readonly text: string;
   readonly values?: readonly string[] | undefined;
   readonly isolation?: string | undefined;
-  /** For the transaction of the connection. Only "continue" runs the text. Default: a transaction of its own. */
+  /**
+   * For the transaction of the connection. Only "continue" runs the text. Default: a transaction of its own.
+   */
   readonly transaction?: (typeof TRANSACTION_STEPS)[number] | undefined;
 }
 

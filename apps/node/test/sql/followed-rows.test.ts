@@ -1,7 +1,9 @@
-/** The engine's copy of a table follows the rows that change, in an embedded store and on a cluster (SQ-7). */
+/**
+ * The engine's copy of a table follows the rows that change, in an embedded store and on a cluster (SQ-7).
+ */
 import { batchOf, parseSchema, rowsOf } from "@khonsu/files/values";
 import type { SqlCall } from "@khonsu/sql";
-import { beforeEach, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { Engine } from "../../../../packages/sql/src/engine/engine.ts";
 import { Random } from "../../../../packages/sql/test/duckdb/random.ts";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
@@ -13,6 +15,7 @@ const ROWS = 9000;
 const ask = vi.spyOn(Engine.prototype, "ask");
 const loads = () => ask.mock.calls.splice(0).filter(([operation]) => operation === "load").length;
 beforeEach(() => void loads());
+afterAll(() => ask.mockRestore());
 
 describe.for(STORES)("$name", ({ store, session, run, name }) => {
   const stored = async (key: string) =>

@@ -4,14 +4,8 @@ import { runOnNode } from "../../src/client/sql/node-statements.ts";
 import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 
-const heap = vi.hoisted(() => ({ isFull: false }));
-vi.mock("../../src/node/heap.ts", async (original) => {
-  const real = await original<typeof import("../../src/node/heap.ts")>();
-  const usedHeapBytes = () => (heap.isFull ? 2 * real.usableHeapBytes() : real.usedHeapBytes());
-  return { ...real, usedHeapBytes, collectGarbage: () => true };
-});
-
 let cluster: LocalCluster;
+let engineLimit: unknown;
 const connection = () => ({
   addresses: cluster.addresses,
   token: undefined,
@@ -27,13 +21,19 @@ async function run(text: string): Promise<unknown> {
 
 const TABLES = ["declared", "keyless"];
 
-afterAll(() => cluster.close());
+afterAll(async () => {
+  vi.restoreAllMocks();
+  await cluster.close();
+});
 beforeAll(async () => {
   vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 31);
   cluster = await LocalCluster.open(1, { ...CALM, limits: { sqlMemoryPercent: 5 } });
   for (const table of TABLES) await run(`create table ${table} as select range as n from range(20000)`);
   await run("alter table declared add primary key (n)");
-  heap.isFull = true;
+  engineLimit = await run("select current_setting('memory_limit')");
+  const { rss } = process.memoryUsage;
+  const usage = { ...process.memoryUsage(), heapTotal: 0, external: 0.85 * 2 ** 31 };
+  Object.assign(vi.spyOn(process, "memoryUsage").mockReturnValue(usage), { rss });
   let n = 0;
   // The node measures its memory only now and then.
   const insert = () => run(`insert into declared values (${--n})`);
@@ -43,7 +43,7 @@ beforeAll(async () => {
 }, 60_000);
 
 test("limits.sqlMemoryPercent is the engine's share of the container", async () => {
-  expect(await run("select current_setting('memory_limit')")).toBe("103.0 MiB");
+  expect(engineLimit).toBe("103.0 MiB");
 });
 
 test.for(TABLES)("DELETE, TRUNCATE and DROP TABLE work on the %s table of a full node", async (table) => {

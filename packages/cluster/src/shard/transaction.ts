@@ -30,7 +30,9 @@ export interface RowsRead {
   readonly query?: string | undefined;
   /** Whether only the number of rows in the range is wanted. */
   readonly isCountOnly?: boolean | undefined;
-  /** With a query: asks for the rows that differ from this version, in place of its range. 0 for no version. */
+  /**
+   * With a query: asks for the rows that differ from this version, in place of its range. 0 for no version.
+   */
   readonly changedSince?: number | undefined;
 }
 

@@ -15,7 +15,9 @@ import type { TableDescription } from "./table-api.ts";
 export interface TableHead {
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
-  /** The key of the definition, or else the column by which rows were last changed, maybe as `inferredKey`. */
+  /**
+   * The key of the definition, or else the column by which rows were last changed, maybe as `inferredKey`.
+   */
   readonly keyColumn: string | undefined;
 }
 

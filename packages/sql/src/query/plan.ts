@@ -131,7 +131,9 @@ export async function planStatement(
   }
 }
 
-/** The plan of a direct statement for a text that differs only in its literals; undefined if it is not one. */
+/**
+ * The plan of a direct statement for a text that differs only in its literals; undefined if it is not one.
+ */
 export function withLiterals(plan: Plan, text: string, tokens: readonly Token[]): Plan | undefined {
   const direct = parseDirect(text, tokens, plan.tables[0]!.columns);
   if (direct === undefined) return undefined;

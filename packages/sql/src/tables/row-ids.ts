@@ -1,4 +1,6 @@
-/** The engine's ids of the rows of a copy. A deleted row leaves its id unused, and new rows get higher ones. */
+/**
+ * The engine's ids of the rows of a copy. A deleted row leaves its id unused, and new rows get higher ones.
+ */
 export class RowIds {
   /** The ids of deleted rows, ascending. */
   readonly unused: readonly number[];

@@ -67,7 +67,9 @@ export class TableCopy {
     return (updated.length === 0 || !hasLists) && rows.data.byteLength <= PIECE_BYTES;
   }
 
-  /** Makes this the copy of a later version. No statement may be reading it. It is useless after a failure. */
+  /**
+   * Makes this the copy of a later version. No statement may be reading it. It is useless after a failure.
+   */
   async apply(difference: TableDifference, columns: readonly Column[]): Promise<void> {
     if (!this.canApply(difference, columns)) throw new Error("The copy has got a column of lists meanwhile");
     const { rows, ...positions } = difference;

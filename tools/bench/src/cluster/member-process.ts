@@ -66,11 +66,15 @@ export class MemberProcess {
   }
 
   /** The CPU time that the process has used, in seconds; 0 if the system does not report it. */
-  async cpuSeconds(): Promise<number> {
-    const text = await readFile(`/proc/${this.#child?.pid}/stat`, "utf8").catch(() => "");
-    // The program's name, in brackets, may contain spaces. User and system time are the 12th and 13th field
-    // after it.
-    const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / TICKS_PER_SECOND;
+  cpuSeconds(): Promise<number> {
+    return cpuSecondsOf(this.#child?.pid);
   }
+}
+
+export async function cpuSecondsOf(pid: number | undefined): Promise<number> {
+  const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");
+  // The program's name, in brackets, may contain spaces. User and system time are the 12th and 13th field
+  // after it.
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / TICKS_PER_SECOND;
 }

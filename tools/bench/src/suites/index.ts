@@ -63,7 +63,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   arrow: suite(arrow, 4, 1),
   files: suite(files, 2, 0.3, filesGoals),
   load: suite(load, 5, 1, loadGoals),
-  sql: suite(sql, 2, 0.5, sqlGoals),
+  sql: suite(sql, 8, 2, sqlGoals),
   flight: suite(flight, 3, 1, flightGoals),
   "hash-ring": suite((options) => hashRing(options), 0.5, 0.2),
   checkers: suite(({ quick }) => checkers(quick ? { transactions: 50_000, operations: 10_000 } : {}), 1, 0.1),

@@ -57,7 +57,7 @@ async function measure(directory: string, format: string, rows: number): Promise
   try {
     const before = await usageOf(node);
     const started = performance.now();
-    const client = await put(directory, address, path);
+    const client = await runCommand(directory, address, "put", "trips", path);
     const seconds = (performance.now() - started) / 1000;
     await sleep(SETTLE_MS);
     const after = await usageOf(node);
@@ -87,7 +87,7 @@ function tripsWithIds(rows: number): RecordBatch[] {
   });
 }
 
-async function startNode(directory: string, address: string): Promise<ChildProcess> {
+export async function startNode(directory: string, address: string): Promise<ChildProcess> {
   const config = join(directory, "node.json");
   const found = [{ node: 1, address }];
   const data = join(directory, "data");
@@ -110,10 +110,15 @@ async function usageOf(node: ChildProcess): Promise<Usage> {
   return (await once(node, "message"))[0];
 }
 
-async function put(directory: string, address: string, path: string): Promise<Usage> {
+/** Runs `khonsu` on the node, and returns what its process has used. */
+export async function runCommand(
+  directory: string,
+  address: string,
+  ...args: readonly string[]
+): Promise<Usage> {
   const file = join(directory, "usage.json");
   const env = { ...process.env, KHONSU_DIR: undefined, BENCH_USAGE_FILE: file };
-  const command = [KHONSU, "put", "trips", path, "--address", address, "--timeout", "120"];
+  const command = [KHONSU, ...args, "--address", address, "--timeout", "120"];
   await promisify(execFile)(process.execPath, [...PROBE, ...command], { env });
   return JSON.parse(await readFile(file, "utf8"));
 }

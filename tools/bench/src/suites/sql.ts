@@ -1,11 +1,12 @@
 /**
- * Queries over a table of a store, beside the same queries in DuckDB on the same rows, already loaded.
- * Khonsu's figure has what a query costs besides: the snapshot, the way to the engine's process, and Arrow
- * rows. The table is handed to the engine once, before the first round.
+ * SQL on a store, beside the same statements in DuckDB on the same rows, already loaded. Khonsu's figures
+ * include the snapshot, the way to the engine's process, and Arrow rows. `BENCH_SQL_BASELINE` names an
+ * installed checkout of another commit, which then runs the analytical queries too.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import duckdb from "@duckdb/node-bindings";
 import { Khonsu } from "@khonsu/core";
 import { writeBatches } from "@khonsu/files";
@@ -14,6 +15,8 @@ import { type RecordBatch, Table } from "apache-arrow";
 import { type BenchCase, compare, type Subject } from "../compare.ts";
 import type { SuiteResult } from "../report/row.ts";
 import { trips } from "./files.ts";
+import { clientMemory } from "./sql-client.ts";
+import { CpuTimes } from "./sql-cpu.ts";
 import { rowCases } from "./sql-rows.ts";
 import type { SuiteOptions } from "./suite.ts";
 
@@ -26,29 +29,60 @@ export const QUERIES = [
   ["group by text", "select count(*) as notes from (select note from trips group by note)"],
 ] as const;
 
+type Packages = readonly [
+  core: { readonly Khonsu: typeof Khonsu },
+  sql: { readonly SqlDatabase: typeof SqlDatabase },
+];
+
 export async function sql({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  const cases = sqlCases(trips(1_000_000), quick ? 10 : 50);
-  for (const rows of [10_000, 1_000_000]) cases.push(...rowCases(rows, quick ? 20 : 100));
-  return { rows: await compare(cases, { suite: "sql", rounds: quick ? 3 : 5, progress }), details: [] };
+  const checkout = process.env.BENCH_SQL_BASELINE;
+  const load = (name: string) =>
+    import(pathToFileURL(join(checkout!, "packages", name, "src/index.ts")).href);
+  const baseline: Packages | undefined =
+    checkout === undefined ? undefined : [await load("core"), await load("sql")];
+  const cases = [10_000, 1_000_000].flatMap((rows) => [
+    ...rowCases(rows, quick ? 300 : 1000),
+    ...sqlCases(trips(rows), (quick ? 1 : 3) * (rows > 10_000 ? 10 : 100), baseline),
+  ]);
+  const times = new CpuTimes();
+  const measured = cases.map((each) => times.measured(each));
+  const rows = await compare(measured, { suite: "sql", rounds: quick ? 3 : 5, progress });
+  const notes = baseline
+    ? []
+    : ["Set BENCH_SQL_BASELINE to compare the analytical queries with another commit."];
+  return { rows, details: [...times.details(), await clientMemory(2_000_000)], notes };
 }
 
 /** An operation is a query. */
-export function sqlCases(batches: readonly RecordBatch[], operations: number): BenchCase[] {
+export function sqlCases(
+  batches: readonly RecordBatch[],
+  operations: number,
+  baseline?: Packages,
+): BenchCase[] {
+  const rows = batches.reduce((sum, { numRows }) => sum + numRows, 0);
   return QUERIES.map(([name, query]) => ({
-    name,
+    name: `${name}, ${rows.toLocaleString("en")} rows`,
     operations,
-    slice: 1,
-    subjects: [khonsu(batches, query), loadedDuckDb(batches, query)],
+    subjects: [
+      khonsu("khonsu", [{ Khonsu }, { SqlDatabase }], batches, query),
+      loadedDuckDb(batches, query),
+      ...(baseline ? [khonsu("baseline", baseline, batches, query)] : []),
+    ],
   }));
 }
 
-function khonsu(batches: readonly RecordBatch[], query: string): Subject {
+function khonsu(
+  name: string,
+  [core, sql]: Packages,
+  batches: readonly RecordBatch[],
+  query: string,
+): Subject {
   return {
-    name: "khonsu",
+    name,
     prepare: async () => {
-      const db = await Khonsu.open();
+      const db = await core.Khonsu.open();
       await db.transact((tx) => tx.write("trips", new Table([...batches])));
-      const database = new SqlDatabase(db);
+      const database = new sql.SqlDatabase(db);
       const statement = await database.openSession().prepare(query);
       return {
         run: async (count) => {

@@ -274,7 +274,7 @@ export const configSchema = z
           .max(100)
           .optional()
           .meta({ default: SQL_MEMORY_PERCENT_DEFAULT })
-          .describe("The share of its memory that SQL may use while the data leaves that much, in percent."),
+          .describe("The share of its memory that SQL may use if the data leaves that much, in percent."),
       })
       .prefault({}),
     retention: z
