@@ -17,6 +17,14 @@ export type {
   DirectoryOptions,
 } from "./directory/directory.ts";
 export * from "./directory/index.ts";
+export {
+  /** @deprecated Use `COOLDOWN_MS_DEFAULT`. */
+  COOLDOWN_MS_DEFAULT as REST_MS_DEFAULT,
+  /** @deprecated Use `MigrationRecord`. */
+  type MigrationRecord as ShiftRecord,
+  /** @deprecated Use `migrationsOf`. */
+  migrationsOf as shiftsOf,
+} from "./directory/index.ts";
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
 export type {
@@ -33,14 +41,44 @@ export type {
   Footprint,
 } from "./locks/advisory-locks.ts";
 export * from "./locks/index.ts";
+export {
+  /** @deprecated Use `ADVISORY_LOCK_KEYS_MAX`. */
+  ADVISORY_LOCK_KEYS_MAX as TURN_KEYS_MAX,
+  /** @deprecated Use `AdvisoryLockCounters`. */
+  type AdvisoryLockCounters as TurnCounters,
+  /** @deprecated Use `AdvisoryLockRequest`. */
+  type AdvisoryLockRequest as TurnRequest,
+  /** @deprecated Use `AdvisoryLocks`. */
+  AdvisoryLocks as Turns,
+  /** @deprecated Use `AdvisoryLockTable`. */
+  AdvisoryLockTable as TurnBoard,
+} from "./locks/index.ts";
 export * from "./migration/growth/index.ts";
 export type { StalledMigration } from "./migration/migration-progress.ts";
 export * from "./node/index.ts";
 export type { Router } from "./node/router.ts";
 export * from "./placement/index.ts";
 export * from "./ports/index.ts";
+export {
+  /** @deprecated Use `KeyMigration`. */
+  type KeyMigration as Shift,
+  /** @deprecated Use `ServedResponse`. */
+  type ServedResponse as Answer,
+  /** @deprecated Use `ShardEpoch`. */
+  type ShardEpoch as Edition,
+  /** @deprecated Use `ShardResponse`. */
+  type ShardResponse as ShardAnswer,
+  /** @deprecated Use `WATCH_TIMEOUT_MS`. */
+  WATCH_TIMEOUT_MS as WATCH_PATIENCE_MS,
+} from "./ports/index.ts";
 export type { Certification } from "./replica/certifications.ts";
 export * from "./replica/index.ts";
+export {
+  /** @deprecated Use `DEFAULT_TIMEOUTS`. */
+  DEFAULT_TIMEOUTS as DEFAULT_PATIENCE,
+  /** @deprecated Use `SessionTimeouts`. */
+  type SessionTimeouts as Patience,
+} from "./replica/index.ts";
 export type {
   LoadSampler,
   /** @deprecated Use `LoadSampler`. */
@@ -72,6 +110,10 @@ export type {
   ReceivedVersion,
 } from "./shard/command.ts";
 export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
+export type {
+  /** @deprecated Use `HomeResponse`. */
+  HomeResponse as HomeAnswer,
+} from "./shard/index.ts";
 export * from "./shard/index.ts";
 export type { LockTable, Obstacle } from "./shard/lock-table.ts";
 export type {
