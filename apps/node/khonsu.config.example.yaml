@@ -4,7 +4,7 @@
 node: 1
 cluster: example
 data: ./data/node-1
-zone: a # what fails together: a rack, a room; replicas are put into different zones
+zone: a # a failure domain, such as a rack; replicas are placed in different zones
 
 found:
   - { node: 1, address: "127.0.0.1:50052" }
@@ -14,7 +14,7 @@ found:
 listen: # default: 127.0.0.1, and port 50051 + node
   host: 127.0.0.1
 
-placement: # the delimiter is fixed when the cluster is founded
+placement: # the delimiter is fixed when the cluster is bootstrapped
   replicas: 3
   delimiter: "/"
 

@@ -33,7 +33,7 @@ async function runCheckout() {
 
 /**
  * Keeps the compiled form of all modules that are loaded after this call. Loading takes most of the time of a
- * short command and of a node's start. The cache lies in a directory of the user, since the user often may
+ * short command and of a node's start. The cache is stored in a user directory, since the user often may
  * not write to the package's own. Without such a directory Node runs without a cache.
  */
 function keepCompiled() {

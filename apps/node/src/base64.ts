@@ -1,5 +1,5 @@
 /**
- * Provides the standard `Uint8Array.prototype.toBase64` on versions of Node that lack it. Without it,
+ * Provides the standard `Uint8Array.prototype.toBase64` on Node versions that lack it. Without it,
  * protobuf-es builds the JSON of a value character by character, which takes 40 times its size in heap.
  * protobuf-es looks for the method when it is loaded, so this has to run first.
  */
@@ -14,7 +14,7 @@ export function toBase64(this: Uint8Array, { alphabet = "base64", omitPadding }:
   return omitPadding ? text.slice(0, length) : text.padEnd(4 * Math.ceil(length / 4), "=");
 }
 
-/** For a process that runs only the command, since it changes a global object. */
+/** Only for a process that runs nothing but the command, since it changes a global object. */
 export function provideBase64(): void {
   if ("toBase64" in Uint8Array.prototype) return;
   Object.defineProperty(Uint8Array.prototype, "toBase64", {

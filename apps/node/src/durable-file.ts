@@ -1,4 +1,4 @@
-/** Replaces a file by a new one. After a power failure there is either the old file or the new one. */
+/** Replaces a file atomically. After a power failure there is either the old file or the new one. */
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { syncDirectory } from "@khonsu/storage-level";

@@ -9,7 +9,7 @@ const restores = new Set<() => void>();
 
 /**
  * Runs `restore` when the process ends, for any reason.
- * @returns a function that runs it at once instead
+ * @returns a function that runs it immediately instead
  */
 export function atEnd(restore: () => void): () => void {
   if (restores.size === 0) process.on("exit", restoreAll);
@@ -21,7 +21,7 @@ export function atEnd(restore: () => void): () => void {
 }
 
 /**
- * Ends the process in an orderly way when it receives a signal.
+ * Ends the process gracefully when it receives a signal.
  * @param advice tells the user how to continue
  */
 export function endAtSignals(advice?: () => string): Disposable {

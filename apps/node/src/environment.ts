@@ -17,5 +17,5 @@ export async function warnOfMisspelt(program: Command): Promise<void> {
   if (others.length === 0) return;
   const { misspeltVariables } = await import("./node/config/misspelt.ts");
   for (const { variable, nearest } of misspeltVariables(process.env, known))
-    process.stderr.write(`khonsu: ${variable} is no setting: did you mean ${nearest}?\n`);
+    process.stderr.write(`khonsu: ${variable} is not a setting: did you mean ${nearest}?\n`);
 }

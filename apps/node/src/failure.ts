@@ -3,7 +3,7 @@ import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
 import { NEXT_STEPS } from "./next-step.ts";
 
-/** A request of the user that cannot be carried out. The message says what failed and why. */
+/** A user request that cannot be carried out. The message says what failed and why. */
 export class CommandError extends Error {
   override readonly name: string = "CommandError";
   /** A stable code, for errors that programs may want to recognise. */
@@ -17,10 +17,10 @@ export class CommandError extends Error {
 
 /**
  * The message of an expected error with its causes, or the stack of an unexpected one. A cause that the
- * message already contains is left out.
+ * message already contains is omitted.
  */
 export function describeFailure(error: unknown): string {
-  // Messages may quote stored text. Line ends stay, because SQL errors and stacks have several lines.
+  // Messages may quote stored text. Line breaks are kept, because SQL errors and stacks have several lines.
   return failureText(error).split("\n").map(printable).join("\n");
 }
 
@@ -29,7 +29,7 @@ function failureText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   // The error is unexpected, so its stack is printed for a report.
   if (code === undefined && !isCommandError(error))
-    return `KHONSU_INTERNAL: this is a fault of Khonsu, please report it with what follows\n${error.stack ?? error.message}`;
+    return `KHONSU_INTERNAL: this is a bug in Khonsu, please report it with the following details\n${error.stack ?? error.message}`;
   const next = isCommandError(error) ? undefined : NEXT_STEPS[code ?? ""];
   const what = next === undefined ? error.message : `${error.message}. ${next}`;
   const lines = [code === undefined ? what : `${code}: ${what}`];
@@ -40,7 +40,7 @@ function failureText(error: unknown): string {
   return lines.join("\n");
 }
 
-/** The demo may run from modules of its own, which have another copy of the class. So this compares names. */
+/** The demo may run from separate modules, which have another copy of the class. So this compares names. */
 function isCommandError(error: Error): boolean {
   return error.name === "CommandError";
 }

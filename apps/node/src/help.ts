@@ -9,7 +9,7 @@ interface CommandHelp {
   readonly examples: readonly string[];
 }
 
-/** The texts by the words that call the command. */
+/** The texts, keyed by command path. */
 export const HELP: Readonly<Record<string, CommandHelp>> = {
   start: {
     summary: "runs a node on this machine, without a configuration",
@@ -55,7 +55,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: [`echo 'append ledger {"amount": 5}' | khonsu txn -`],
   },
   import: {
-    summary: "loads files as one table, or over many keys",
+    summary: "loads files as one table, or split into many keys",
     examples: [
       "khonsu import flights.csv --prefix flights/ --by city",
       "khonsu import flights.csv --table all-flights",
@@ -94,7 +94,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu members list"],
   },
   "members add": {
-    summary: "waits until a new node is a member and serves",
+    summary: "waits until a new node is a member and is ready",
     examples: ["khonsu members add 127.0.0.1:50053"],
   },
   "members weight": {
@@ -150,7 +150,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     examples: ["khonsu completion bash"],
   },
   help: {
-    summary: "shows the page of a command",
+    summary: "shows the help of a command",
     examples: ["khonsu help members add"],
   },
 };

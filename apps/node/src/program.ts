@@ -30,7 +30,7 @@ import { withHelp } from "./help.ts";
 import { VERSION } from "./node/version.ts";
 
 const EXIT_FAILURE = 1;
-/** The exit status for wrong arguments. Nothing was run. */
+/** The exit status for invalid arguments. Nothing was run. */
 const EXIT_USAGE = 2;
 
 const GROUPS: Readonly<Record<string, readonly (() => Command)[]>> = {
@@ -56,7 +56,7 @@ export function createProgram(): Command {
     .version(VERSION, "-V, --version", "print the version")
     .showHelpAfterError("(--help shows what is possible)")
     .helpCommand(false)
-    .addHelpText("after", "\nkhonsu start runs a node to try everything with.")
+    .addHelpText("after", "\nkhonsu start runs a local node for trying out the commands.")
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE));
   for (const [group, commands] of Object.entries(GROUPS)) {
     for (const create of commands) program.addCommand(adopted(create(), program).helpGroup(group));

@@ -46,7 +46,7 @@ async function storeOf(count: number): Promise<Khonsu> {
   return db;
 }
 
-test("rows of every type come back as the bytes that they were", async () => {
+test("rows of every type are restored byte for byte", async () => {
   const batches = schemas.chain((schema) => columnsOf(schema).map((columns) => batchOf(schema, columns)));
   const keys = fc.string({ minLength: 1, maxLength: 8, unit: "grapheme" });
   await fc.assert(
@@ -67,7 +67,7 @@ test("rows of every type come back as the bytes that they were", async () => {
   );
 });
 
-test("a backup that is cut short or damaged anywhere is refused before anything is written", async () => {
+test("a backup that is truncated or damaged anywhere is rejected before anything is written", async () => {
   const db = await storeOf(20);
   await backUp(clientOf(db), place("whole.khonsu"), quiet);
   const whole = readFileSync(place("whole.khonsu"));
@@ -88,7 +88,7 @@ test("a backup that is cut short or damaged anywhere is refused before anything 
   expect(await contents(target)).toEqual([]);
 });
 
-test("a restore that was interrupted continues, and keys that are there are left alone unless they are to be replaced", async () => {
+test("an interrupted restore resumes, and existing keys are kept unless replacing is requested", async () => {
   const db = await storeOf(150);
   await backUp(clientOf(db), place("a.khonsu"), quiet);
   const target = await Khonsu.open();
@@ -111,7 +111,7 @@ test("a restore that was interrupted continues, and keys that are there are left
   expect(await contents(target)).toEqual(await contents(db));
 });
 
-test("a backup is as of one moment, whatever is written meanwhile, and nothing is left of one that failed", async () => {
+test("a backup is one snapshot despite concurrent writes, and a failed backup leaves no file", async () => {
   const db = await storeOf(100);
   const before = await contents(db);
   const busy: StoreClient = {

@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => directory[Symbol.dispose]());
 
-test("two nodes and a client know one another by them, with the lines that are printed", async () => {
+test("two nodes and a client authenticate each other with the certificates and the printed settings", async () => {
   const sections = printed.split("\n\n").filter((text) => text.includes("\ntls:"));
   const ports = await freePorts(2);
   const found = ports.map((port, i) => ({ node: i + 1, address: `127.0.0.1:${port}` }));
@@ -72,7 +72,7 @@ test("two nodes and a client know one another by them, with the lines that are p
   }
 });
 
-test("keys are their owner's alone, and certificates name their hosts and their end", () => {
+test("private keys are readable only by their owner, and certificates have their hosts and expiry", () => {
   for (const name of readdirSync(folder)) {
     if (name.endsWith(".key"))
       expect([name, statSync(join(folder, name)).mode & 0o777]).toEqual([name, 0o600]);
@@ -83,7 +83,7 @@ test("keys are their owner's alone, and certificates name their hosts and their 
   expect(new X509Certificate(textOf("client-loader.pem")).subjectAltName).toBeUndefined();
 });
 
-test("nothing is replaced unasked; renewing keeps the authorities and the hosts", async () => {
+test("nothing is replaced without --renew, and renewing keeps the CAs and the hosts", async () => {
   const before = Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(name)]));
   const again = await runKhonsu("certificates", folder, "--node", "3=10.0.0.3", "--client", "loader");
   expect(again.status).toBe(1);
@@ -97,7 +97,7 @@ test("nothing is replaced unasked; renewing keeps the authorities and the hosts"
   expect(renewed.verify(new X509Certificate(before["nodes-authority.pem"]!).publicKey)).toBe(true);
 });
 
-test("the nodes of a configuration; and mistakes are named before anything is written", async () => {
+test("a configuration's nodes get certificates, and mistakes are reported before anything is written", async () => {
   const config = join(directory.path, "khonsu.yaml");
   const found = [{ node: 7, address: "db-7.example:50058" }];
   writeFileSync(config, JSON.stringify({ node: 7, cluster: "c", data: "d", found }));

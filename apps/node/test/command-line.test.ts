@@ -1,4 +1,4 @@
-/** The help and version of the command line, and its errors for wrong arguments. */
+/** The help and version of the command line, and its errors for invalid arguments. */
 import { expect, test } from "vitest";
 import { runKhonsu } from "./run-khonsu.ts";
 
@@ -31,14 +31,14 @@ test.each([
   [["demo", "--speed"], "unknown option '--speed'"],
   [["demo", "again"], "too many arguments"],
   [["dmeo"], "Did you mean demo?"],
-])("%j is refused with a reason, and status 2", async (args, reason) => {
+])("%j is rejected with a reason, and status 2", async (args, reason) => {
   const { status, stdout, stderr } = await runKhonsu(...args);
   expect(stderr).toContain(reason);
   expect(stdout).toBe("");
   expect(status).toBe(2);
 });
 
-test("a storage module that is not there is named", async () => {
+test("a missing storage module is reported", async () => {
   const { status, stderr } = await runKhonsu("demo", "--embedded", "--storage", "./no-such-storage.ts");
   expect(stderr).toContain(
     "khonsu: KHONSU_INVALID_OPTION: Cannot load the storage module ./no-such-storage.ts",

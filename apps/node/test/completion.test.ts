@@ -1,4 +1,4 @@
-/** Tests completion in the real shells, as far as they are installed. */
+/** Tests completion in the real shells, if they are installed. */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
@@ -9,7 +9,7 @@ function runIn(shell: string, script: string) {
   return spawnSync(shell, ["-c", script], { encoding: "utf8", env: khonsuEnvironment() });
 }
 
-test("bash completes the commands below a command, with or without its package for completion", () => {
+test("bash completes subcommands, with or without the bash-completion package", () => {
   const { stdout, stderr } = runIn(
     "bash",
     `khonsu() { ${KHONSU} "$@"; }; eval "$(khonsu completion bash)"

@@ -51,7 +51,7 @@ describe("get", () => {
     expect(tableFromIPC(readFileSync(arrow)).numRows).toBe(2);
   });
 
-  test("says so, with status 1, where the key is absent", async () => {
+  test("reports an absent key, with status 1", async () => {
     expect(await khonsu("get", "nothing")).toEqual({
       status: 1,
       stdout: "",
@@ -59,7 +59,7 @@ describe("get", () => {
     });
   });
 
-  test("names a directory without a store", async () => {
+  test("reports a directory without a store", async () => {
     const { status, stderr } = await runKhonsu("get", "a", "--dir", join(directory.path, "none"));
     expect([status, stderr]).toEqual([
       1,
@@ -76,7 +76,7 @@ describe("put", () => {
     expect((await khonsu("get", "put/a")).stdout).toBe("id,n\n1,1\n2,20\n3,30\n");
   });
 
-  test("passes Arrow on from get", async () => {
+  test("accepts Arrow output from get", async () => {
     const { stdout } = await khonsu("get", "accounts/all", "-o", join(directory.path, "pipe.arrows"));
     expect(stdout).toBe("");
     const put = await khonsuWithInput(readFileSync(join(directory.path, "pipe.arrows")), "put", "put/b", "-");
@@ -84,7 +84,7 @@ describe("put", () => {
     expect((await khonsu("get", "put/b")).stdout).toBe(ACCOUNTS);
   });
 
-  test("only if the key is absent, or has a version", async () => {
+  test("writes only if the key is absent, or has a given version", async () => {
     const path = file("one.csv", "id\n1\n");
     expect((await khonsu("put", "put/c", path, "--if-absent")).status).toBe(0);
     const again = await khonsu("put", "put/c", path, "--if-absent");
@@ -126,7 +126,7 @@ test("scan prints many keys with the key of each row, a selection of them, or on
   expect(await khonsu("scan", "--prefix", "none/")).toEqual({ status: 0, stdout: "_key\n", stderr: "" });
 });
 
-test("scan says where keys have different columns", async () => {
+test("scan reports keys with different columns", async () => {
   await khonsuWithInput("n\n1\n", "put", "mixed/a", "-");
   await khonsuWithInput("m\nx\n", "put", "mixed/b", "-");
   const { status, stderr } = await khonsu("scan", "--prefix", "mixed/");
@@ -150,7 +150,7 @@ test("delete removes all keys or none", async () => {
 });
 
 describe("txn", () => {
-  test("runs a script as one transaction, its own writes seen", async () => {
+  test("runs a script as one transaction, which sees its own writes", async () => {
     const script = `# two accounts
 schema id: int32, balance: decimal(9, 2)
 put txn/ada {"id": 1, "balance": "10.00"}
@@ -183,7 +183,7 @@ scan txn/
     expect(table.stdout).toMatch(/^txn\/log\n┌/);
   });
 
-  test("an expectation that does not hold undoes everything", async () => {
+  test("a failed expectation rolls back the whole script", async () => {
     const script = 'put undo/a {"n": 1}\nexpect undo/a version 7\n';
     const { status, stderr, stdout } = await khonsuWithInput(script, "txn", "-");
     expect([status, stdout]).toEqual([1, ""]);
@@ -193,17 +193,17 @@ scan txn/
     expect((await khonsu("get", "undo/a")).status).toBe(1);
   });
 
-  test("a line that is not understood is refused before anything is done", async () => {
+  test("an invalid line is rejected before anything runs", async () => {
     const { status, stdout, stderr } = await khonsuWithInput('put refused/a {"n": 1}\nfetch a\n', "txn", "-");
     expect(stderr).toBe(
-      'khonsu: KHONSU_SCRIPT_INVALID: Cannot run standard input, line 2: "fetch" is no operation\n',
+      'khonsu: KHONSU_SCRIPT_INVALID: Cannot run standard input, line 2: "fetch" is not an operation\n',
     );
     expect([status, stdout]).toEqual([1, ""]);
     expect((await khonsu("get", "refused/a")).status).toBe(1);
   });
 });
 
-test("a store in a directory serves as well", async () => {
+test("also works on a store in a directory", async () => {
   const embedded = { env: { KHONSU_DIR: join(directory.path, "store") } };
   const put = await quickKhonsu({ ...embedded, input: "n\n1\n" }, "put", "a", "-");
   expect(put).toMatchObject({ status: 0, stderr: expect.stringMatching(/^a: 1 row, committed at \d+\n$/) });
@@ -228,7 +228,7 @@ test("a cluster that cannot be reached is an error with its code", async () => {
   expect([status, stdout]).toEqual([1, ""]);
 });
 
-test("watch prints changes from a timestamp on, as many as asked for", async () => {
+test("watch prints the requested number of changes after a timestamp", async () => {
   const { stderr } = await khonsuWithInput("n\n1\n", "put", "watch/a", "-");
   const since = Number(stderr.match(/committed at (\d+)/)?.[1]) - 1;
   await khonsu("delete", "watch/a");

@@ -37,13 +37,13 @@ test("--json prints the report and nothing else, every check holds, and nothing 
   expect(report.traffic.commits).toBeGreaterThan(report.failover.commitsMeanwhile);
   expect(Object.keys(report.traffic.commitsByNode)).toEqual(["1", "2", "3"]);
   expect(report.checks.map(({ name }) => name)).toContain(
-    "Through node 3: every acknowledged move is there, once",
+    "Through node 3: every acknowledged move is present once",
   );
   expect(nodesOf(directory)).toEqual([]);
   expect(readdirSync(directory.path)).toEqual([]);
 });
 
-test.runIf(isLong)("the report for people tells of the kill and of what was checked", async () => {
+test.runIf(isLong)("the text report describes the kill and the checks", async () => {
   const { status, stdout } = await runKhonsu(...SMALL);
   expect(stdout).toMatch(/Node \d, the leader of \d shards?, is killed with SIGKILL/);
   expect(stdout).toMatch(/Paused +[\d,]+ ms/);
@@ -53,7 +53,7 @@ test.runIf(isLong)("the report for people tells of the kill and of what was chec
 });
 
 test.runIf(isLong).each([/^Loading/, /^Killing/])(
-  "asked to end at %s, it leaves neither nodes nor data",
+  "when interrupted at %s, it leaves neither nodes nor data",
   async (line) => {
     using directory = new TemporaryDirectory("khonsu-demo-test-");
     const status = await endKhonsuAt(line, { TMPDIR: directory.path }, ...SMALL);
@@ -63,7 +63,7 @@ test.runIf(isLong).each([/^Loading/, /^Killing/])(
   },
 );
 
-test.each(["--dir", "--storage"])("%s is refused without --embedded", async (option) => {
+test.each(["--dir", "--storage"])("%s is rejected without --embedded", async (option) => {
   const { status, stderr } = await runKhonsu(...SMALL, option, "somewhere");
   expect(stderr).toBe(`khonsu: KHONSU_INVALID_OPTION: Cannot use ${option} without --embedded\n`);
   expect(status).toBe(1);

@@ -9,7 +9,7 @@ test("demo --threads prints both rates, and all its checks hold", async () => {
   expect(status).toBe(0);
 });
 
-test.each([["--embedded"], ["--workers", "1"]])("demo --threads refuses %s", async (...flags) => {
+test.each([["--embedded"], ["--workers", "1"]])("demo --threads rejects %s", async (...flags) => {
   const { status, stderr } = await runKhonsu("demo", "--threads", ...flags);
   expect(stderr).toContain(flags[0]);
   expect(status).not.toBe(0);

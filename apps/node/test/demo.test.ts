@@ -1,6 +1,6 @@
 /**
- * The demo of the embedded store succeeds with the real storage, and detects a storage that breaks its
- * promises.
+ * The demo of the embedded store succeeds with the real storage, and detects a storage that violates its
+ * contract.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
@@ -27,7 +27,7 @@ test("--json prints the report and nothing else, and every check holds", async (
   expect(report.crews.map(({ broken }) => broken > 0)).toEqual([true, true, false]);
 });
 
-test.runIf(isLong)("the report for people names what was checked", async () => {
+test.runIf(isLong)("the text report lists the checks", async () => {
   const { status, stdout } = await runKhonsu(...SMALL);
   expect(status).toBe(0);
   expect(stdout).toMatch(/Write skew +permitted +permitted +prevented/);
@@ -37,11 +37,11 @@ test.runIf(isLong)("the report for people names what was checked", async () => {
 
 test("a storage that acknowledges before it writes fails the demo", async () => {
   const { status, stdout } = await runKhonsu(...SMALL, "--storage", testPath("storages/forgetful.ts"));
-  expect(stdout).toMatch(/FAILED +Every acknowledged commit is there/);
+  expect(stdout).toMatch(/FAILED +Every acknowledged commit is present/);
   expect(status).toBe(1);
 });
 
-test.runIf(isLong)("a storage that writes commits in part fails the demo", async () => {
+test.runIf(isLong)("a storage that writes partial commits fails the demo", async () => {
   const { status, stdout } = await runKhonsu(
     ...SMALL,
     "--storage",
@@ -50,7 +50,7 @@ test.runIf(isLong)("a storage that writes commits in part fails the demo", async
   );
   const report: Report = JSON.parse(stdout);
   const failed = report.checks.filter(({ held }) => !held).map(({ name }) => name);
-  expect(failed).toContain("No commit is there in part");
+  expect(failed).toContain("No commit is partially applied");
   expect(failed).toContain("All flights and both checksums survived");
   expect(report.ok).toBe(false);
   expect(status).toBe(1);
@@ -64,7 +64,7 @@ test("a storage that fails ends the demo with its reason", async () => {
   expect(status).toBe(1);
 });
 
-test.runIf(isLong)("a store that is kept is used again, with what the crash left", async () => {
+test.runIf(isLong)("a kept store is reused, with the data that survived the crash", async () => {
   using directory = new TemporaryDirectory("khonsu-demo-test-");
   const place = join(directory.path, "store");
   const first = await runKhonsu(...SMALL, "--dir", place, "--json");
@@ -79,7 +79,7 @@ test.runIf(isLong)("a store that is kept is used again, with what the crash left
 });
 
 test.each(someOf([/^Killing/, /^Rescheduling/], 2))(
-  "asked to end at %s, it leaves no store behind",
+  "when interrupted at %s, it leaves no store behind",
   async (line) => {
     using directory = new TemporaryDirectory("khonsu-demo-test-");
     const status = await endKhonsuAt(line, { TMPDIR: directory.path }, ...SMALL);
@@ -88,7 +88,7 @@ test.each(someOf([/^Killing/, /^Rescheduling/], 2))(
   },
 );
 
-test("a temporary directory is gone at the end of its scope", () => {
+test("a temporary directory is removed at the end of its scope", () => {
   let path: string;
   {
     using directory = new TemporaryDirectory("khonsu-demo-test-");

@@ -19,7 +19,7 @@ interface Dashboard {
   }[];
 }
 
-test("the dashboard asks for metrics and labels that a node serves", async () => {
+test("the dashboard queries metrics and labels that a node serves", async () => {
   const metrics = new NodeMetrics(1, () => sampleStatus(300), true);
   metrics.onCommit("committed", 1);
   metrics.onCommit("write-write", 1);
@@ -45,7 +45,7 @@ test("the dashboard asks for metrics and labels that a node serves", async () =>
     }
   }
   // The dashboard shows every metric of Khonsu, except older names of counters and the parts of histograms
-  // beside their buckets.
+  // other than their buckets.
   const isLeftOut = /_(sum|count|applied|turns_granted|turns_expired|turns_denied)$/;
   const own = [...served.keys()].filter((name) => name.startsWith("khonsu_") && !isLeftOut.test(name));
   expect(own.filter((name) => !asked.has(name))).toEqual([]);
@@ -70,7 +70,7 @@ test("each container of compose.yaml has a configuration, and an address at whic
   expect(Object.keys(volumes)).toHaveLength(names.length);
 });
 
-test("the image and the unit start the node alike, with settings that there are", async () => {
+test("the image and the unit start the node alike, with valid settings", async () => {
   const image = textOf("Dockerfile");
   const unit = textOf("khonsu.service");
   const start = "khonsu serve --config /etc/khonsu/khonsu.yaml";

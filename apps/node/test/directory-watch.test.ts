@@ -1,6 +1,6 @@
 /**
- * A watch of a directory sees the commits of another process, both while that has the store open and after it
- * closed the store.
+ * A watch of a directory sees the commits of another process, both while that process has the store open and
+ * after it closed the store.
  */
 import { join } from "node:path";
 import { Khonsu } from "@khonsu/core";
@@ -14,7 +14,7 @@ const directory = new TemporaryDirectory("khonsu-directory-watch-");
 afterAll(() => directory[Symbol.dispose]());
 const rows = (n: number) => tableFromArrays({ n: Int32Array.of(n) });
 
-test("changes show as they are committed, with those since a timestamp first", async () => {
+test("changes appear as they are committed, after those since a timestamp", async () => {
   const place = join(directory.path, "store");
   const db = await Khonsu.open({ storage: await LevelStorage.open(place) });
   await db.transact((tx) => tx.write("a/1", rows(1)));
@@ -38,7 +38,7 @@ test("changes show as they are committed, with those since a timestamp first", a
   expect((await events.next()).done).toBe(true);
 });
 
-test("a directory without a store is named", async () => {
+test("a directory without a store is reported", async () => {
   const events = watchDirectory(join(directory.path, "none"), {});
   await expect(events.next()).rejects.toMatchObject({ code: "KHONSU_STORE_ABSENT" });
 });

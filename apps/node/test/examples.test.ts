@@ -92,7 +92,7 @@ function secondNode(): string {
   return runningNodes(join(directory.path, "home")).find(({ node }) => node === 2)!.address;
 }
 
-/** Whether `work` is done after all other work that is due. */
+/** Whether `work` completes once all other pending work has run. */
 function isSoon(work: Promise<unknown>): Promise<boolean> {
   return Promise.race([
     work.then(() => true),

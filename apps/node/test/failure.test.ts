@@ -1,10 +1,10 @@
-/** The text that a failed command prints, for expected errors and for faults of the program. */
+/** The text that a failed command prints, for expected errors and for bugs. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { CommandError, describeFailure } from "../src/failure.ts";
 import { NEXT_STEPS } from "../src/next-step.ts";
 
-test("an error is told with its code and its causes, each once", () => {
+test("an error is printed with its code and its causes, each once", () => {
   const refused = new Error("connect ECONNREFUSED 127.0.0.1:1");
   const unreachable = new Error("Cannot reach the node: connect ECONNREFUSED 127.0.0.1:1", {
     cause: refused,
@@ -16,7 +16,7 @@ test("an error is told with its code and its causes, each once", () => {
   );
 });
 
-test("an error without a code that is for nobody's eyes comes with its stack", () => {
+test("an unexpected error without a code is printed with its stack", () => {
   const error = new TypeError("x is not a function");
   expect(describeFailure(error)).toMatch(/^KHONSU_INTERNAL: /);
   expect(describeFailure(error)).toContain(error.stack);
@@ -24,7 +24,7 @@ test("an error without a code that is for nobody's eyes comes with its stack", (
   expect(describeFailure("thrown")).toBe("thrown");
 });
 
-test("an error of a library comes with what to do next", () => {
+test("a library error is printed with advice", () => {
   const error = Object.assign(new Error("Cannot open it"), { code: "KHONSU_STORAGE_LOCKED" });
   expect(describeFailure(error)).toMatch(/^KHONSU_STORAGE_LOCKED: Cannot open it\. Stop the process/);
   const page = readFileSync(new URL("../../../docs/errors.md", import.meta.url), "utf8");

@@ -75,7 +75,7 @@ test("a key and a prefix are flights; rows are written, appended and merged", as
   expect(flights.map(({ flightDescriptor }) => flightDescriptor?.path)).toEqual([["a", "two"]]);
 });
 
-test("SQL sees what Flight writes, in real transactions that tell a conflict early", async () => {
+test("SQL sees what Flight writes, in real transactions that report a conflict early", async () => {
   await put(rows, "s/counters");
   const [first, second] = [await client.begin(), await client.begin()];
   const message = { query: "select sum(v)::int as v from s.counters", transactionId: second };
@@ -116,7 +116,7 @@ test("a write and an ingest may exceed a message, and only an ingest that replac
   await node.transact((tx) => tx.delete("large"));
 });
 
-test("what cannot be done is refused with a code, and the node continues", async () => {
+test("unsupported requests are rejected with a code, and the node keeps running", async () => {
   await put(rows, "b/one");
   const other = tableFromArrays({ other: Int32Array.of(1) });
   const query = (text: string) => refused(select(text));

@@ -1,4 +1,4 @@
-/** The pages of a node can be open to everybody, to clients with a token, or to nobody. */
+/** The pages of a node can be open to everyone, to clients with a token, or disabled. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Authenticator } from "@khonsu/transport-connect";
@@ -42,12 +42,12 @@ async function statuses(authorization?: string): Promise<number[]> {
   return (await Promise.all(responses)).map((response) => response.status);
 }
 
-test("everybody, unless it is set otherwise", async () => {
+test("everyone by default", async () => {
   audience = "everybody";
   expect(await statuses()).toEqual([200, 200, 200, 200]);
 });
 
-test("clients show their token, in a header or as a browser's password", async () => {
+test("clients present their token, in a header or as a browser's password", async () => {
   audience = "clients";
   expect(await statuses()).toEqual([401, 401, 401, 401]);
   expect(await statuses(`Bearer ${TOKEN}x`)).toEqual([401, 401, 401, 401]);
@@ -65,6 +65,6 @@ test("nobody, not even with a token", async () => {
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   await expect(fetchReport({ addresses: [address] })).rejects.toMatchObject({
     code: "KHONSU_UNAVAILABLE",
-    message: `No node answers: ${address}: it shows its status to nobody (its setting \`pages\`)`,
+    message: `No node answers: ${address}: its status page is disabled (its setting \`pages\`)`,
   });
 });

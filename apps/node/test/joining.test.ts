@@ -1,6 +1,6 @@
 /**
- * `khonsu start --join`: the secret of the cluster lets a node in, also where the cluster uses TLS or shows
- * its pages to nobody.
+ * Tests `khonsu start --join`: the cluster secret authenticates a node, even if the cluster uses TLS or
+ * disables its pages.
  */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ async function start(choice: Partial<StartChoice>): Promise<OpenedNode> {
   return opened;
 }
 
-test("a node joins with the secret that the first one has made, and needs it only once", async () => {
+test("a node joins with the secret that the first one has generated, and needs it only once", async () => {
   const first = await start({ data: place("a1") });
   const file = join(place("a1"), "cluster.secret");
   if (process.platform !== "win32") expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -66,12 +66,12 @@ test("a node joins with the secret that the first one has made, and needs it onl
   vi.stubEnv("KHONSU_SECRET", undefined);
   const again = await start(target);
   await again.node.ready();
-  // The node follows its file, as one whose secret was only in the environment could not.
+  // The node reloads its file, which it could not do if the secret were only in the environment.
   expect(again.config).toMatchObject({ secretFile: join(place("a2"), "cluster.secret") });
   expect(second.config.secret).toBeUndefined();
 });
 
-test("a secret that is given later is kept, and the file of a running node is left alone", async () => {
+test("a secret that is given later is kept, and the file of a running node is not changed", async () => {
   const file = join(place("e1"), "cluster.secret");
   const first = await start({ data: place("e1") });
   const made = readFileSync(file, "utf8");
@@ -89,7 +89,7 @@ test("a secret that is given later is kept, and the file of a running node is le
   expect(readFileSync(file, "utf8")).toBe("another-secret-of-a-cluster\nthe-next-secret-of-it\n");
 });
 
-test("a secret that is replaced in the files of running nodes holds for them, and for those that join", async () => {
+test("a secret that is replaced in the files of running nodes applies to them and to joining nodes", async () => {
   const renewals = vi.spyOn(SecretReloader.prototype, "start");
   const first = await start({ data: place("f1") });
   const [old] = first.secret!.texts;
@@ -97,7 +97,7 @@ test("a secret that is replaced in the files of running nodes holds for them, an
   await second.node.ready();
   const use = async (...texts: readonly string[]) => {
     for (const folder of ["f1", "f2"]) writeFileSync(join(place(folder), "cluster.secret"), texts.join("\n"));
-    // A change is taken at the second look.
+    // A change is applied at the second check.
     const contexts = renewals.mock.contexts as SecretReloader[];
     for (const renewal of [...contexts, ...contexts]) await renewal.check();
   };
@@ -112,7 +112,7 @@ test("a secret that is replaced in the files of running nodes holds for them, an
   expect(await clusterToJoin(address, { secret: { texts: [renewed] } })).toMatchObject({ freeNumber: 3 });
 });
 
-test("on one machine a node takes the guards of the one that it joins", async () => {
+test("on one machine a node inherits the security settings of the one that it joins", async () => {
   writeFileSync(place("tokens.json"), '{ "tokens": [{ "name": "a", "token": "0123456789abcdef" }] }');
   const settings = [`tokens=${place("tokens.json")}`, "pages=nobody"];
   const first = await start({ data: place("b1"), settings });
@@ -123,14 +123,14 @@ test("on one machine a node takes the guards of the one that it joins", async ()
   await second.node.ready();
   expect(second.config).toMatchObject({ tokens: place("tokens.json"), pages: "nobody" });
   expect(second.node.node).toBe(2);
-  // One on another machine cannot take them, and would let everybody in.
+  // A node on another machine cannot inherit them, and would accept every client.
   vi.stubEnv("KHONSU_HOME", place("elsewhere"));
   expect(warnings).toEqual([]);
   await start({ join: address, settings: [`secret=${first.secret!.texts[0]}`] });
   expect(warnings).toEqual([expect.stringContaining("ANYBODY WHO REACHES THIS NODE")]);
 });
 
-test("a node joins a cluster that uses TLS and shows its pages to nobody", async () => {
+test("a node joins a cluster that uses TLS and disables its pages", async () => {
   const authority = await makeCa("nodes");
   const { certificate, key } = await signedBy(authority);
   const files = { "nodes.pem": authority.certificate, "node.pem": certificate, "node.key": key };
@@ -147,7 +147,8 @@ test("a node joins a cluster that uses TLS and shows its pages to nobody", async
   const second = await start({ ...target, settings: [secret, ...tls] });
   await second.node.ready();
   await second.node.stop({ force: true });
-  // The configuration of the node has what it was made with. A new secret replaces the one that it has.
+  // The node's configuration keeps the settings that it was created with. A new secret replaces the stored
+  // one.
   await first.node.stop({ force: true });
   vi.stubEnv("KHONSU_SECRET", "the-next-secret-of-the-cluster");
   // Another program may have taken the port of the node meanwhile.
@@ -156,14 +157,14 @@ test("a node joins a cluster that uses TLS and shows its pages to nobody", async
   await Promise.all([again, other].map(({ node }) => node.ready()));
 });
 
-test("a node is not made with a file that it cannot use", async () => {
+test("a node is not created with a file that it cannot use", async () => {
   const data = place("g1");
   const settings = [`tokens=${place("missing.json")}`];
   await expect(start({ data, settings })).rejects.toMatchObject({ code: "KHONSU_TOKENS_INVALID" });
   await (await start({ data })).node.ready();
 });
 
-test("nodes that have all moved find each other by --join, as when they joined first", async () => {
+test("nodes that have all moved find each other through --join, as at their first join", async () => {
   const [port] = await freePorts(1);
   const first = await start({ data: place("h1") });
   vi.stubEnv("KHONSU_SECRET", first.secret!.texts[0]);
@@ -173,7 +174,7 @@ test("nodes that have all moved find each other by --join, as when they joined f
   await Promise.all(running.splice(0).map(({ node }) => node.stop({ force: true })));
   expect(length).toBe(3);
   const moved = await start({ data: place("h1"), port: port! });
-  // The node waits for the others, and is found all the same.
+  // The node waits for the others, but commands still find it.
   announceNode(moved);
   const others = [];
   for (const data of names) {
@@ -183,7 +184,7 @@ test("nodes that have all moved find each other by --join, as when they joined f
   await Promise.all([moved, ...others].map(({ node }) => node.ready()));
 });
 
-test("a node joins a cluster without a secret, as those that an older release has made", async () => {
+test("a node joins a cluster without a secret, like those that older releases created", async () => {
   const guards = {};
   const listen = { host: "127.0.0.1", port: 50_052 };
   await createNode(place("d1"), { node: 1, cluster: "old", ...listen, join: undefined, guards });
@@ -194,7 +195,7 @@ test("a node joins a cluster without a secret, as those that an older release ha
   expect(readFileSync(join(place("d2"), CONFIG_FILE), "utf8")).not.toContain("secret");
 });
 
-test("a node of an older release, which gives no introductions, is asked for its status", async () => {
+test("a node of an older release, which has no introductions, is queried for its status", async () => {
   const refusal = { desc: RefusalSchema, value: { code: "KHONSU_PEER_MISMATCH" } };
   const refuse = () => {
     throw new ConnectError("This is node 1, not node 0", Code.FailedPrecondition, undefined, [refusal]);
@@ -211,7 +212,7 @@ test("a node of an older release, which gives no introductions, is asked for its
   const address = `127.0.0.1:${server.port}`;
   const found = await clusterToJoin(address, {});
   const secret = { texts: ["a secret of the cluster"] };
-  await expect(clusterToJoin(address, { secret })).rejects.toThrow(/of an older release.*or to none$/);
+  await expect(clusterToJoin(address, { secret })).rejects.toThrow(/runs an older release.*or to none$/);
   expect(found).toMatchObject({ clusterId: status.clusterId, name: status.cluster });
   await server.stop(0);
 });
@@ -236,11 +237,11 @@ test("the output has the command that joins from another machine", () => {
   expect(welcome({ ...parts, secret, config: local })).not.toContain("the-secret");
   expect(welcome({ ...parts, secret })).toMatch(/Status +http:.*\n(.*\n)*.*khonsu status/);
   const closed = welcome({ ...parts, secret, config: { listen, pages: "nobody" } });
-  expect(closed).toContain("Status  shown to nobody");
+  expect(closed).toContain("Status  disabled");
   expect(closed).not.toContain("khonsu status");
 });
 
-test("the command that joins from another machine has the settings that guard clients", () => {
+test("the command that joins from another machine has the client authentication settings", () => {
   const tls = { certificate: "c", key: "k", peerAuthority: "p", clientAuthority: "a" };
   const config = { listen: { host: "10.0.0.1" }, tls, tokens: "t", pages: "clients" } as const;
   const parts = { command: "khonsu", status: sampleStatus(1), folder: "f", isFound: true, secret: undefined };

@@ -1,7 +1,7 @@
 /**
- * A process that has loaded the command line and runs one command after the other. Each command has its own
- * arguments, environment and standard streams, and ends when nothing is left to do, as in a process of its
- * own. `quick-khonsu.ts` starts this process.
+ * A process that has loaded the command line and runs commands sequentially. Each command has its own
+ * arguments, environment and standard streams, and ends when nothing is left to do, as if it had its own
+ * process. `quick-khonsu.ts` starts this process.
  */
 import { Readable, Writable } from "node:stream";
 import { pathToFileURL } from "node:url";
@@ -36,7 +36,7 @@ function run({ args, env, input }: Order): void {
     const outcome: Outcome = { status, stdout: stdout.text, stderr: stderr.text };
     process.send!(outcome, then);
   };
-  // From here on only the command keeps the process alive.
+  // After this only the command keeps the process alive.
   channel.unref();
   runs++;
   // With a new address the module runs again. The modules that it imports are already loaded.
@@ -63,7 +63,8 @@ process.on("beforeExit", () => tell(Number(process.exitCode ?? 0)));
 process.on("message", (order) => run(order as Order));
 process.on("disconnect", () => endHost());
 process.exit = (code) => {
-  // This process ends together with what the command left open. The next command gets a new one.
+  // This process ends together with the resources that the command left open. The next command gets a new
+  // one.
   tell(Number(code ?? process.exitCode ?? 0), () => endHost());
   throw new Error("The command has ended");
 };

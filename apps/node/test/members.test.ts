@@ -44,7 +44,7 @@ async function post(
   return { status: response.status, code: ((await response.json()) as { code: string }).code };
 }
 
-test("only who has a token, says that it is JSON, and asks for what there is", async () => {
+test("a change requires a token, the JSON content type and a valid command", async () => {
   const remove = JSON.stringify({ kind: "remove", node: 2 });
   const json = { "content-type": "application/json" };
   const known = { ...json, authorization: `Bearer ${TOKEN}` };
@@ -65,7 +65,7 @@ test("only who has a token, says that it is JSON, and asks for what there is", a
   ).toEqual(["active", "active", "active"]);
 });
 
-test("a node is let in, another one leaves, and what was written stays", async () => {
+test("a node joins, another one leaves, and the data is kept", async () => {
   await cluster.node(1).transact((tx) => {
     for (let i = 0; i < 20; i++) tx.write(`k${i}`, batchOfRows([{ n: i }]));
   });
@@ -103,7 +103,7 @@ test("a node is let in, another one leaves, and what was written stays", async (
   expect(keys.stdout.trim().split("\n")).toHaveLength(20);
 });
 
-test("weights and the number of replicas change, and what there is not is named", async () => {
+test("weights and the number of replicas change, and invalid requests are reported", async () => {
   expect(await khonsu("members", "weight", "3", "2.5")).toMatchObject({
     status: 0,
     stderr: "node 3 has weight 2.5\n",

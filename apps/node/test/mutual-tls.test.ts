@@ -1,7 +1,4 @@
-/**
- * Nodes accept clients with a certificate of the clients' authority, and each other with one of the nodes'
- * authority.
- */
+/** Nodes accept clients with a certificate from the client CA, and each other with one from the node CA. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -49,7 +46,7 @@ const COMMANDS = [
   ["members", "weight", "1", "2"],
 ];
 
-test("a client with a certificate of the clients' authority comes in; nodes know one another by theirs", async () => {
+test("a client with a certificate from the client CA is accepted, and nodes authenticate each other", async () => {
   const mine = [...CA, ...shown("client")];
   expect(await khonsu("put", "a", "-", ...mine)).toMatchObject({ status: 0 });
   for (const command of COMMANDS) expect(await khonsu(...command, ...mine)).toMatchObject({ status: 0 });
@@ -59,8 +56,8 @@ test("a client with a certificate of the clients' authority comes in; nodes know
 
 test.each([
   ["without one", []],
-  ["with that of a node", shown("node")],
-])("%s nobody comes in, neither to data nor to members", async (_, flags) => {
+  ["with a node's certificate", shown("node")],
+])("%s a client can access neither data nor members", async (_, flags) => {
   for (const command of COMMANDS) {
     const { status, stderr } = await khonsu(...command, ...CA, ...flags);
     expect(stderr).toContain("certificate signed by the client CA");
@@ -68,7 +65,7 @@ test.each([
   }
 });
 
-test("a certificate without its key is a mistake that is named", async () => {
+test("a certificate without its key is reported as a mistake", async () => {
   const { status, stderr } = await khonsu("get", "a", ...CA, "--certificate", place("client.pem"));
   expect(stderr).toContain("--certificate and --key");
   expect(status).toBe(1);

@@ -1,6 +1,6 @@
 /**
- * Runs commands of the command line one after the other in one process, so that a test need not load all
- * modules for each of them. In `test:long` each command has its own process.
+ * Runs commands of the command line sequentially in one process, so that a test need not load all modules for
+ * each of them. In `test:long` each command has its own process.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-/** Whether nodes listen is reported for each address, also by a process that was delayed in between. */
+/** Tests that reachability is reported for each address, even by a process that was delayed. */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close());
 
-test("what listens comes first, and what does not is named", async () => {
+test("reachable addresses come first, and unreachable ones are reported", async () => {
   expect(await reach(["127.0.0.1:1", address], 60_000)).toEqual([address, "127.0.0.1:1"]);
   await expect(reach(["127.0.0.1:1"], 100)).rejects.toMatchObject({
     code: "KHONSU_UNAVAILABLE",
@@ -20,7 +20,7 @@ test("what listens comes first, and what does not is named", async () => {
   });
 });
 
-test("a process that was held up for longer than the limit hears the answer all the same", async () => {
+test("a process that was stalled for longer than the timeout still sees the result", async () => {
   const reached = reach([address], 5);
   const until = performance.now() + 20;
   while (performance.now() < until);

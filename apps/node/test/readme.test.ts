@@ -63,8 +63,11 @@ async function run(code: string): Promise<{ stdout: string; stderr: string }> {
 /** This timer fires only if something else keeps the process from ending. */
 const COMPLAINT = `\nsetTimeout(() => console.error("still runs:", process.getActiveResourcesInfo()), 5000).unref();`;
 
-test.each(READMES.flatMap(blocksOf))("$name runs, prints what it says and ends", async ({ code }) => {
-  const { stdout, stderr } = await run(code + COMPLAINT);
-  expect(stdout.split("\n").slice(0, -1)).toEqual(promisedOutput(code));
-  expect(stderr).toBe("");
-});
+test.each(READMES.flatMap(blocksOf))(
+  "$name runs, prints the output in its comments and ends",
+  async ({ code }) => {
+    const { stdout, stderr } = await run(code + COMPLAINT);
+    expect(stdout.split("\n").slice(0, -1)).toEqual(promisedOutput(code));
+    expect(stderr).toBe("");
+  },
+);

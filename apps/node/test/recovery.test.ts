@@ -50,7 +50,7 @@ describe("after the loss of two of three nodes", () => {
   });
   afterAll(() => cluster.close());
 
-  test("a command says what it waits for, and gives up", async () => {
+  test("a command prints what it is waiting for, and times out", async () => {
     const { status, stderr } = await khonsu("get", KEYS[0]!, "--address", survivor, "--timeout", "3.5");
     expect(status).toBe(1);
     expect(stderr).toMatch(
@@ -58,7 +58,7 @@ describe("after the loss of two of three nodes", () => {
     );
   });
 
-  test("export reads the survivor, and says what may be missing", async () => {
+  test("export reads the survivor, and reports what may be missing", async () => {
     const { stderr, stdout } = await khonsu(
       "export",
       "-",
@@ -72,7 +72,7 @@ describe("after the loss of two of three nodes", () => {
     expect(stderr).toMatch(/commits after \S+ may be missing/);
   });
 
-  test("the folder of a running node is refused", async () => {
+  test("the folder of a running node is rejected", async () => {
     const { status, stderr } = await khonsu("backup", place("none"), "--dir", folder);
     expect([status, stderr]).toEqual([1, expect.stringContaining("is running")]);
   });
@@ -98,7 +98,7 @@ describe("after the loss of two of three nodes", () => {
     }
   });
 
-  test("reading a folder does not change it, and a command that writes is refused", async () => {
+  test("reading a folder does not change it, and a command that writes is rejected", async () => {
     const state = async () => [readdirSync(folder), await stampOf(join(folder, "consensus"))];
     const before = await state();
     expect(await khonsu("get", KEYS[7]!, "--dir", folder)).toMatchObject({ status: 0, stdout: "n\n7\n" });
@@ -133,7 +133,7 @@ test("the folders of crashed nodes have the last commits, and name the shards th
   expect((await khonsu("get", here!, "--dir", folders[1]!)).stderr).toContain("KHONSU_UNAVAILABLE");
 });
 
-test("a folder with other files is not taken for an empty store", async () => {
+test("a folder with other files is not mistaken for an empty store", async () => {
   const other = place("other");
   mkdirSync(other);
   writeFileSync(join(other, "notes.txt"), "");

@@ -60,7 +60,7 @@ export function testPath(name: string): string {
 /** An environment without colours that hides the nodes that this machine's user runs. */
 export function khonsuEnvironment(): NodeJS.ProcessEnv {
   const { FORCE_COLOR: _, ...env } = process.env;
-  // The time limit is long, for a busy machine. The home folder does not exist, so tests do not find the
-  // user's own nodes.
+  // The timeout is long, for a busy machine. The home folder does not exist, so tests do not find the user's
+  // own nodes.
   return { ...env, NO_COLOR: "1", KHONSU_TIMEOUT: "120", KHONSU_HOME: testPath("no-home") };
 }

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { parseScript } from "../src/client/script/read-script.ts";
 
 test.each([
-  ["fetch a", 'line 1: "fetch" is no operation'],
+  ["fetch a", 'line 1: "fetch" is not an operation'],
   ["\nget", "line 2: expected a key"],
-  ["get a b", 'line 1: "b" is too much behind the key'],
+  ["get a b", 'line 1: "b" is unexpected after the key'],
   ["put a", "line 1: expected rows as JSON, or @FILE"],
   ['put a {"n": }', "line 1: expected rows as JSON, or @FILE"],
   ["put a 1", "line 1: rows are JSON objects"],
@@ -14,10 +14,10 @@ test.each([
   ["schema n", 'line 1: Cannot use the schema "n"'],
   ['schema n: int8\nput a {"n": 1000}', 'line 2: column "n": 1000 is not from -128 to 127'],
   ['schema n: int8\nput a {"m": 1}', 'line 2: there is a column "m" that the schema does not have'],
-  ["expect a version x", 'line 1: "version x" is none of absent, exists'],
+  ["expect a version x", 'line 1: "version x" is not one of absent, exists'],
   ['get ""', "line 1: Cannot use the key: it is empty"],
   ['get "\\x"', "line 1:"],
-])("%j is refused with its line", async (script, reason) => {
+])("%j is rejected with its line", async (script, reason) => {
   await expect(parseScript(script, "a script", "/")).rejects.toMatchObject({
     code: "KHONSU_SCRIPT_INVALID",
     message: expect.stringContaining(reason),

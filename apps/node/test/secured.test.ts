@@ -44,7 +44,7 @@ const env = () => ({ KHONSU_ADDRESS: cluster.node(1).address });
 const khonsu = (...args: string[]) => quickKhonsu({ env: env(), input: "n\n1\n" }, ...args);
 const SECURED = ["--ca", place("ca.pem"), "--token-file", place("token.txt")];
 
-test("with the authority and the token everything works", async () => {
+test("with the CA and the token everything works", async () => {
   expect(await khonsu("put", "a", "-", ...SECURED)).toMatchObject({ status: 0 });
   expect(await khonsu("get", "a", ...SECURED)).toMatchObject({ status: 0, stdout: "n\n1\n" });
   expect(await khonsu("status", ...SECURED)).toMatchObject({ status: 0 });

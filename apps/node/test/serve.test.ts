@@ -1,5 +1,5 @@
 /**
- * `khonsu serve` as users run it: it prints one line when it serves, answers with a status, and ends with 0
+ * `khonsu serve` as users run it: it prints one line when it serves, responds with a status, and ends with 0
  * after a signal.
  */
 import { mkdtemp, rm } from "node:fs/promises";
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true }));
 
-test("a process serves, tells its status and its metrics, and ends with status 0 when asked to", async () => {
+test("a process serves, reports its status and its metrics, and ends with status 0 when asked to", async () => {
   const cluster = await ProcessCluster.open(1);
   try {
     const [node] = cluster.nodes;
@@ -33,7 +33,7 @@ test("a process serves, tells its status and its metrics, and ends with status 0
   }
 });
 
-test("a configuration that cannot be is refused with its path, and so is a setting that there is not", async () => {
+test("an invalid configuration is rejected with its path, and so is an unknown setting", async () => {
   const data = join(directory, "data");
   const wrong = await runKhonsu(
     "serve",
@@ -52,10 +52,10 @@ test("a configuration that cannot be is refused with its path, and so is a setti
   const env = { KHONSU_CLUSTR: "c" };
   const unknown = await runKhonsuWith({ env }, "serve", "--set", "lisen.port=1");
   expect(unknown.stderr).toContain('Cannot set "lisen.port=1"');
-  expect(unknown.stderr).toContain("KHONSU_CLUSTR is no setting: did you mean KHONSU_CLUSTER?");
+  expect(unknown.stderr).toContain("KHONSU_CLUSTR is not a setting: did you mean KHONSU_CLUSTER?");
 });
 
-test("a second node on the same directory, or the same port, says what is taken", async () => {
+test("a second node on the same directory, or the same port, reports the conflict", async () => {
   const cluster = await ProcessCluster.open(1);
   try {
     const [node] = cluster.nodes;

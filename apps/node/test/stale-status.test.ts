@@ -1,4 +1,4 @@
-/** Commands that wait for a change do not go by a node that has not heard of it yet. */
+/** Commands that wait for a change do not rely on a node that has not learned of it yet. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -30,17 +30,20 @@ const at = (version: number, keyShare: number) => ({
   shards: [{ shard: 0, keyShare }],
 });
 
-test("a division is not taken for given up before the node knows that it began", async () => {
+test("a split is not considered cancelled before the node knows that it began", async () => {
   const outcome = await runAgainst(at(5, 1), [at(5, 1), at(4, 1), at(7, 0.5)], "shards", "split", "0");
-  expect(outcome).toMatchObject({ status: 0, stderr: "shard 0 is divided\n", unread: 0 });
+  expect(outcome).toMatchObject({ status: 0, stderr: "shard 0 is split\n", unread: 0 });
 });
 
-test("a division that was given up is reported", async () => {
+test("a cancelled split is reported", async () => {
   const outcome = await runAgainst(at(5, 1), [at(8, 1)], "shards", "split", "0");
-  expect(outcome).toMatchObject({ status: 1, stderr: expect.stringContaining("the shift was given up") });
+  expect(outcome).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("the key migration was cancelled"),
+  });
 });
 
-test("a member is not taken for gone because a node that starts knows no members", async () => {
+test("a member is not considered removed because a starting node knows no members", async () => {
   const members = (state: string) => ({ ...at(1, 1), members: [{ node: 1, state, link: "self" }] });
   const outcome = await runAgainst(
     members("active"),
@@ -52,12 +55,12 @@ test("a member is not taken for gone because a node that starts knows no members
   expect(outcome).toMatchObject({ status: 0, unread: 0 });
 });
 
-test("shards are not taken for merged because a node that starts knows none", async () => {
+test("shards are not considered merged because a starting node knows none", async () => {
   const outcome = await runAgainst({ ...at(0, 0), shards: [] }, [], "shards", "merge", "--all");
   expect(outcome.stderr).toContain("KHONSU_UNAVAILABLE: The node does not know its cluster yet");
 });
 
-test("the list says why a leader does nothing, and copes with what an older node leaves out", async () => {
+test("the list explains why a leader does nothing, and handles fields that an older node omits", async () => {
   const usage = { bytes: 3 * 2 ** 30, load: 0.8, outlook: "indivisible-data" };
   const led = { keyShare: 0.5, leader: 1, replicas: [1], here: { role: "leader" } };
   const status = {

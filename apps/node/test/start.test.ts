@@ -24,20 +24,20 @@ const ANY: StartChoice = {
   onWarning: () => {},
 };
 
-test("the home folder is the convention's, or the one that is named", () => {
+test("the home folder follows the system's convention, unless another one is named", () => {
   expect(homeFolder({ XDG_DATA_HOME: "/data" }, "linux")).toBe("/data/khonsu");
   expect(homeFolder({ XDG_DATA_HOME: "data" }, "linux")).toMatch(/\/\.local\/share\/khonsu$/);
   expect(homeFolder({}, "darwin")).toMatch(/Library\/Application Support\/khonsu$/);
   expect(homeFolder({ KHONSU_HOME: "/here", XDG_DATA_HOME: "/data" }, "linux")).toBe("/here");
 });
 
-test("a node that runs is not started again, and another port is taken where its own is not free", async () => {
+test("a running node is not started again, and another port is used if its own is not free", async () => {
   const data = place("one");
   const first = await openChosenNode({ ...ANY, data });
   const again = openChosenNode({ ...ANY, data });
   await expect(again).rejects.toMatchObject({
     code: "KHONSU_STORAGE_LOCKED",
-    message: expect.stringMatching(/Node 1 runs already.*start --join/),
+    message: expect.stringMatching(/Node 1 is already running.*start --join/),
   });
   const other = await openChosenNode({ ...ANY, data: place("other") });
   expect(other.node.address).not.toBe(first.node.address);
@@ -48,12 +48,12 @@ test("a node that runs is not started again, and another port is taken where its
   await Promise.all([first.node.stop(), other.node.stop()]);
 });
 
-test("a folder with something else is left alone", async () => {
+test("a folder with other contents is not changed", async () => {
   mkdirSync(place("photos"));
   writeFileSync(join(place("photos"), "cat.jpg"), "");
   await expect(openChosenNode({ ...ANY, data: place("photos") })).rejects.toMatchObject({
     code: "KHONSU_CONFIG_INVALID",
-    message: expect.stringContaining("holds something else"),
+    message: expect.stringContaining("holds something other"),
   });
   // This is the only file that an interrupted start leaves.
   mkdirSync(place("early"));
@@ -61,7 +61,7 @@ test("a folder with something else is left alone", async () => {
   expect(await nodeIn(place("early"))).toBeUndefined();
 });
 
-test("what people write into the configuration of a node stays when it moves", async () => {
+test("manual edits of a node's configuration are kept when it moves", async () => {
   const folder = place("written");
   const listen = { host: "127.0.0.1", port: 1 };
   await createNode(folder, { node: 3, cluster: "c", ...listen, join: ["1@a:1"], guards: {} });
@@ -77,7 +77,7 @@ test("what people write into the configuration of a node stays when it moves", a
   });
 });
 
-test("commands go to one cluster, that of the home folder first, and to no node that is gone", () => {
+test("commands use one cluster, preferring that of the home folder, and ignore nodes that have ended", () => {
   const home = place("home");
   const running = join(home, "running");
   mkdirSync(running, { recursive: true });
@@ -105,7 +105,7 @@ test("commands go to one cluster, that of the home folder first, and to no node 
   expect(runningNodes(home)).toHaveLength(3);
 });
 
-test("it says what may fail with one, two, three and more nodes", () => {
+test("it reports the tolerated failures with one, two, three and more nodes", () => {
   const status = sampleStatus(3);
   const [member] = status.members;
   const withNodes = (count: number) =>

@@ -1,4 +1,4 @@
-/** `khonsu status` against running nodes, and its text for clusters in trouble. */
+/** `khonsu status` against running nodes, and its text for degraded clusters. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reportFrom } from "../src/client/status/fetch-report.ts";
 import type { StatusResponse } from "../src/client/status/fetch-status.ts";
@@ -16,7 +16,7 @@ describe("of a running cluster", () => {
   });
   afterAll(() => cluster.close());
 
-  test("tells nodes, shards, leaders and lag, with status 0 while all are ready and 1 otherwise", async () => {
+  test("reports nodes, shards, leaders and lag, with status 0 while all are ready and 1 otherwise", async () => {
     const address = cluster.node(2).address;
     const all = await runKhonsu("status", "--address", address);
     expect(all.stderr).toBe("");
@@ -42,7 +42,7 @@ describe("of a running cluster", () => {
   });
 });
 
-test("where nobody answers, all addresses are named", async () => {
+test("if no node responds, all addresses are listed", async () => {
   const { status, stdout, stderr } = await runKhonsu(
     "status",
     "--address",
@@ -58,7 +58,7 @@ test("where nobody answers, all addresses are named", async () => {
   expect([status, stdout]).toEqual([1, ""]);
 });
 
-test("a dead node is named, with what it means, and nothing that a node says moves the cursor", () => {
+test("a dead node is reported with its consequences, and a node's strings cannot move the cursor", () => {
   const report = sampleReport(300, {
     silent: [4],
     change: (status) => ({
@@ -83,7 +83,7 @@ test.each([
     "key migration to shard 7 without progress for 31 s: Shard 7 cannot be reached",
   ],
   [{ fencedBecause: "the disk has failed" }, "fenced on 1: the disk has failed"],
-])("a fault of a shard is named, and the cluster is not called well: %o", (fault, message) => {
+])("a fault of a shard is reported, and the cluster is not shown as healthy: %o", (fault, message) => {
   const change = (status: NodeStatus): NodeStatus => ({
     ...status,
     shards: status.shards.map((each) =>
@@ -95,12 +95,12 @@ test.each([
   expect(text).toContain(message);
 });
 
-test("a node whose replica of the directory has stopped is not all well", () => {
+test("a node whose replica of the directory has stopped is not shown as healthy", () => {
   const change = (status: NodeStatus) => ({ ...status, ready: false, problems: ["the directory is fenced"] });
   expect(statusText(sampleReport(300, { change }))).not.toContain("all well");
 });
 
-test("without /cluster.json, as of older releases, the report is made of what each node answers", () => {
+test("without /cluster.json, as in older releases, the report is built from each node's status", () => {
   const [first, second, , fourth] = sampleStatuses(300);
   const responses = [first!, second!, fourth!].map((status) => ({ address: status.address, status }));
   const report = reportFrom([
@@ -111,7 +111,7 @@ test("without /cluster.json, as of older releases, the report is made of what ea
   expect(report.verdict.points[0]).toMatch(/no answer within 2000 ms\. Other nodes still reach it\.$/);
 });
 
-test("of very many shards those in trouble are listed, unless all are asked for", () => {
+test("with very many shards only those with problems are listed, unless all are requested", () => {
   const report = sampleReport(300);
   const [model] = report.shards;
   const shards = Array.from({ length: 200 }, (_, shard) => ({
@@ -119,7 +119,7 @@ test("of very many shards those in trouble are listed, unless all are asked for"
     troubles: shard === 150 ? ["no leader"] : [],
   }));
   const short = statusText({ ...report, shards });
-  expect(short).toContain("199 more shards are well");
+  expect(short).toContain("199 more shards are healthy");
   expect(short.match(/no leader/g)).toHaveLength(1);
   expect(statusText({ ...report, shards }, { isAll: true }).match(/well/g)!.length).toBeGreaterThanOrEqual(
     199,

@@ -9,7 +9,7 @@ import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
 import { Telemetry } from "../src/node/metrics/telemetry.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 
-test("what only rises is a counter, under its name with _total and under the older one", async () => {
+test("a value that only increases is a counter, under its _total name and under the older one", async () => {
   let reads = 0;
   const read = () => {
     reads++;

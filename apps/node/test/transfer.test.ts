@@ -92,7 +92,7 @@ async function stored(prefix = ""): Promise<Record<string, PlainRow[]>> {
 
 const plain = (rows: readonly PlainRow[]) => rows.map((row) => ({ ...row, id: BigInt(Number(row.id)) }));
 
-test("a file becomes parts of so many rows, with keys in the order of the rows, and leaves no note behind", async () => {
+test("a file is split into parts of the given size, with keys in row order, and leaves no progress note", async () => {
   const rows = flights(25);
   const result = await runImport(store, csv("a.csv", rows), OPTIONS, quiet);
   expect(result).toEqual({ rows: 25, keys: 3, skipped: 0 });
@@ -116,14 +116,14 @@ test("a pattern's files become one table, whose types fit all of them", async ()
   expect(await stored()).toEqual({ "p/00000000": expected });
 });
 
-test("files that do not go together are named with their column, before a row is written", async () => {
+test("incompatible files are reported with their column, before a row is written", async () => {
   csv("apart-1.csv", [{ id: 1, km: 2 }]);
   csv("apart-2.csv", [{ id: 2, miles: 1 }]);
   await expect(runImport(store, place("apart-*.csv"), OPTIONS, quiet)).rejects.toThrow(
     /apart-2.csv with the other files: it has a column "miles", which .*apart-1.csv does not have/,
   );
   await expect(runImport(store, place("apart-*.parquet"), OPTIONS, quiet)).rejects.toThrow(
-    "no file fits this pattern",
+    "no file matches this pattern",
   );
   expect(await stored()).toEqual({});
 });
@@ -145,7 +145,7 @@ test("rows that are added get the types of the keys", async () => {
   });
 });
 
-test("an import that ends in the middle says what is in, and how to continue", async () => {
+test("an import that fails midway reports its progress and how to resume", async () => {
   // The first transaction looks for a note. Each further one writes a part.
   const interrupted = runImport(
     failing(4, "before", "ECONNRESET"),
@@ -153,9 +153,7 @@ test("an import that ends in the middle says what is in, and how to continue", a
     OPTIONS,
     quiet,
   );
-  await expect(interrupted).rejects.toThrow(
-    /The first 20 rows are in: the same command continues after them/,
-  );
+  await expect(interrupted).rejects.toThrow(/The first 20 rows are in: the same command resumes after them/);
   expect(Object.keys(await stored("p/"))).toHaveLength(2);
 });
 
@@ -169,7 +167,7 @@ test("a file becomes a key for each value of a column", async () => {
   }
 });
 
-test("batches of Arrow of any size become parts of the size asked for", async () => {
+test("Arrow batches of any size become parts of the requested size", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.nat(15), { minLength: 1, maxLength: 6 }),
@@ -205,7 +203,7 @@ describe.each(["p/ by rows", "p/ by city"])("interrupted anywhere, an import to 
   const rows = flights(35);
   // The transactions are the search for a note, four parts, and the end.
   test.each([1, 2, 3, 4, 5, 6])(
-    "at transaction %i continues when it is run again, and has each row once",
+    "at transaction %i resumes when it is run again, and has each row once",
     async (at) => {
       const file = csv("c.csv", rows);
       const whole = await Khonsu.open();
@@ -231,7 +229,7 @@ describe.each(["p/ by rows", "p/ by city"])("interrupted anywhere, an import to 
   );
 
   test.each(["before", "after"] as const)(
-    "whose outcome is unknown, %s it took effect, is tried again by itself",
+    "whose outcome is unknown, %s it took effect, is retried automatically",
     async (when) => {
       const file = csv("d.csv", rows);
       const result = await runImport(failing(3, when, "KHONSU_IN_DOUBT"), file, options, quiet);
@@ -241,12 +239,12 @@ describe.each(["p/ by rows", "p/ by city"])("interrupted anywhere, an import to 
   );
 });
 
-test("what is there already is refused, replaced, or added to", async () => {
+test("existing keys are rejected, replaced, or appended to", async () => {
   const file = csv("e.csv", flights(5));
   await runImport(store, file, OPTIONS, quiet);
   await expect(runImport(store, file, OPTIONS, quiet)).rejects.toMatchObject({
     code: "KHONSU_KEY_EXISTS",
-    message: expect.stringContaining('"p/00000000" is there already'),
+    message: expect.stringContaining('"p/00000000" already exists'),
   });
   expect(Object.keys(await stored())).toEqual(["p/00000000"]);
   await runImport(store, file, { ...OPTIONS, exists: "append" }, quiet);
@@ -255,7 +253,7 @@ test("what is there already is refused, replaced, or added to", async () => {
   expect((await stored())["p/00000000"]).toHaveLength(5);
 });
 
-test("a shorter file that replaces an import leaves none of its parts, and other keys alone", async () => {
+test("a shorter file that replaces an import leaves none of its parts, and keeps other keys", async () => {
   await runImport(store, csv("long.csv", flights(95)), OPTIONS, quiet);
   await db.transact((tx) => tx.write("p/20260101", batchOfRows([{ id: 0 }])));
   await runImport(store, csv("short.csv", flights(12)), { ...OPTIONS, exists: "replace" }, quiet);
@@ -290,7 +288,7 @@ test("a partitioned folder is imported by its name and by patterns", async () =>
 describe.each([{}, { by: "city" }])("rows that are too wide for one transaction, with %j,", (how) => {
   const rows = flights(30).map((row) => ({ ...row, note: String(row.id).repeat(40_000).slice(0, 40_000) }));
   const options = { ...OPTIONS, ...how, rows: 20 };
-  /** A client that refuses large transactions as a node does, and loses its connection at one commit. */
+  /** A client that rejects large transactions as a node does, and loses its connection at one commit. */
   function limited(lostAt: number): StoreClient {
     let commits = 0;
     return {
@@ -342,7 +340,7 @@ test("an import resumes after a note without the column for rows", async () => {
   expect(Object.values(await stored()).flat()).toEqual(plain(flights(25)));
 });
 
-test("another file does not continue with an import that was interrupted, unless it is begun again", async () => {
+test("an interrupted import cannot be resumed with another file, unless it is restarted", async () => {
   const first = csv("f.csv", flights(25));
   await expect(runImport(failing(3, "before", "ECONNRESET"), first, OPTIONS, quiet)).rejects.toThrow();
   const second = csv("g.csv", flights(24));
@@ -353,7 +351,7 @@ test("another file does not continue with an import that was interrupted, unless
   expect(result).toMatchObject({ rows: 24, skipped: 0 });
 });
 
-test("two imports to one prefix at once: one is refused, and each row is there once", async () => {
+test("of two concurrent imports to one prefix, one is rejected, and each row is imported once", async () => {
   const files = [csv("h.csv", flights(25)), csv("i.csv", flights(24))];
   const results = await Promise.allSettled(files.map((file) => runImport(store, file, OPTIONS, quiet)));
   const won = results.findIndex(({ status }) => status === "fulfilled");
@@ -362,14 +360,14 @@ test("two imports to one prefix at once: one is refused, and each row is there o
 });
 
 test.each([
-  [{ by: "country" }, 'There is no column "country" to split by, but id, city'],
+  [{ by: "country" }, 'There is no column "country" to split by, only id, city'],
   [{ by: "city" }, 'A row has no value in "city"'],
-])("a column that does not do is refused: %j", async (options, reason) => {
+])("an unsuitable column is rejected: %j", async (options, reason) => {
   writeFileSync(place("j.csv"), "id,city\n1,\n");
   await expect(runImport(store, place("j.csv"), { ...OPTIONS, ...options }, quiet)).rejects.toThrow(reason);
 });
 
-test("an export has the rows of all keys selected, and comes into place whole", async () => {
+test("an export has the rows of all selected keys, and appears atomically", async () => {
   await runImport(store, csv("k.csv", flights(25)), OPTIONS, quiet);
   const path = place("out.csv");
   expect(await exportToFile(store, path, { prefix: "p/" }, quiet)).toEqual({ rows: 25, keys: 3 });
@@ -411,7 +409,7 @@ test("an export has the schema metadata on which all keys agree", async () => {
   expect([numRows, [...schema.metadata]]).toEqual([3, [["unit", "km"]]]);
 });
 
-test("a transaction that is run again does not write rows twice", async () => {
+test("a transaction that is retried does not write rows twice", async () => {
   await runImport(store, csv("l.csv", flights(5)), OPTIONS, quiet);
   const again: StoreClient = {
     ...store,
@@ -427,7 +425,7 @@ test("a transaction that is run again does not write rows twice", async () => {
   expect(readFileSync(place("again.csv"), "utf8")).toBe(readFileSync(place("l.csv"), "utf8"));
 });
 
-test("a directory has a file a key, continues where it was interrupted, and is imported under another prefix", async () => {
+test("a directory has one file per key, resumes where it was interrupted, and is imported under another prefix", async () => {
   await db.transact((tx) => {
     for (let i = 0; i < 150; i++)
       tx.write(`d/${String(i).padStart(3, "0")}`, batchOfRows([i % 2 === 0 ? { n: i } : { text: `${i}` }]));

@@ -1,4 +1,4 @@
-/** The messages for wrong arguments. Their exit status of 2 is tested with the whole command line. */
+/** The messages for invalid arguments. Their exit status of 2 is tested with the whole command line. */
 
 import type { Command } from "commander";
 import { expect, test } from "vitest";
@@ -45,11 +45,11 @@ test.each([
   [["status", "--watch", "0"], "Expected a whole number from 1 to 3600."],
   [["delete"], "missing required argument 'key'"],
   [["put", "a", "b", "--delimiter", "ab"], "Expected one character, or tab."],
-])("%j is a wrong use", async ([name = "", ...args], reason) => {
+])("%j is a usage error", async ([name = "", ...args], reason) => {
   await expect(commandOf(name).parseAsync(args, { from: "user" })).rejects.toThrow(reason);
 });
 
-test("addresses add up, from one option or several, and replace the default", () => {
+test("addresses accumulate, from one option or several, and replace the default", () => {
   const addresses = (...args: string[]) => {
     const command = commandOf("status").action(() => {});
     return command.parse(args, { from: "user" }).opts().address;

@@ -7,7 +7,7 @@ const WRITERS = [0, 1, 2, 3];
 const ENTRIES = 10;
 
 test.each(["append", "fail"] as const)(
-  "under %s every entry is there once, each writer's in its order",
+  "under %s every entry is present once, in its writer's order",
   async (onConflict) => {
     await using db = await Khonsu.open();
     await Promise.all(WRITERS.map((writer) => writeEntries(db, writer, ENTRIES, onConflict)));

@@ -11,14 +11,14 @@ test("under repeatable-read both withdrawals commit, and the total falls below z
   expect(await withdrawTwice("repeatable-read")).toEqual({ allowed: [true, true], total: -100, retries: 0 });
 });
 
-test("under serializable one of them runs again and is refused", async () => {
+test("under serializable one of them is retried and then declined", async () => {
   const { allowed, total, retries } = await withdrawTwice("serializable");
   expect(allowed.toSorted()).toEqual([false, true]);
   expect(total).toBe(0);
   expect(retries).toBe(1);
 });
 
-test("transfers at the same time keep the total", async () => {
+test("concurrent transfers keep the total", async () => {
   await using db = await Khonsu.open();
   await openAccounts(db, 100, 100);
   await Promise.all(

@@ -27,7 +27,7 @@ test("every item is taken once, in order, and the queue never holds more than it
   expect(Math.max(...sizes)).toBeLessThanOrEqual(3);
 });
 
-test("two takers that wait get one item each", async () => {
+test("two waiting consumers get one item each", async () => {
   await using db = await Khonsu.open();
   const queue = new BoundedQueue("q", 2);
   const consumers = [1, 2].map(() => db.transact((tx) => queue.take(tx)));
@@ -38,7 +38,7 @@ test("two takers that wait get one item each", async () => {
   expect((await Promise.all(consumers)).toSorted()).toEqual([1, 2]);
 });
 
-test("the urgent queue goes first, and either of them wakes who waits for both", async () => {
+test("the urgent queue has priority, and either queue wakes a consumer that waits for both", async () => {
   await using db = await Khonsu.open();
   const urgent = new BoundedQueue("urgent", 2);
   const normal = new BoundedQueue("normal", 2);
@@ -55,7 +55,7 @@ test("the urgent queue goes first, and either of them wakes who waits for both",
   }
 });
 
-test("who waits can be told to stop", async () => {
+test("a waiting transaction can be aborted", async () => {
   await using db = await Khonsu.open();
   const queue = new BoundedQueue("q", 2);
   const controller = new AbortController();

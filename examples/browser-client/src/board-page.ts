@@ -1,6 +1,6 @@
 /**
  * Adds the page and its bundle as a route of a node, so that page and data have the same origin. esbuild
- * makes the bundle in memory.
+ * builds the bundle in memory.
  */
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";

@@ -1,6 +1,6 @@
 /**
  * Two pages in a headless Chromium are connected to two of three nodes. Each shows what the other writes, and
- * no vote is lost when both vote at the same time. Both continue when the node that served a page is gone.
+ * no vote is lost when both vote at the same time. Both continue when the node that served a page stops.
  */
 /// <reference lib="dom" />
 import { mkdtemp, rm } from "node:fs/promises";
@@ -44,7 +44,7 @@ async function startNodes(): Promise<RunningNode[]> {
           found,
           listen: { port: ports[i]! },
           log: { level: "error" },
-          // A page continues with another node than the one that served it. That node has another origin.
+          // A page continues with a node other than the one that served it. That node has another origin.
           browserOrigins: found.map(({ address }) => `http://${address}`),
         },
         { pages },

@@ -19,7 +19,7 @@ test("a transfer takes from one shard and gives to the other, or does neither", 
   bank.node.close();
 });
 
-test("transfers both ways at once keep the total, and every reader sees it", async () => {
+test("transfers in both directions concurrently keep the total, and every reader sees it", async () => {
   const bank = await openBank();
   const [a, b] = bank.accounts;
   const transfers = Array.from({ length: 20 }, (_, i) =>
@@ -40,7 +40,8 @@ test("transfers both ways at once keep the total, and every reader sees it", asy
 test.each([
   [0, 0, [100, 100]],
   [1, 1, [100, 100]],
-  // Home has voted, so the transaction is decided. Only the other shard has not received the decision.
+  // The home shard has voted, so the transaction is decided. Only the other shard has not received the
+  // decision.
   [2, 1, [50, 150]],
 ])(
   "a coordinator that dies after %i requests leaves all of the money, and nothing in doubt",

@@ -63,7 +63,7 @@ const DELAY = 22;
 const flight = (postponements: number) => `KH1005 FRA ${DELAY + 15 * postponements} min`;
 
 describe.skipIf(browser === undefined)("the dashboard", () => {
-  test("keeps a local store over a reload, and hands it to a second tab", async () => {
+  test("keeps a local store across a reload, and hands it to a second tab", async () => {
     const first = await open("local");
     await shows(first, flight(0));
     await postpone(first);
@@ -89,7 +89,7 @@ describe.skipIf(browser === undefined)("the dashboard", () => {
     expect(errors).toEqual([]);
   });
 
-  test("shows the commits of another tab on a node, and outlasts a restart of the node", async () => {
+  test("shows the commits of another tab on a node, and survives a restart of the node", async () => {
     const tabs = [await open("node"), await open("node")] as const;
     const allShow = (...texts: string[]) => Promise.all(tabs.map((tab) => shows(tab, ...texts)));
     const bars = () => tabs[1].$$eval(".bar", (all) => all.map(({ textContent }) => Number(textContent)));

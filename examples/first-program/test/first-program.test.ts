@@ -1,11 +1,11 @@
-/** The first program reads back what it wrote, also after the store was reopened. */
+/** The first program reads back what it wrote, even after the store was reopened. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { firstProgram } from "../src/first-program.ts";
 
-test("what is read in a new transaction, and after a reopen, is what was written", async () => {
+test("written data is read back in a new transaction, and after a reopen", async () => {
   const directory = mkdtempSync(join(tmpdir(), "khonsu-first-program-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const { written, read, reopened } = await firstProgram(directory);

@@ -4,7 +4,7 @@ import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { deliver, STOCK_PREFIX, totals } from "../src/stock.ts";
 
-test("the view equals what a scan finds, after commits before and after its start", async () => {
+test("the view equals the result of a scan, after commits before and after its start", async () => {
   await using db = await Khonsu.open();
   await db.transact(deliver("lamp", 10));
   await using view = db.live(totals);
@@ -16,7 +16,7 @@ test("the view equals what a scan finds, after commits before and after its star
   expect((await view.next()).value).toEqual({ "stock/chair": 4, "stock/lamp": 9 });
 });
 
-test("following ends by the signal", async () => {
+test("the signal ends the live query", async () => {
   await using db = await Khonsu.open();
   const controller = new AbortController();
   const view = db.live(totals, { signal: controller.signal });

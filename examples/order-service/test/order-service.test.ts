@@ -14,7 +14,7 @@ test("of concurrent registrations with one address, one succeeds", async () => {
   expect(ids.filter((id) => id !== undefined)).toHaveLength(1);
 });
 
-test("pages give each order once, newest first, while new ones arrive", async () => {
+test("pages return each order once, newest first, while new ones arrive", async () => {
   await using db = await Khonsu.open();
   await migrate(db);
   const ada = (await register(db, EMAIL, "Ada"))!;

@@ -7,7 +7,7 @@ import { one, valueIn } from "../src/numbers.ts";
 const ids = [1, 2, 3];
 const accounts = ["a", "b", "c", "d"];
 
-test("money moves between shards, through all nodes, while leaders are stopped; the total stays", async () => {
+test("money moves between shards, through all nodes, while leaders are stopped; the total is preserved", async () => {
   const cluster: Cluster = {
     placement: new ShardMapPlacement({ shardCount: 3, nodes: ids.map((id) => ({ id })) }),
     ports: new Map(),

@@ -1,4 +1,4 @@
-/** The TCP transport passes the cluster's suite for transports, and refuses bytes that are not frames. */
+/** The TCP transport passes the cluster's suite for transports, and rejects bytes that are not frames. */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -29,7 +29,7 @@ class TcpNetwork implements TransportNetwork {
 
 transportSuite({ test, factory: () => new TcpNetwork() });
 
-test("frames are put together from whatever pieces they come in", () => {
+test("frames are reassembled from pieces of any size", () => {
   const frames: Frame[] = [0, 1, 5000].map((bytes, number) => ({
     kind: number === 1 ? "answer" : "question",
     number: number * 2 ** 40,
@@ -46,7 +46,7 @@ test("frames are put together from whatever pieces they come in", () => {
   }
 });
 
-test("whoever sends what is no frame is cut off, and others are served", async () => {
+test("a peer that sends an invalid frame is disconnected, and others are still served", async () => {
   const transport = await TcpTransport.listen({
     serve: async () => ({ kind: "valid" }),
     portOf: () => transport.port,
@@ -62,7 +62,7 @@ test("whoever sends what is no frame is cut off, and others are served", async (
     socket.write(bytes);
     await once(socket, "close");
   }
-  // This connection sends half a frame and then nothing. It must not hold up the others.
+  // This connection sends half a frame and then nothing. It must not block the others.
   const silent = connect(transport.port, "127.0.0.1");
   silent.on("error", () => {});
   silent.write(Buffer.of(0, 0));

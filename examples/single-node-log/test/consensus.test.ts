@@ -45,7 +45,7 @@ class OneReplica implements ConsensusGroup {
 
 consensusSuite({ test, factory: async () => new OneReplica(await mkdtemp(join(tmpdir(), "log-"))) });
 
-test("a log that cannot be written stops, and says so to all who wait", async () => {
+test("a log that cannot be written stops, and rejects all pending commands", async () => {
   const directory = await mkdtemp(join(tmpdir(), "log-"));
   const database = await openDatabase(directory);
   const application: LogApplication = {
@@ -64,7 +64,7 @@ test("a log that cannot be written stops, and says so to all who wait", async ()
   await rm(directory, { recursive: true });
 });
 
-test("a log with a hole is not opened", async () => {
+test("a log with a gap is not opened", async () => {
   const directory = await mkdtemp(join(tmpdir(), "log-"));
   const database = await openDatabase(directory);
   const application: LogApplication = { apply: () => {}, save: () => [], restore: () => {} };

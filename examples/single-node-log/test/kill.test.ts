@@ -1,6 +1,6 @@
 /**
- * A process is killed while it commits. Afterwards every acknowledged transaction is there, and none is there
- * in part.
+ * A process is killed while it commits. Afterwards every acknowledged transaction is present, and none is
+ * partially applied.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -31,7 +31,7 @@ async function killAfter(directory: string, commits: number): Promise<number> {
   return last;
 }
 
-test("what a killed process had acknowledged is there, and no transaction is there in part", async () => {
+test("a killed process keeps all acknowledged transactions, and none is partially applied", async () => {
   const directory = await mkdtemp(join(tmpdir(), "killed-"));
   const acknowledged = await killAfter(directory, 30);
   expect(acknowledged).toBeGreaterThanOrEqual(30);

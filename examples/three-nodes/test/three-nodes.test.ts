@@ -1,4 +1,4 @@
-/** What is written through one node can be read through another one, also after a restart. */
+/** Data that is written through one node can be read through another one, even after a restart. */
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
@@ -16,7 +16,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-test("what is written through one node is read through another, and after a restart", async () => {
+test("a write through one node is read through another, and after a restart", async () => {
   const directory = await mkdtemp(join(tmpdir(), "khonsu-three-nodes-"));
   try {
     const told = await threeNodes(directory, await freePorts(3));

@@ -1,7 +1,7 @@
 /**
  * Makes a transfer over both stores, with a crash before and after each of its writes, and then with a crash
  * at each write of the recovery. After every crash the money adds up, no account stays held, and the
- * transfer's id has one result for ever.
+ * transfer's id has one result forever.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -115,7 +115,7 @@ describe("without a crash", () => {
     return { media, openLogs: async () => media.map((medium) => new MemoryDecisionLog<BankRecord>(medium)) };
   };
 
-  test("a transfer takes the writes that the crashes above go through", async () => {
+  test("a transfer makes exactly the writes that the crash tests cover", async () => {
     const { media, openLogs } = fresh();
     const bank = await opened(openLogs);
     await bank.transfer(id(1), OPENING);
@@ -125,7 +125,7 @@ describe("without a crash", () => {
     expectWhole(bank);
   });
 
-  test("one store that says no aborts both", async () => {
+  test("one store that votes no aborts both", async () => {
     const { openLogs } = fresh();
     const bank = await opened(openLogs);
     await bank.transfer(id(1), OPENING);
@@ -137,7 +137,7 @@ describe("without a crash", () => {
     expectWhole(bank);
   });
 
-  test("what was forgotten has expired, and its effects stay", async () => {
+  test("a forgotten outcome is reported as expired, and its effects remain", async () => {
     const { media, openLogs } = fresh();
     const bank = await opened(openLogs);
     await bank.transfer(id(1), OPENING);

@@ -22,7 +22,7 @@ decisionLogSuite({
   supports: { crash: true, tear: true },
 });
 
-test("a damaged line in the middle is found, and not cut off", async () => {
+test("a damaged line in the middle is detected, and not truncated", async () => {
   const directory = await mkdtemp(join(tmpdir(), "decision-log-"));
   const path = join(directory, "log");
   const log = await FileDecisionLog.open(path);
@@ -35,7 +35,7 @@ test("a damaged line in the middle is found, and not cut off", async () => {
   await rm(directory, { recursive: true });
 });
 
-test("half a line at the end is cut off when the log is opened", async () => {
+test("an incomplete last line is truncated when the log is opened", async () => {
   const directory = await mkdtemp(join(tmpdir(), "decision-log-"));
   const path = join(directory, "log");
   await appendFile(path, '0123abcd {"a"');

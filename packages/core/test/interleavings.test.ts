@@ -1,7 +1,7 @@
 /**
  * Runs every interleaving of small transactions on the store, and checks each result in three ways. A
  * brute-force search decides whether it is serializable. Exact models of snapshot isolation, read committed
- * and SSI predict which transactions commit. The last check counts what other rules would have refused;
+ * and SSI predict which transactions commit. The last check counts what other rules would have rejected;
  * docs/internals/spec/isolation.md has the table.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,8 +1,8 @@
 /**
- * A folder with the certificates of a cluster. It holds two authorities, one for nodes and one for clients,
- * and the certificates that they signed. An existing authority is never replaced, so that every certificate
- * that it signed stays valid. Existing certificates are replaced only if the caller renews them. Only their
- * owner can read the private keys.
+ * A folder with the certificates of a cluster. It holds two CAs, one for nodes and one for clients, and the
+ * certificates that they signed. An existing CA is never replaced, so that every certificate that it signed
+ * stays valid. Existing certificates are replaced only if the caller renews them. Only their owner can read
+ * the private keys.
  */
 
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
@@ -13,7 +13,7 @@ import { described, type Issued, issue, issueCa } from "./issue.ts";
 
 export type Kind = "node" | "client";
 
-/** A node or client that is to have a certificate. */
+/** A node or client that needs a certificate. */
 export interface Holder {
   readonly kind: Kind;
   /** The number of a node or the name of a client. */
@@ -23,7 +23,7 @@ export interface Holder {
 
 export interface Written {
   readonly holder: Holder;
-  /** The name of the certificate's files, without their endings. */
+  /** The name of the certificate's files, without extensions. */
   readonly file: string;
   readonly until: Date;
   readonly hasIssuerName: boolean;
@@ -36,7 +36,7 @@ export const CAS: Readonly<Record<Kind, string>> = {
 const CA_DAYS = 3650;
 
 /**
- * Makes a certificate for each holder. Makes the missing authorities first.
+ * Creates a certificate for each holder. Creates any missing CAs first.
  *
  * @throws CommandError `KHONSU_FILE_FAILED`, also if a holder already has a certificate and `isRenewed` is
  *   false. Nothing is written in that case.
@@ -51,9 +51,12 @@ export async function writeCertificates(
     .map(fileOf)
     .filter((file) => present.has(`${file}.pem`) || present.has(`${file}.key`));
   if (taken.length > 0 && !isRenewed) {
-    throw new CommandError(`${taken.join(", ")} in ${folder} would be replaced: --renew does that`, {
-      code: "KHONSU_FILE_FAILED",
-    });
+    throw new CommandError(
+      `${taken.join(", ")} in ${folder} would be replaced: use --renew to replace them`,
+      {
+        code: "KHONSU_FILE_FAILED",
+      },
+    );
   }
   const caCertificates = {
     node: await caOf(folder, "node", present),
@@ -92,18 +95,18 @@ async function caOf(folder: string, kind: Kind, present: ReadonlySet<string>): P
     return { certificate: await textOf(folder, parts[0]!), key: await textOf(folder, parts[1]!) };
   if (parts.length === 1) {
     throw new CommandError(
-      `${folder} has ${parts[0]} without its other half: bring that back, or use another folder`,
+      `${folder} has ${parts[0]} without its other half: restore the missing file, or use another folder`,
       { code: "KHONSU_FILE_FAILED" },
     );
   }
-  // The names are distinct, because TLS looks for the signer of a certificate by name.
+  // The names are distinct, because TLS looks up the issuer of a certificate by name.
   const suffix = Math.floor(Math.random() * 2 ** 32).toString(36);
   const authority = await issueCa(`Khonsu ${kind}s ${suffix}`, CA_DAYS);
   await writePair(folder, file, authority);
   return authority;
 }
 
-/** A process that reads the files at the same time sees the old ones or the new ones, never a part of one. */
+/** A process that reads the files concurrently sees the old or the new files, never a partial one. */
 async function writePair(folder: string, file: string, { certificate, key }: Issued): Promise<void> {
   const files = [
     [`${file}.key`, key, 0o600],

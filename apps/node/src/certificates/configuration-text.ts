@@ -11,7 +11,9 @@ export function configurationText(folder: string, written: readonly Written[]): 
     ({ file, holder, until }) =>
       `${join(folder, file)}.pem and .key: valid until ${until.toISOString().slice(0, 10)}${holder.hosts.length > 0 ? `, for ${holder.hosts.join(", ")}` : ""}`,
   );
-  lines.push(`Keep ${join(folder, "*-authority.key")} off the nodes: whoever has them can make more.`);
+  lines.push(
+    `Keep ${join(folder, "*-authority.key")} off the nodes: anyone who has them can issue certificates.`,
+  );
   for (const { file, holder } of nodes) {
     lines.push(
       "",

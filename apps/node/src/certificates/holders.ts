@@ -1,16 +1,17 @@
 /**
- * Reads from flags and from a configuration which nodes and clients need a certificate, and for which hosts.
+ * Determines from flags and from a configuration which nodes and clients need a certificate, and for which
+ * hosts.
  */
 import { isIP } from "node:net";
 import type { Holder } from "./certificate-folder.ts";
 
-/** The names of a machine for itself. Every node's certificate includes them. */
+/** The loopback names of a machine. Every node's certificate includes them. */
 const LOCAL = ["localhost", "127.0.0.1", "::1"];
 const HOST_NAME = /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i;
 
 /**
  * @param text such as `1=10.0.0.1,node-1.example`
- * @returns undefined if the text has another form
+ * @returns undefined if the text has a different format
  */
 export function nodeOf(text: string): Holder | undefined {
   const [, name, list] = text.match(/^(\d{1,7})=(.+)$/) ?? [];
@@ -28,7 +29,7 @@ export function clientOf(name: string): Holder | undefined {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name) ? { kind: "client", name, hosts: [] } : undefined;
 }
 
-/** The nodes that found the cluster according to a configuration. */
+/** The nodes that bootstrap the cluster according to a configuration. */
 export function initialMembersOf(
   found: readonly { readonly node: number; readonly address: string }[],
 ): Holder[] {

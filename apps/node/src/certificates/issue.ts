@@ -1,6 +1,6 @@
 /**
- * Makes X.509 certificates for TLS between nodes and clients: authorities, and the certificates that they
- * sign. The keys use the curve P-256, which every TLS library supports.
+ * Creates X.509 certificates for TLS between nodes and clients: CAs, and the certificates that they sign. The
+ * keys use the curve P-256, which every TLS library supports.
  */
 import "reflect-metadata";
 import { randomBytes } from "node:crypto";
@@ -54,7 +54,7 @@ export async function issueCa(name: string, days: number): Promise<Issued> {
   return { certificate: pemOf(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** Signs a new key. The certificate expires no later than the authority's. */
+/** Signs a new key. The certificate expires no later than the CA's. */
 export async function issue(authority: Issued, { days, hosts, name }: Subject): Promise<Issued> {
   const issuer = new X509Certificate(authority.certificate);
   const signingKey = await crypto.subtle.importKey(
@@ -97,7 +97,7 @@ export async function issue(authority: Issued, { days, hosts, name }: Subject): 
 export interface Description {
   readonly until: Date;
   readonly hosts: readonly string[];
-  /** False for a certificate from a CA with an empty name, as earlier releases made them. */
+  /** False for a certificate from a CA with an empty name, as earlier releases created them. */
   readonly hasIssuerName: boolean;
 }
 
@@ -115,7 +115,7 @@ function common(name: string, days: number) {
   const now = Date.now();
   return {
     subject: [{ CN: [name] }],
-    // Strict verifiers want a positive number without leading zeros.
+    // Strict verifiers require a positive number without leading zeros.
     serialNumber: `40${randomBytes(16).toString("hex")}`,
     notBefore: new Date(now - HEAD_START_MS),
     notAfter: new Date(now + days * DAY_MS),

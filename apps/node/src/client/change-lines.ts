@@ -1,4 +1,4 @@
-/** Prints a watch as lines of text, one a change. */
+/** Prints a watch as lines of text, one per change. */
 
 import type { CommitTimestamp, KeySelection } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
@@ -10,7 +10,7 @@ import type { StoreClient, WatchEvent } from "./store-client.ts";
 export interface ChangeLineOptions {
   readonly selection: KeySelection;
   readonly fromTimestamp?: number | undefined;
-  /** Ends the output after so many changes. Default: no limit. */
+  /** Ends the output after this many changes. Default: no limit. */
   readonly count?: number | undefined;
   readonly format: "json" | "text";
   /** Ends the output without an error. */

@@ -1,4 +1,4 @@
-/** Connects to the cluster that the flags, the environment or this machine's running nodes name. */
+/** Connects to the cluster that is named by the flags, the environment or this machine's running nodes. */
 import type { ClusterTransaction } from "@khonsu/cluster";
 import type { ConnectionFlags } from "../commands/options.ts";
 import { connectionOf } from "./connection.ts";
@@ -6,12 +6,12 @@ import { reach } from "./reach.ts";
 import type { StoreClient } from "./store-client.ts";
 import { Unanswered } from "./unanswered.ts";
 
-/** The time limit for an answer, from any node, in milliseconds. */
+/** The timeout for a response from any node, in milliseconds. */
 const RESPONSE_TIMEOUT_MS = 10_000;
-/** After this time without a connection the command says what it is waiting for. */
+/** After this time without a connection the command prints what it is waiting for. */
 const SLOW_MS = 2000;
 
-/** @throws ClusterError, TransportError; CommandError if a file cannot be read or no node answers */
+/** @throws ClusterError, TransportError; CommandError if a file cannot be read or no node responds */
 export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
   const connection = await connectionOf(flags);
   const { token, tls, timeoutMs = RESPONSE_TIMEOUT_MS } = connection;

@@ -12,7 +12,7 @@ export interface Connection {
   readonly addresses: readonly string[];
   readonly token: string | undefined;
   readonly tls: ClientTls | undefined;
-  /** The time limit for an answer, in milliseconds; undefined if the user has set none. */
+  /** The request timeout in milliseconds; undefined if the user has set none. */
   readonly timeoutMs: number | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The client's credentials and trusted authorities, from the flags and the environment. */
+/** The client's credentials and trusted CAs, from the flags and the environment. */
 
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@khonsu/core/errors";
@@ -11,15 +11,15 @@ export async function tokenOf({ token, tokenFile }: ConnectionFlags): Promise<st
   return tokenFile === undefined ? token : (await textOf(tokenFile, "token")).trim();
 }
 
-/** The settings for TLS; undefined if the connection is not encrypted. */
+/** The TLS settings; undefined if the connection is not encrypted. */
 export async function tlsOf({ tls, ca, certificate, key }: ConnectionFlags): Promise<ClientTls | undefined> {
   if ((certificate === undefined) !== (key === undefined))
-    throw new CommandError("--certificate and --key are given together, or neither", {
+    throw new CommandError("--certificate and --key must be given together", {
       code: "KHONSU_INVALID_OPTION",
     });
   if (!tls && ca === undefined && certificate === undefined) return undefined;
   return {
-    ...(ca !== undefined && { ca: await textOf(ca, "authority") }),
+    ...(ca !== undefined && { ca: await textOf(ca, "CA") }),
     ...(certificate !== undefined && { certificate: await textOf(certificate, "certificate") }),
     ...(key !== undefined && { key: await textOf(key, "key") }),
   };

@@ -1,7 +1,7 @@
 /**
- * Watches what other processes commit to the store in a directory. Only one process may have a store open, so
- * this one compares copies of the store whenever its files have changed. Several commits to a key between two
- * copies appear as one change.
+ * Watches the commits of other processes to the store in a directory. Only one process may have a store open,
+ * so this one compares copies of the store whenever its files have changed. Several commits to a key between
+ * two copies appear as one change.
  */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -14,7 +14,7 @@ import type { ClientWatchOptions, WatchEvent } from "./store-client.ts";
 import { copyStore, stampOf } from "./store-copy.ts";
 
 const LOOK_MS = 200;
-/** The maximum share of time for reading copies. A copy of a large store takes long to read. */
+/** The maximum fraction of time spent reading copies. A copy of a large store is slow to read. */
 const SHARE_OF_TIME = 0.2;
 
 interface Contents {

@@ -18,6 +18,6 @@ export async function openEmbedded(directory: string, create: boolean): Promise<
 }
 
 export function storeAbsent(directory: string): CommandError {
-  const message = `There is no store in ${directory}: khonsu put --dir makes one`;
+  const message = `There is no store in ${directory}: khonsu put --dir creates one`;
   return new CommandError(message, { code: "KHONSU_STORE_ABSENT" });
 }

@@ -1,4 +1,4 @@
-/** The error of commands that need a key which does not exist. */
+/** The error of commands that need a key that does not exist. */
 import { CommandError } from "../failure.ts";
 
 export function keyAbsent(key: string): CommandError {

@@ -1,4 +1,6 @@
-/** Opens what the flags of a command name: a cluster, an embedded store, or the folder of a stopped node. */
+/**
+ * Opens the store that a command's flags name: a cluster, an embedded store, or the folder of a stopped node.
+ */
 import { readdirSync } from "node:fs";
 import type { ConnectionFlags } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
@@ -7,7 +9,7 @@ import type { StoreClient } from "./store-client.ts";
 export interface OpenOptions {
   /** Whether an embedded store is created if there is none. */
   readonly create?: boolean;
-  /** Whether the command only reads, so that the folder of a stopped node will do. */
+  /** Whether the command only reads, so that the folder of a stopped node is sufficient. */
   readonly readOnly?: boolean;
 }
 
@@ -40,7 +42,7 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
   throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
 }
 
-/** The files of LevelDB. With any of them the storage reports what is wrong. */
+/** The files of LevelDB. If any of them exists, the storage reports the problem. */
 const LEVEL_FILE = /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(ldb|log|sst))$/;
 
 function namesIn(directory: string): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * Finds out whether a process listens at the nodes' addresses. It tries all addresses at once. A command can
- * then fail soon if nothing listens, and a lost node does not delay the others. This module loads very
+ * Checks whether a process listens at the nodes' addresses. It tries all addresses in parallel. A command can
+ * then fail fast if nothing listens, and a lost node does not delay the others. This module loads very
  * little, so the check runs before the client is loaded.
  */
 import { connect } from "node:net";
@@ -16,9 +16,9 @@ const AGAIN_MS = 100;
 
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: "nothing listens there",
-  ENOTFOUND: "no machine has this name",
-  EHOSTUNREACH: "there is no way to this machine",
-  ENETUNREACH: "there is no way to this network",
+  ENOTFOUND: "the host name is unknown",
+  EHOSTUNREACH: "the host is unreachable",
+  ENETUNREACH: "the network is unreachable",
 };
 
 /**
@@ -31,7 +31,7 @@ export async function reach(
 ): Promise<readonly [string, ...string[]]> {
   const problems = new Map<string, string>();
   const end = new AbortController();
-  // If this process itself was delayed, it handles the answers that have arrived before it gives up.
+  // If this process itself was delayed, it handles the pending results before it gives up.
   const timer = setTimeout(() => setImmediate(() => end.abort()), timeoutMs);
   try {
     const tries = addresses.map((address) => untilOpen(address, end.signal, problems));
@@ -55,7 +55,7 @@ async function untilOpen(
   while (!signal.aborted) {
     const problem = await tryOnce(address, signal);
     if (problem === undefined) return address;
-    // An attempt that the time limit interrupted says nothing new about the address.
+    // An attempt that the timeout interrupted says nothing new about the address.
     if (signal.aborted) break;
     problems.set(address, problem);
     await pause(AGAIN_MS, undefined, { signal }).catch(() => {});

@@ -18,8 +18,8 @@ export interface ClientTransactOptions {
   readonly onConflict?: "fail" | "ignore" | "replace" | "append" | undefined;
   readonly readOnly?: boolean | undefined;
   /**
-   * "snapshot": a read-only transaction of a cluster that concurrent writes never restart. "available": one
-   * that reads what the reachable nodes have. An embedded store always has everything.
+   * "snapshot": a read-only transaction on a cluster that concurrent writes never restart. "available": a
+   * stale read from the reachable nodes. An embedded store is always current.
    */
   readonly consistency?: "snapshot" | "available" | undefined;
   /** With "available": how old the data may be, in milliseconds. Default: no limit. */
@@ -53,7 +53,7 @@ export interface StoreClient extends AsyncDisposable, UploadingStore {
   watch(options: ClientWatchOptions): AsyncIterable<WatchEvent>;
   /**
    * Resolves once new snapshots include every commit that was acknowledged before the call. Stores whose
-   * snapshots always do have no such method.
+   * snapshots always do omit this method.
    */
   readonly settled?: () => Promise<void>;
 }

@@ -9,12 +9,13 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
 /**
- * The time of a file may be coarse. A write this many milliseconds after another one is sure to change it.
+ * File timestamps may be coarse. A write this many milliseconds after another is sure to change the
+ * timestamp.
  */
 const QUIET_MS = 20;
 const NOT_COPIED = new Set(["LOCK", "LOG", "LOG.old"]);
 
-/** A text that changes with each write to the store. */
+/** A string that changes with each write to the store. */
 export async function stampOf(directory: string): Promise<string> {
   const names = (await readdir(directory)).filter((name) => !NOT_COPIED.has(name)).sort();
   const stats = await Promise.all(

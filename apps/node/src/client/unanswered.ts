@@ -1,16 +1,16 @@
-/** Explains why a cluster did not answer in time: which of its nodes can be reached and which cannot. */
+/** Explains why a cluster did not respond in time: which of its nodes can be reached and which cannot. */
 import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
 import { CommandError } from "../failure.ts";
 import type { StatusConnection, StatusResponse } from "./status/fetch-status.ts";
 
-/** The errors of a client that got no answer, or none in time. */
+/** The errors of a client that got no response, or none in time. */
 const UNANSWERED: ReadonlySet<string> = new Set([
   "KHONSU_UNAVAILABLE",
   "KHONSU_PEER_TIMEOUT",
   "KHONSU_PEER_UNREACHABLE",
 ]);
-/** The time limit for asking the nodes, in milliseconds. */
+/** The timeout for querying the nodes, in milliseconds. */
 const REQUEST_TIMEOUT_MS = 700;
 /** The maximum length of a problem that a node reports. It may name many shards. */
 const LENGTH_MAX = 80;
@@ -32,7 +32,7 @@ export class Unanswered {
     this.#addresses = addresses;
   }
 
-  /** @param isStaleRead whether the work reads what the reachable nodes have */
+  /** @param isStaleRead whether the work is a stale read from the reachable nodes */
   async explain<R>(work: Promise<R>, isStaleRead = false): Promise<R> {
     try {
       return await work;
@@ -62,7 +62,7 @@ export class Unanswered {
     });
   }
 
-  /** Says once what the command is waiting for. A slow request to a ready node is only a large one. */
+  /** Prints once what the command is waiting for. A slow request to a ready node is merely a large one. */
   readonly onSlow = (): void => {
     if (this.#isTelling) return;
     this.#isTelling = true;
@@ -77,14 +77,14 @@ export class Unanswered {
     });
   };
 
-  /** Says which nodes can be reached, and what to do about the others. */
+  /** Describes which nodes can be reached, and what to do about the others. */
   async #standing(isStaleRead: boolean): Promise<string> {
     const responses = await this.#queryNodes();
     if (responses.every(({ status }) => status !== undefined))
       return `${described(responses)}. Try again, or wait longer with --timeout`;
     const need = isStaleRead
       ? "each shard needs one of its replicas"
-      : "each shard needs most of its replicas. Until then, get, scan, export and backup read what is there with --consistency available";
+      : "each shard needs most of its replicas. Until then, get, scan, export and backup can read the available data with --consistency available";
     return `${described(responses)}. Start the nodes that are missing: ${need}`;
   }
 

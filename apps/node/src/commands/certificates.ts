@@ -1,4 +1,4 @@
-/** `khonsu certificates`: makes the certificates for mutual TLS between nodes and clients. */
+/** `khonsu certificates`: creates the certificates for mutual TLS between nodes and clients. */
 import { Command, InvalidArgumentError } from "commander";
 import type { Holder } from "../certificates/certificate-folder.ts";
 import { clientOf, initialMembersOf, nodeOf } from "../certificates/holders.ts";
@@ -56,7 +56,7 @@ async function certificates(folder: string, flags: CertificateFlags): Promise<vo
     throw new CommandError(
       flags.renew
         ? `There is no certificate to renew in ${folder}`
-        : "Name those that are to have one, with --node, --client or --config; --help has an example",
+        : "Name the nodes and clients that need one, with --node, --client or --config; --help has an example",
       { code: "KHONSU_INVALID_OPTION" },
     );
   }
@@ -71,7 +71,7 @@ async function certificates(folder: string, flags: CertificateFlags): Promise<vo
   process.stdout.write(configurationText(folder, written));
   if (written.some(({ hasIssuerName }) => !hasIssuerName)) {
     process.stderr.write(
-      `khonsu: the CA in ${folder} has an empty name, so curl, Java and Python refuse its certificates. Make new CAs in another folder; docs/security.md shows how to switch without downtime\n`,
+      `khonsu: the CA in ${folder} has an empty name, so curl, Java and Python reject its certificates. Create new CAs in another folder; docs/security.md shows how to switch without downtime\n`,
     );
   }
 }

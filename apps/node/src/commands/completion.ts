@@ -1,7 +1,7 @@
 /**
- * `khonsu completion` prints a script with which a shell completes commands and options. At each tab the
- * shell runs the hidden command `khonsu complete`. The library @bomb.sh/tab provides both. It supports the
- * common shells and reads the commands from commander.
+ * `khonsu completion` prints a script with which a shell completes commands and options. On each tab press
+ * the shell runs the hidden command `khonsu complete`. The library @bomb.sh/tab provides both. It supports
+ * the common shells and reads the commands from commander.
  */
 import { Argument, Command } from "commander";
 
@@ -29,12 +29,12 @@ export function completionCommand(): Command {
     });
 }
 
-/** Answers a shell that runs `khonsu complete -- WORDS…`. */
+/** Responds to a shell that runs `khonsu complete -- WORDS…`. */
 export async function complete(program: Command, words: readonly string[]): Promise<void> {
   const { default: createTab } = await import("@bomb.sh/tab/commander");
   // A shell shows one line for each command, so the descriptions are shortened.
   for (const command of program.commands) describeShortly(command);
-  // The library adds a command of its own that prints the scripts. It is not used here.
+  // The library adds its own command that prints the scripts. It is not used here.
   const own = "completions";
   const tab = createTab(program, { completionCommandName: own });
   tab.commands.delete(own);

@@ -5,7 +5,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { FLIGHTS_MAX } from "../demo/options.ts";
 import { CommandError } from "../failure.ts";
 
-/** A commit waits for the network and the disks, so only many transactions in flight fill a cluster. */
+/** A commit waits for the network and the disks, so only many transactions in flight saturate a cluster. */
 const CLUSTER_WORKERS = 64;
 const EMBEDDED_WORKERS = 16;
 const THREADS_DEFAULT_MAX = 4;
@@ -50,7 +50,7 @@ export function demoCommand(): Command {
     .option("--seed <number>", "seed of the random numbers", wholeNumber(0, 2 ** 32 - 1), 1)
     .option(
       "--storage <module>",
-      "with --embedded: a module whose open(location) gives the Storage to use (default: LevelDB)",
+      "with --embedded: a module whose open(location) returns the Storage to use (default: LevelDB)",
     )
     .option("--json", "print the report as one JSON document on standard output, and nothing else there")
     .action(demo);
@@ -69,8 +69,8 @@ interface Shown {
   readonly text: () => string;
 }
 
-// These modules are loaded only when the demo runs. Printing the help or reporting a wrong argument does not
-// need them.
+// These modules are loaded only when the demo runs. Printing the help or reporting an invalid argument does
+// not need them.
 async function embedded(flags: DemoFlags): Promise<Shown> {
   const [{ runDemo }, { printReport }] = await Promise.all([
     flags.storage === undefined ? import("../demo/run.ts") : importUnbundled(),

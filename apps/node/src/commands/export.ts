@@ -44,7 +44,7 @@ async function exportFile(path: string, flags: ExportFlags): Promise<void> {
     ]);
   using _signals = endAtSignals(() =>
     flags.split
-      ? "The files that are there stay, and the same command continues from there"
+      ? "The finished files are kept, and the same command resumes from there"
       : `Nothing was exported to ${path}: run the command again`,
   );
   await using store = await openStore(flags, { readOnly: true });

@@ -3,7 +3,7 @@ import { Command } from "commander";
 
 export function helpCommand(): Command {
   return new Command("help")
-    .description("Shows the page of a command, or the list of all.")
+    .description("Shows the help of a command, or the list of commands.")
     .argument("[command...]", "name of a command, such as members add")
     .action((words: readonly string[], _, command: Command) => {
       const program = command.parent!;

@@ -15,7 +15,7 @@ export function importCommand(): Command {
       "Parquet, Arrow, CSV, JSON or Excel files, ZIP archives, folders with or without partitions, or patterns such as 'data/*.parquet'; - is standard input, which cannot be resumed",
     )
     .addOption(
-      new Option("--table <name>", "key of the one table that gets all rows").conflicts([
+      new Option("--table <name>", "key of the table that gets all rows").conflicts([
         "prefix",
         "rows",
         "by",
@@ -37,12 +37,12 @@ export function importCommand(): Command {
     )
     .option(
       "--by <column>",
-      "rows with one value of this column go under one key, the prefix and the value (default: a key a part)",
+      "store rows with the same value in this column under one key: the prefix plus the value (default: one key per part)",
     )
     .addOption(
       new Option(
         "--exists <what>",
-        "what to do with existing keys; replace also deletes the further parts of a longer import",
+        "what to do with existing keys; replace also deletes the remaining parts of a longer earlier import",
       )
         .choices(["fail", "replace", "append"])
         .default("fail"),
@@ -88,8 +88,8 @@ async function importFiles(files: readonly string[], flags: ImportFlags): Promis
   ]);
   using _signals = endAtSignals(() =>
     files.includes("-")
-      ? `What was imported so far stays under ${flags.prefix}`
-      : "What was imported so far stays, and the same command continues from there",
+      ? `The rows imported so far are kept under ${flags.prefix}`
+      : "The rows imported so far are kept, and the same command resumes from there",
   );
   await using store = await openStore(flags, { create: true });
   const { rows, keys, skipped } = await runImport(store, files, flags, createProgress(flags.quiet === true));

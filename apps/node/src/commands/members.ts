@@ -47,7 +47,7 @@ function removeCommand(): Command {
     )
     .argument("<node>", "number of the node", nodeNumber)
     .option("--timeout <seconds>", "timeout in seconds", wholeNumber(1, 86_400), DEFAULT_SECONDS)
-    .option("--no-wait", "start the change and return at once")
+    .option("--no-wait", "start the change and return immediately")
     .action(remove);
   return withAccess(command);
 }
@@ -113,7 +113,7 @@ async function remove(node: number, flags: WaitFlags): Promise<void> {
     import("../client/status/change-members.ts"),
     import("../client/connection.ts"),
   ]);
-  // Here `--timeout` limits the waiting for the change and not a single answer.
+  // Here `--timeout` limits the wait for the change, not a single request.
   const access = { ...flags, timeout: undefined };
   const connection = await connectionOf(access);
   await change(access, { kind: "remove", node });

@@ -1,11 +1,11 @@
-/** The options that several commands share: where the data is, and the format of the rows. */
+/** The options that several commands share: the location of the data, and the format of the rows. */
 import type { Compression } from "@khonsu/files";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { delimiterOption, type TextFlags, withText } from "./flags/text-flags.ts";
 
 export { wholeNumber } from "./flags/whole-number.ts";
 
-/** The options that say where the data is and how to connect. */
+/** The options that specify where the data is and how to connect. */
 export interface ConnectionFlags {
   readonly address: readonly string[];
   readonly token?: string;
@@ -15,7 +15,7 @@ export interface ConnectionFlags {
   readonly key?: string;
   readonly tls?: true;
   readonly dir?: string;
-  /** How long to wait for an answer, in seconds. */
+  /** The request timeout, in seconds. */
   readonly timeout?: number | undefined;
 }
 
@@ -36,12 +36,12 @@ export function withConnection(command: Command): Command {
   );
 }
 
-/** Adds the options that choose nodes, the credentials for them, and the time limit. */
+/** Adds the options that choose nodes, the credentials for them, and the timeout. */
 export function withNodes(command: Command): Command {
   return withAccess(command).addOption(
     new Option(
       "--timeout <seconds>",
-      "request timeout in seconds (default: 10, and 2 where no node can be reached)",
+      "request timeout in seconds (default: 10, and 2 if no node can be reached)",
     )
       .env("KHONSU_TIMEOUT")
       .argParser(seconds),
@@ -55,7 +55,7 @@ export function withAccess(command: Command): Command {
       new Option("--address <host:port...>", "addresses of nodes; the first that responds is used")
         .env("KHONSU_ADDRESS")
         .argParser(addresses)
-        .default(DEFAULT_ADDRESSES, `what khonsu start runs here, or else ${DEFAULT_ADDRESS}`),
+        .default(DEFAULT_ADDRESSES, `the nodes that khonsu start runs here, or else ${DEFAULT_ADDRESS}`),
     )
     .addOption(
       new Option(
@@ -120,7 +120,7 @@ export function withOutput(command: Command): Command {
 export function formulasOption(): Option {
   return new Option(
     "--escape-formulas",
-    "in CSV, an apostrophe before text that a spreadsheet would run, such as =HYPERLINK(…)",
+    "in CSV, put an apostrophe before text that a spreadsheet would run, such as =HYPERLINK(…)",
   );
 }
 

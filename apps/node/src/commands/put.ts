@@ -15,14 +15,14 @@ interface PutFlags extends ConnectionFlags, InputFlags, TableFlags {
 export function putCommand(): Command {
   const command = new Command("put")
     .description(
-      "Sets the rows of a key to those of a file, or adds them to it, in one transaction of any size.",
+      "Replaces the rows of a key with those of a file, or adds them, in one transaction of any size.",
     )
     .argument("<key>", "key to write")
     .argument(
       "<file>",
       "Parquet, Arrow, CSV, JSON, an Excel workbook, a ZIP archive or a folder; - is standard input",
     )
-    .addOption(new Option("--append", "add the rows to those that the key has").conflicts(["upsert"]))
+    .addOption(new Option("--append", "append the rows to the key's existing rows").conflicts(["upsert"]))
     .addOption(
       new Option(
         "--upsert",
@@ -31,10 +31,14 @@ export function putCommand(): Command {
     )
     .option("--key-column <name>", 'key column of --upsert (default: "id")')
     .addOption(
-      new Option("--if-absent", "only if the key is absent").conflicts(["append", "upsert", "ifVersion"]),
+      new Option("--if-absent", "write only if the key is absent").conflicts([
+        "append",
+        "upsert",
+        "ifVersion",
+      ]),
     )
     .addOption(
-      new Option("--if-version <version>", "only if the key has this version (see scan --keys)")
+      new Option("--if-version <version>", "write only if the key has this version (see scan --keys)")
         .argParser(wholeNumber(1, Number.MAX_SAFE_INTEGER))
         .conflicts(["append", "upsert"]),
     )

@@ -33,7 +33,7 @@ async function restoreFile(path: string, flags: RestoreFlags): Promise<void> {
     import("../demo/progress.ts"),
   ]);
   using _signals = endAtSignals(
-    () => "What was restored so far stays, and the same command continues from there",
+    () => "The keys restored so far are kept, and the same command resumes from there",
   );
   await using store = await openStore(flags, { create: true });
   const { rows, keys } = await restore(store, path, flags, createProgress(flags.quiet === true));

@@ -10,7 +10,7 @@ export function scanCommand(): Command {
       "Prints the rows of the selected keys from one snapshot, with a column _key. The rows are held in memory; use export for large results.",
     )
     .option("--limit <count>", "maximum number of keys", wholeNumber(1, Number.MAX_SAFE_INTEGER))
-    .option("--reverse", "from the last key to the first")
+    .option("--reverse", "list the keys in descending order")
     .option("--keys", "print only the keys, with their row counts and versions")
     .action(scan);
   return withConnection(withConsistency(withOutput(withSelection(command))));

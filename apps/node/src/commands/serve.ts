@@ -19,7 +19,7 @@ const SHORTHANDS: Readonly<Record<string, readonly [setting: string, description
 export function serveCommand(): Command {
   const command = new Command("serve")
     .description(
-      "Runs a node of a cluster. On SIGTERM or SIGINT it transfers leadership and finishes the requests in progress; a second signal ends it at once. It prints one line when it is ready, and logs to standard error.",
+      "Runs a node of a cluster. On SIGTERM or SIGINT it transfers leadership and finishes the requests in progress; a second signal ends it immediately. It prints one line when it is ready, and logs to standard error.",
     )
     .option(
       "--config <file>",
@@ -42,7 +42,7 @@ function collect(value: string, earlier: readonly string[]): string[] {
 }
 
 async function serve(flags: ServeFlags, command: Command): Promise<void> {
-  // These modules are loaded only when a node starts. Printing the help or reporting a wrong argument does
+  // These modules are loaded only when a node starts. Printing the help or reporting an invalid argument does
   // not need them.
   const [
     { loadConfig },
@@ -69,7 +69,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     environment: process.env,
     flags: [...shorthands, ...flags.set],
   }).catch(async (error) => {
-    // The setting that is missing may be the misspelt one. Without a configuration there is no log.
+    // The missing setting may be the misspelt one. Without a configuration there is no log.
     await environment.warnOfMisspelt(command.parent!);
     throw error;
   });

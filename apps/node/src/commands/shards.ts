@@ -1,4 +1,4 @@
-/** `khonsu shards`: lists the shards of a cluster, divides and merges them. */
+/** `khonsu shards`: lists, splits and merges the shards of a cluster. */
 
 import { Argument, Command } from "commander";
 import type { MigrationCommand } from "../client/status/migrate-keys.ts";
@@ -62,7 +62,7 @@ function cancelCommand(): Command {
     .description("Cancels the key migration in progress, unless the keys already belong to the target shard.")
     .action(async (flags: ConnectionFlags) => {
       await change(flags, { kind: "cancel" });
-      process.stderr.write("the shift is given up if it can be\n");
+      process.stderr.write("the key migration is cancelled if that is still possible\n");
     });
   return withNodes(command);
 }
@@ -76,7 +76,7 @@ function autoCommand(): Command {
     .action(async (state: "on" | "off", flags: ConnectionFlags) => {
       await change(flags, { kind: "setGrowth", isAutomatic: state === "on" });
       process.stderr.write(
-        `shards are divided and merged by ${state === "on" ? "themselves" : "hand only"}\n`,
+        `shards are split and merged ${state === "on" ? "automatically" : "only manually"}\n`,
       );
     });
   return withNodes(command);
@@ -96,7 +96,7 @@ function limitCommand(): Command {
 function waiting(command: Command): Command {
   return command
     .option("--timeout <seconds>", "timeout in seconds", wholeNumber(1, 604_800), DEFAULT_SECONDS)
-    .option("--no-wait", "start the change and return at once");
+    .option("--no-wait", "start the change and return immediately");
 }
 
 async function list(flags: ConnectionFlags & { readonly json?: true }): Promise<void> {
@@ -107,15 +107,15 @@ async function list(flags: ConnectionFlags & { readonly json?: true }): Promise<
 
 async function split(shard: number, flags: WaitFlags & { readonly into: number }): Promise<void> {
   if (flags.into > 2 && flags.wait === false)
-    await refuse("--into makes one part after the other, so it has to wait");
+    await refuse("--into splits off one part after another, so it has to wait");
   for (let parts = flags.into; parts > 2; parts--) {
     await migration(
       flags,
       { kind: "split", shard, parts },
-      `shard ${shard} has given one part of ${flags.into}`,
+      `shard ${shard} has split off one part of ${flags.into}`,
     );
   }
-  await migration(flags, { kind: "split", shard }, `shard ${shard} is divided`);
+  await migration(flags, { kind: "split", shard }, `shard ${shard} is split`);
 }
 
 async function merge(
@@ -127,7 +127,7 @@ async function merge(
     migration(flags, { kind: "merge", shard: each, into }, `shard ${each} is merged into shard ${into}`);
   if ((shard === undefined) === (all === undefined)) await refuse("Name the shard to merge, or --all");
   if (shard !== undefined) return mergeOne(shard);
-  if (flags.wait === false) await refuse("--all merges one shard after the other, so it has to wait");
+  if (flags.wait === false) await refuse("--all merges one shard after another, so it has to wait");
   const { shards } = await listOf({ ...flags, timeout: undefined });
   for (const each of shards) if (each.keyShare > 0 && each.shard !== into) await mergeOne(each.shard);
 }
@@ -151,7 +151,7 @@ async function migration(flags: WaitFlags, command: MigrationCommand, done: stri
     import("../client/connection.ts"),
     import("../client/status/migrate-keys.ts"),
   ]);
-  // Here `--timeout` limits the waiting for the shift and not a single answer.
+  // Here `--timeout` limits the wait for the migration, not a single request.
   const connection = await connectionOf({ ...flags, timeout: undefined });
   await migrateKeys(connection, command, flags.wait === false ? undefined : flags.timeout);
   process.stderr.write(flags.wait === false ? "keys begin to move\n" : `${done}\n`);

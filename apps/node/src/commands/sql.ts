@@ -4,7 +4,7 @@ import type { SqlFlags } from "../client/sql/shell.ts";
 import { withConnection, withOutput } from "./options.ts";
 
 const NAMES = `
-The key eu/flights is the table eu.flights, and "account/*" is all select keys with this prefix. Several statements are
+The key eu/flights is the table eu.flights, and "account/*" is all keys with this prefix. Several statements are
 separated by semicolons; BEGIN, COMMIT and ROLLBACK make one transaction of them. docs/sql.md has the rest.`;
 
 export function sqlCommand(): Command {

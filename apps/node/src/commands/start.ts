@@ -14,7 +14,7 @@ interface StartFlags {
   readonly tokens?: string;
 }
 
-/** The settings that have a flag of their own. */
+/** The settings that have their own flag. */
 const SETTING_FLAGS = {
   certificate: "tls.certificate",
   key: "tls.key",

@@ -40,7 +40,7 @@ async function status(flags: StatusFlags): Promise<void> {
   };
   const show = async (): Promise<void> => {
     const { isReady, text } = await (flags.json ? asJson() : asText());
-    // The screen is cleared only when the new text is ready.
+    // The screen is cleared only when the new output is ready.
     const clear = flags.watch !== undefined && process.stdout.isTTY ? "\u001b[H\u001b[2J\u001b[3J" : "";
     process.stdout.write(clear + text);
     process.exitCode = isReady ? 0 : 1;
@@ -49,7 +49,7 @@ async function status(flags: StatusFlags): Promise<void> {
   else await again(show, flags.watch === true ? 2 : flags.watch);
 }
 
-/** Repeats `show`. A node that does not answer for some time does not end the watch. */
+/** Repeats `show`. A node that does not respond for some time does not end the watch. */
 async function again(show: () => Promise<void>, seconds: number): Promise<void> {
   const { describeFailure } = await import("../failure.ts");
   const interrupted = new AbortController();

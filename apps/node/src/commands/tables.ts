@@ -1,4 +1,4 @@
-/** `khonsu tables` and `khonsu describe`: print what tables there are, and the columns of one. */
+/** `khonsu tables` and `khonsu describe`: list the tables, and the columns of one table. */
 import type { RecordBatch } from "apache-arrow";
 import { Command } from "commander";
 import type { StoreClient } from "../client/store-client.ts";

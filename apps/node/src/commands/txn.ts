@@ -9,20 +9,20 @@ interface TxnFlags extends ConnectionFlags {
 }
 
 const SCRIPT = `
-A script has one operation a line; keys with blanks stand in quotation marks, # begins a comment:
+A script has one operation per line; keys with spaces need quotation marks, # begins a comment:
   get KEY                    print its rows
-  scan PREFIX                print the rows of all select keys with this prefix
+  scan PREFIX                print the rows of all keys with this prefix
   put KEY ROWS               set its rows
   append KEY ROWS            add rows
   upsert KEY ROWS            update rows by the key column, add the others
   delete KEY
-  expect KEY absent          undo everything unless it is so; also: exists, version VERSION, rows ROWS
+  expect KEY absent          roll back unless this holds; also: exists, version VERSION, rows ROWS
   schema SCHEMA              the types of ROWS in the lines below (without SCHEMA: inferred)
-ROWS are an object of JSON, a list of them, or @FILE (Arrow, CSV, JSON lines), relative to the script.`;
+ROWS is a JSON object, an array of them, or @FILE (Arrow, CSV, JSON lines), relative to the script.`;
 
 export function txnCommand(): Command {
   const command = new Command("txn")
-    .description("Runs a script of operations as one transaction and prints what it read.")
+    .description("Runs a script of operations as one transaction and prints the results of its reads.")
     .argument("<file>", "the script; - is standard input")
     .addOption(
       new Option("--isolation <level>", "isolation level")

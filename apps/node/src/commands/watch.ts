@@ -29,7 +29,7 @@ export function watchCommand(): Command {
     .addOption(
       new Option(
         "--format <format>",
-        "json: with the rows, one change a line (default: text on a terminal)",
+        "json: one change per line, with the rows (default: text on a terminal)",
       ).choices(["json", "text"]),
     )
     .action(watch);

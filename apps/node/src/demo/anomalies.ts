@@ -1,6 +1,6 @@
 /**
- * Shows what each isolation level permits, by the smallest interleavings of two transactions that tell the
- * levels apart. The names are those of Adya's thesis (1999) and of Berenson et al. (1995).
+ * Shows what each isolation level permits, using the smallest interleavings of two transactions that
+ * distinguish the levels. The names are those of Adya's thesis (1999) and of Berenson et al. (1995).
  */
 import { type IsolationLevel, isKhonsuError, type Khonsu, type Transaction } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
@@ -12,7 +12,7 @@ export type Outcome = "permitted" | "prevented";
 
 export interface Anomaly {
   readonly name: string;
-  /** What goes wrong at the levels that permit the anomaly. */
+  /** A description of the anomaly's effect. */
   readonly story: string;
   readonly outcomes: Readonly<Record<IsolationLevel, Outcome>>;
 }
@@ -32,7 +32,7 @@ interface Interleaving {
 const INTERLEAVINGS: readonly Interleaving[] = [
   {
     name: "Lost update",
-    story: "two add 1 to the same number, and it grows by 1",
+    story: "two transactions add 1 to a number, and it grows by 1",
     preventedAt: LEVELS,
     run: lostUpdate,
   },
@@ -50,13 +50,13 @@ const INTERLEAVINGS: readonly Interleaving[] = [
   },
   {
     name: "Write skew",
-    story: "of two on duty each goes, since the other stays",
+    story: "two people on duty both leave, since the other stays",
     preventedAt: ["serializable"],
     run: writeSkew,
   },
   {
     name: "Write skew over a range",
-    story: "two each take the last place, under different keys",
+    story: "two transactions each take the last seat, under different keys",
     preventedAt: ["serializable"],
     run: rangeWriteSkew,
   },
@@ -73,7 +73,7 @@ export async function runAnomalies(db: Khonsu): Promise<{ anomalies: Anomaly[]; 
       (level) => (outcomes[level] === "prevented") === preventedAt.includes(level),
     );
     const found = LEVELS.map((level) => `${outcomes[level]} under ${level}`).join(", ");
-    checks.push(check(`${name}: prevented exactly where the level says so`, isAsDocumented, found));
+    checks.push(check(`${name}: prevented at exactly the expected levels`, isAsDocumented, found));
   }
   return { anomalies, checks };
 }

@@ -36,7 +36,7 @@ export async function runAppenders(
     const found = await db.transact((tx) => tx.readTable(key)?.numRows ?? 0);
     const isWhole = found === rows && ids.size === rows;
     checks.push(
-      check(`Each row appended under ${onConflict} is there once`, isWhole, `${found} of ${rows} rows`),
+      check(`Each row appended under ${onConflict} is present once`, isWhole, `${found} of ${rows} rows`),
     );
     if (onConflict !== "append") continue;
     checks.push(check("No blind append had to run again under append", retried === 0, `${retried} retries`));

@@ -1,6 +1,6 @@
 /**
- * Counts and sums all flights while other transactions move them, and lets those run in between. A read-only
- * transaction sees one snapshot, so its totals are right however long it takes.
+ * Counts and sums all flights while other transactions move them, and yields to them in between. A read-only
+ * transaction sees one snapshot, so its totals are correct however long it takes.
  */
 import type { IsolationLevel, Khonsu } from "@khonsu/core";
 import {
@@ -57,7 +57,7 @@ export function auditByKey(db: Khonsu, isolation: IsolationLevel): Promise<Total
   );
 }
 
-/** Runs audits one after the other until `isOver` returns true, at least one. */
+/** Runs audits sequentially until `isOver` returns true, at least one. */
 export async function auditUntil(
   isOver: () => boolean,
   expected: Totals,

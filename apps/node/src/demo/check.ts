@@ -2,7 +2,7 @@
 export interface Check {
   readonly name: string;
   readonly held: boolean;
-  /** The finding, in words. */
+  /** A description of the result. */
   readonly found: string;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Kills a process during its commits with SIGKILL, then opens its store and compares the content with what it
- * had acknowledged. Every acknowledged commit must be there, and every commit that is there must be complete.
+ * had acknowledged. Every acknowledged commit must survive, and every surviving commit must be complete.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -20,7 +20,7 @@ const ACKNOWLEDGED_MIN = 200;
 const ACKNOWLEDGED_MAX = 1000;
 /** On a slow disk the process is killed earlier: this long after its first acknowledgement. */
 const TIMEOUT_MS = 5000;
-/** The time limit for the first acknowledgement. */
+/** The timeout for the first acknowledgement. */
 const START_MS = 60_000;
 
 export interface CrashOptions {
@@ -63,11 +63,11 @@ export async function runCrash({ place, workers, random, totals }: CrashOptions)
         killed.how,
       ),
       check(
-        "Every acknowledged commit is there",
+        "Every acknowledged commit is present",
         lost === 0,
         `${lost} of ${killed.acknowledged.length} are lost`,
       ),
-      check("No commit is there in part", torn === 0, `${torn} slots are not as the log of moves says`),
+      check("No commit is partially applied", torn === 0, `${torn} slots do not match the log of moves`),
       check(
         "All flights and both checksums survived",
         areEqual(after.totals, totals),
@@ -99,7 +99,7 @@ interface Killed {
 
 /**
  * Runs the child until it has acknowledged the given number of commits, or for a limited time, and then kills
- * it. What it wrote until the kill counts.
+ * it. All its output up to the kill counts.
  */
 async function killAfter(orders: CrashOrders, acknowledgements: number): Promise<Killed> {
   // The child is a TypeScript file in a checkout and a JavaScript file in a built package.
@@ -124,6 +124,6 @@ async function killAfter(orders: CrashOrders, acknowledgements: number): Promise
     process.off("exit", kill);
   }
   const [code, signal] = await exited;
-  const end = signal === null ? `it ended by itself, with status ${code}` : signal;
+  const end = signal === null ? `it exited unexpectedly, with status ${code}` : signal;
   return { acknowledged, signal, how: `${end} after ${acknowledged.length} acknowledged commits` };
 }

@@ -1,7 +1,7 @@
 /**
  * Write skew under load. In each of many crews, both members try to go off duty at the same time, and each
  * does so only if the other one stays. The rule "one of two stays" spans two keys, and each transaction
- * writes only one of them. Only `serializable` keeps it.
+ * writes only one of them. Only `serializable` preserves it.
  */
 import type { IsolationLevel, Khonsu, Transaction } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
@@ -25,7 +25,7 @@ export async function runCrews(db: Khonsu): Promise<{ crews: CrewResult[]; check
   for (const level of LEVELS) crews.push(await runLevel(db, level));
   const broken = crews.find(({ isolation }) => isolation === "serializable")?.broken;
   const name = "Under serializable every crew keeps one member on duty";
-  return { crews, checks: [check(name, broken === 0, `${broken} of ${CREWS} crews were left alone`)] };
+  return { crews, checks: [check(name, broken === 0, `${broken} of ${CREWS} crews were left unstaffed`)] };
 }
 
 async function runLevel(db: Khonsu, isolation: IsolationLevel): Promise<CrewResult> {

@@ -1,6 +1,6 @@
 /**
  * The columns and keys of the flights. A day has 96 slots of a quarter of an hour. The flights that depart in
- * one slot are the table of one key, and each has a gate of its own there.
+ * one slot are the table of one key, and each has its own gate in that slot.
  */
 import { rowType } from "@khonsu/core";
 import { Float32, Int16, Int32, makeData, RecordBatch, Struct } from "apache-arrow";
@@ -35,7 +35,7 @@ export const Flight = rowType(
   { key: "gate" },
 );
 
-/** The flights of a slot, at the gates from 0 on. */
+/** The flights of a slot, with gates numbered from 0. */
 export function flightBatch({ delay, distance, time }: FlightColumns): RecordBatch {
   const { length } = delay;
   const { schema } = Flight;

@@ -1,6 +1,6 @@
 /**
- * Loads the flights into the store, with one batch a slot and one commit an hour of the day. The last commit
- * records the totals. A load without them was interrupted and is done again.
+ * Loads the flights into the store, with one batch per slot and one commit per hour of the day. The last
+ * commit records the totals. A load without them was interrupted and is repeated.
  */
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
@@ -21,7 +21,7 @@ import {
 } from "./flights.ts";
 
 const DATA = new URL("../../data/flights-200k.arrow.br", import.meta.url);
-/** Earlier versions kept flights without gates, and noted that under "demo/loaded". */
+/** Earlier versions kept flights without gates, and recorded that under "demo/loaded". */
 const LOADED_KEY = "demo/loaded-by-gate";
 const SLOTS_PER_COMMIT = 4;
 
@@ -33,7 +33,7 @@ export interface LoadResult {
   readonly milliseconds: number;
 }
 
-/** @param onProgress gets the number of flights that are on disk */
+/** @param onProgress receives the number of flights that are on disk */
 export async function loadFlights(
   db: Khonsu,
   rows: number,
@@ -71,7 +71,7 @@ async function writeFlights(
   return totals;
 }
 
-/** A storage from `--storage` may keep no definitions. The demo also runs on undeclared tables. */
+/** A storage from `--storage` may not support definitions. The demo also runs on undeclared tables. */
 function declare(tx: Transaction, key: string): void {
   try {
     tx.defineTable(key, Flight);

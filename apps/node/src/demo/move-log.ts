@@ -1,6 +1,6 @@
 /**
- * The log of moves: a table with one row for each transaction that reschedules flights. It tells how many
- * flights have come to each slot, so a partial commit is detected.
+ * The log of moves: a table with one row for each transaction that reschedules flights. It shows how many
+ * flights have moved to each slot, so a partial commit is detected.
  */
 import { rowType, type Transaction } from "@khonsu/core";
 import { Int16, Int32, type RecordBatch } from "apache-arrow";
@@ -8,13 +8,13 @@ import { movesTo, SLOT_COUNT, slotKey } from "./flights.ts";
 
 export const MOVE_LOG_KEY = "moves";
 
-/** A flight of each of two slots that have changed places. The id is unique in the store. */
+/** Two flights of different slots that were swapped. The id is unique in the store. */
 export const Move = rowType({ id: new Int32(), from: new Int16(), to: new Int16() }, { key: "id" });
 export type Move = { readonly id: number; readonly from: number; readonly to: number };
 
 export const FLIGHTS_PER_MOVE = 2;
 
-/** The moves from `firstId` on, in commit order. */
+/** The moves starting at `firstId`, in commit order. */
 export function readMoves(tx: Transaction, firstId: number): readonly Move[] {
   return [...tx.table(MOVE_LOG_KEY, Move).rows()].filter(({ id }) => id >= firstId);
 }
@@ -29,11 +29,11 @@ export function nextMoveId(tx: Transaction): number {
   return readMoves(tx, 0).reduce((next, { id }) => Math.max(next, id + 1), 0);
 }
 
-/** What the store says of one slot. */
+/** The stored state of one slot. */
 export interface Slot {
   /** The number of flights. */
   readonly flights: number;
-  /** How many flights have come to the slot. */
+  /** How many flights have moved to the slot. */
   readonly moves: number;
 }
 
@@ -45,7 +45,7 @@ export function slotIn(batch: RecordBatch | undefined): Slot {
   return batch === undefined ? { flights: 0, moves: 0 } : { flights: batch.numRows, moves: movesTo(batch) };
 }
 
-/** How many slots are not as the moves since `before` say. */
+/** The number of slots that do not match the moves since `before`. */
 export function tornSlots(before: readonly Slot[], after: readonly Slot[], moves: readonly Move[]): number {
   const expected = before.map((slot) => slot.moves);
   for (const { from, to } of moves) {

@@ -34,13 +34,13 @@ function traffic({ traffic, options }: Report): string {
       "each write is synced before its commits are acknowledged",
     ),
     ...latencyRows(traffic.latency),
-    row("Conflicts", `${number(conflicts.writeWrite)} write-write`, "another had written the row"),
     row(
-      "",
-      `${number(conflicts.serialization)} serialization`,
-      "what it read and what it wrote fit no serial order",
+      "Conflicts",
+      `${number(conflicts.writeWrite)} write-write`,
+      "another transaction had written the row",
     ),
-    row("Retries", number(traffic.retries), "every conflict was tried again, until it committed"),
+    row("", `${number(conflicts.serialization)} serialization`, "its reads and writes fit no serial order"),
+    row("Retries", number(traffic.retries), "every conflict was retried until it committed"),
     row("Audits", auditText(audits.safeSnapshot), "sums over all flights, on a safe snapshot: never aborted"),
     row("", auditText(audits.serializable), "serializable"),
     row("", auditText(audits.readCommitted), "read-committed, which may see half of a move"),
@@ -82,7 +82,7 @@ function isolation({ anomalies, crews }: Report): string {
   const left = row(
     `${crews[0]?.crews} crews at once`,
     ...crews.map(crewText),
-    colors.dim("crews that write skew left without anybody"),
+    colors.dim("crews that write skew left unstaffed"),
   );
   const head = row("", ...LEVELS);
   return section("What each isolation level permits", plainTable([head, ...rows, left]));

@@ -1,6 +1,6 @@
 /**
- * Shows the demo's progress on standard error: bars on a terminal, otherwise one line a phase, and nothing if
- * it must be quiet.
+ * Shows the demo's progress on standard error: bars on a terminal, otherwise one line per phase, and nothing
+ * in quiet mode.
  */
 import { Presets, SingleBar } from "cli-progress";
 import { atEnd, endAtSignals } from "../ending.ts";

@@ -29,7 +29,7 @@ export class Random {
     return this.uint32() / 2 ** 32;
   }
 
-  /** A uniform integer from `min` to `max`, both included. */
+  /** A uniform integer from `min` to `max`, inclusive. */
   integer(min: number, max: number): number {
     return min + Math.floor(this.fraction() * (max - min + 1));
   }

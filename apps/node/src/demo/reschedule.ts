@@ -1,6 +1,6 @@
 /**
- * Reschedules flights. A transaction lets two flights of different slots change places, and logs that. It
- * reads two rows and writes three, in three tables. The same code runs on an embedded store and on a cluster.
+ * Reschedules flights. A transaction swaps two flights of different slots, and logs the move. It reads two
+ * rows and writes three, in three tables. The same code runs on an embedded store and on a cluster.
  */
 import type { Khonsu, TransactionContext } from "@khonsu/core";
 import { Flight, SLOT_COUNT, slotKey } from "./flights.ts";
@@ -8,13 +8,13 @@ import { MOVE_LOG_KEY, Move, type Slot } from "./move-log.ts";
 import type { Random } from "./random.ts";
 import { turn } from "./workers.ts";
 
-/** A place of a flight. */
+/** The position of a flight. */
 interface Place {
   readonly slot: number;
   readonly gate: number;
 }
 
-/** The plan of one transaction. It is drawn before the transaction, whose body may run more than once. */
+/** The plan of one transaction. It is generated before the transaction, whose body may run more than once. */
 export interface Plan {
   readonly id: number;
   readonly places: readonly [Place, Place];

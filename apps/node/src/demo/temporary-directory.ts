@@ -23,7 +23,7 @@ export class TemporaryDirectory implements Disposable {
   readonly #remove = (): void => rmSync(this.path, { recursive: true, force: true });
 }
 
-/** Ends the process with the status that the signal would give, but runs its exit listeners. */
+/** Ends the process with the status that the signal would cause, but runs its exit listeners. */
 function exitBy(signal: (typeof SIGNALS)[number]): never {
   process.exit(128 + constants.signals[signal]);
 }

@@ -30,10 +30,7 @@ export interface TrafficResult {
   readonly commitsPerWrite: number;
   readonly retries: number;
   readonly conflicts: { readonly writeWrite: number; readonly serialization: number };
-  /**
-   * The time from the first attempt until the commit is on disk, in milliseconds. It includes repeated
-   * attempts.
-   */
+  /** The time from the first attempt until the commit is on disk, in milliseconds. It includes retries. */
   readonly latency: Latency;
   readonly audits: {
     readonly safeSnapshot: AuditCounts;
@@ -93,7 +90,7 @@ export async function runTraffic(store: DemoStore, options: TrafficOptions): Pro
         wrong === 0,
         `${wrong} of ${audits} audits were wrong`,
       ),
-      check("At the end all flights and both checksums are there", areEqual(found, totals), describe(found)),
+      check("At the end all flights and both checksums are intact", areEqual(found, totals), describe(found)),
       check(
         "The log has each acknowledged move once",
         ledger.moves.length === commits && new Set(ledger.moves.map(({ id }) => id)).size === commits,

@@ -1,4 +1,6 @@
-/** Arrow Flight and Flight SQL on the port of a node, for the clients that its other services admit. */
+/**
+ * Arrow Flight and Flight SQL on the port of a node, for the clients that its other services authenticate.
+ */
 
 import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
@@ -17,13 +19,13 @@ const PROCESS_BYTES = 320 * 2 ** 20;
 export interface FlightAccessOptions {
   readonly session: () => ClusterSession;
   readonly access: HttpAccess;
-  /** The most bytes of the parameters of a statement. */
+  /** The maximum size of a statement's parameters, in bytes. */
   readonly messageBytes: number;
-  /** The most bytes of all calls in memory at a time. */
+  /** The maximum number of bytes that all calls together hold in memory. */
   readonly bytesTotalMax: number;
   readonly sqlMemoryPercent?: number | undefined;
   readonly onFailure: (what: string, error: unknown) => void;
-  /** Takes what has to be closed with the node. */
+  /** Registers a resource that must be closed with the node. */
   readonly defer: (close: () => Promise<void>) => void;
 }
 
@@ -89,7 +91,10 @@ function statusOf(error: Error): Code {
   return code ?? toConnectError(error, () => {}).code;
 }
 
-/** A token is also taken as the password of any user, since many clients only know names and passwords. */
+/**
+ * A token is also accepted as the password of any user, since many clients only support user names and
+ * passwords.
+ */
 function authenticateBy({ authenticator, needsCertificate }: HttpAccess): Authenticate {
   return (credentials, request) => {
     if (needsCertificate && !connectionOf(request).isClient) return undefined;

@@ -1,6 +1,6 @@
 /**
- * How clients of Arrow Flight name keys. A path is a key whose parts are joined by "/". A command is JSON,
- * for what a path cannot say.
+ * How Arrow Flight clients name keys. A path is a key whose parts are joined by "/". A command is JSON, for
+ * requests that a path cannot express.
  */
 import { type Descriptor, FlightError } from "@khonsu/flight";
 import { z } from "zod";
@@ -13,7 +13,7 @@ const command = z.strictObject({
   keyColumn: z.string().optional(),
 });
 
-/** What a DoPut does with its rows: they replace those of the key, or come beside them. */
+/** The key of a DoPut, and whether its rows replace those of the key or are added to them. */
 export type WriteTarget = z.output<typeof command>;
 
 export function keyOf(descriptor: Descriptor): string {
@@ -26,7 +26,7 @@ export function targetOf({ path, command: bytes }: Descriptor): WriteTarget {
   const parsed = command.safeParse(jsonOf(bytes));
   if (parsed.success) return parsed.data;
   throw invalid(
-    `a command is JSON such as {"key": "prices/2026", "mode": "append"}: ${z.prettifyError(parsed.error)}`,
+    `a command must be JSON such as {"key": "prices/2026", "mode": "append"}: ${z.prettifyError(parsed.error)}`,
   );
 }
 
@@ -56,7 +56,7 @@ export function textOf(bytes: Uint8Array): string {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch (cause) {
-    throw invalid("tickets, criteria and commands are text in UTF-8", cause);
+    throw invalid("tickets, criteria and commands must be UTF-8 text", cause);
   }
 }
 

@@ -19,11 +19,11 @@ import { type RecordBatch, Table } from "apache-arrow";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 
 export interface StoredFlightsOptions {
-  /** Opens a session, whose transactions see all that was committed before. */
+  /** Opens a session, whose transactions see all earlier commits. */
   readonly session: () => ClusterSession;
-  /** The most bytes of a write. A reader keeps dictionaries, which the memory check of uploads misses. */
+  /** The maximum size of a write. A reader keeps dictionaries, which the memory check of uploads misses. */
   readonly transactionBytesMax: number;
-  /** Further actions of the node. */
+  /** Additional actions of the node. */
   readonly actions?: readonly FlightAction[];
 }
 
@@ -64,7 +64,7 @@ export class StoredFlights implements FlightSource {
     return { schema: first.value.schema, batches: withFirst(first.value, batches) };
   }
 
-  /** @param criteria the beginning of the keys */
+  /** @param criteria a key prefix */
   async *list(criteria: Uint8Array): AsyncGenerator<Flight, void, undefined> {
     using tx = await this.#snapshot();
     for await (const [key, batch] of tx.scan({ prefix: textOf(criteria) }))
@@ -103,7 +103,7 @@ export class StoredFlights implements FlightSource {
     return this.#options.session().transact((tx) => tx.readTable(key), { readOnly: true });
   }
 
-  /** The rows of all keys below `name`, in the order of the keys, from one snapshot. */
+  /** The rows of all keys below `name`, in key order, from one snapshot. */
   async #below(name: string): Promise<AsyncGenerator<RecordBatch, void, undefined>> {
     const tx = await this.#snapshot();
     return batchesBelow(tx, prefixOf(name));

@@ -40,7 +40,7 @@ export function clientAccess(
     origins: browserOrigins,
     limits: {
       questionsMax: limits.requestsInFlight,
-      // This is less than the listener's limit, which also counts the frame around a question.
+      // This is less than the listener's limit, which also counts the frame around a request.
       questionBytesMax: limits.messageBytes - 64 * 1024,
       requestBytesTotalMax: bytesMax,
       questionBytesTotalMax: Math.min(questionBytesTotalMax, bytesMax),
@@ -48,14 +48,13 @@ export function clientAccess(
       heldBytesMax: Math.min(heldBytesMax, bytesMax),
     },
     isServing,
-    onFailure: (what, err) =>
-      log.error({ what, err }, "a client's question failed in a way that should not be"),
+    onFailure: (what, err) => log.error({ what, err }, "a client request failed unexpectedly"),
   });
 }
 
 /**
- * The most bytes of clients' requests and responses in memory, for each protocol. Decoding and encoding take
- * several times as much, so it is a small share of the node's memory.
+ * The maximum number of bytes of client requests and responses in memory, per protocol. Decoding and encoding
+ * take several times as much, so it is a small share of the node's memory.
  */
 export function requestBytesMax({ limits }: NodeConfig): number {
   return Math.max(2 * limits.messageBytes, Math.min(2 ** 30, Math.floor(memoryLimit() / 32)));
@@ -74,7 +73,7 @@ function describe({ node }: NodeConfig, state: DirectoryState | undefined): Desc
 }
 
 /**
- * The check of clients' tokens; undefined if everybody has access.
+ * The authenticator for client tokens; undefined if no token is required.
  * @throws TransportError `KHONSU_TOKENS_INVALID`
  */
 export function authenticatorOf(
@@ -86,7 +85,7 @@ export function authenticatorOf(
   const file = new TokenFile({
     path: tokens,
     onFailure: (err) =>
-      log.error({ err }, "the changed file of tokens cannot be used; those from before stay"),
+      log.error({ err }, "the changed token file cannot be used; the previous tokens remain valid"),
   });
   closers.defer(() => file.close());
   return file;

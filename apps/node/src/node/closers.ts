@@ -1,7 +1,4 @@
-/**
- * Closes resources in the opposite order of their opening. Each is closed once, even if closing another one
- * failed.
- */
+/** Closes resources in reverse order of opening. Each is closed once, even if closing another one failed. */
 
 export class Closers {
   readonly #closers: (() => void | Promise<void>)[] = [];

@@ -1,19 +1,19 @@
 /**
- * Sets how often V8 collects the old generation, in a process that is a node and nothing else.
+ * Sets how often V8 collects the old generation, in a process that runs only a node.
  *
  * The values of a node are array buffers. By default V8 13 (Node 24) marks the whole heap whenever these have
- * grown by 64 MiB, in long steps on the main thread. A write then costs more the more keys there are, and
- * from some 400 MB of heap on the pause costs a leader its leadership. With the flags here, buffers count as
- * a part of the heap, which is marked in the background once it has grown by a share of its size.
+ * grown by 64 MiB, in long steps on the main thread. A write then costs more as the number of keys grows, and
+ * above about 400 MB of heap the pause makes a leader lose its leadership. With the flags here, buffers count
+ * as a part of the heap, which is marked in the background once it has grown by a share of its size.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { type MemoryUse, memoryLimit } from "./resource-guard.ts";
 
-/** Flags are no stable interface, so they are set only where their effect was measured. */
+/** Flags are not a stable interface, so they are set only where their effect was measured. */
 const V8_VERSION = "13.6.";
 const LOOK_MS = 1000;
 const PERCENT = { least: 5, most: 200 };
-/** After 2 GiB of new buffers V8 stops the process for a whole collection. */
+/** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
 
 export function paceCollections(): void {
@@ -28,7 +28,7 @@ export function paceCollections(): void {
   setInterval(adjust, LOOK_MS).unref();
 }
 
-/** By how much memory may grow until the next collection. Garbage takes a third of the free room at most. */
+/** How much memory may grow until the next collection. Garbage takes at most a third of the free memory. */
 export function growthPercent({ usedBytes, limitBytes }: MemoryUse): number {
   const bytes = Math.min(GROWTH_BYTES_MAX, (limitBytes - usedBytes) / 3);
   return Math.max(PERCENT.least, Math.min(PERCENT.most, Math.floor((100 * bytes) / usedBytes)));

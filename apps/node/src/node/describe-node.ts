@@ -39,7 +39,7 @@ export interface StatusSources {
   /** The last reason why a replica could not be opened, by group. */
   readonly openFailures: ReadonlyMap<number, unknown>;
   readonly links: readonly PeerStatus[];
-  /** Further reasons why the node does not serve, beside those that its parts report. */
+  /** Additional reasons why the node does not serve, besides those that its parts report. */
   readonly problems: readonly string[];
 }
 
@@ -168,23 +168,23 @@ function problemsOf(
   const linked = new Set(links.filter(({ state }) => state === "up").map(({ node }) => node));
   const isReached = (node: number): boolean => node === config.node || linked.has(node);
   if (member?.directory.state === undefined) problems.push("the node does not know its cluster yet");
-  if (member?.isRetired) problems.push("the cluster has let this node go");
+  if (member?.isRetired) problems.push("the cluster has removed this node");
   if (groups.problem !== undefined) problems.push(groups.problem);
   for (const [group, error] of groups.fenced) problems.push(`group ${group} is fenced: ${error.message}`);
   const closed = shards.filter(({ here, replicas }) => here === null && replicas.includes(config.node));
-  if (closed.length > 0) problems.push(`no replica is open of ${list(closed)}`);
+  if (closed.length > 0) problems.push(`no replica is open for ${list(closed)}`);
   for (const { shard } of closed) {
     const failure = openFailures.get(shard);
     if (failure instanceof Error) problems.push(`shard ${shard} could not be opened: ${failure.message}`);
   }
   const open = shards.filter(({ here }) => here?.fencedBecause === null);
-  // A leader that is cut off from its followers does not notice it by itself.
+  // A leader that is partitioned from its followers does not notice that on its own.
   const isLost = ({ replicas }: ShardStatusReport): boolean =>
     groups.needsMajority && 2 * replicas.filter(isReached).length <= replicas.length;
   const lost = open.filter(isLost);
-  if (lost.length > 0) problems.push(`no majority of the replicas is reached of ${list(lost)}`);
+  if (lost.length > 0) problems.push(`no majority of the replicas is reachable for ${list(lost)}`);
   const leaderless = open.filter((shard) => shard.leader === null && !lost.includes(shard));
-  if (leaderless.length > 0) problems.push(`no leader is known of ${list(leaderless)}`);
+  if (leaderless.length > 0) problems.push(`no leader is known for ${list(leaderless)}`);
   return problems;
 }
 

@@ -3,10 +3,12 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "n
 import { runInNewContext } from "node:vm";
 
 const MIB = 2 ** 20;
-/** The young generation has three semi-spaces, by default of up to 64 MiB, and fewer on a small heap. */
+/** The young generation has three semi-spaces, by default of up to 64 MiB, and smaller on a small heap. */
 const YOUNG_BYTES_MAX = 3 * 64 * MIB;
 const YOUNG_SHARE_MAX = 0.2;
-/** V8 aborts from 80 % of the limit on if collections free little. `limits.memoryPercent` comes on top. */
+/**
+ * V8 aborts above 80% of the limit if collections free little. `limits.memoryPercent` applies in addition.
+ */
 const USABLE_SHARE = 0.9;
 /** For requests, deletions and checkpoints on a node that is full. */
 const RESERVE_BYTES = 24 * MIB;
@@ -18,7 +20,7 @@ const COLLECTING_SHARE = 0.1;
 /**
  * The limit of the old generation, in bytes. Node reports only its sum with the young generation.
  *
- * @param flags those of the process; a later one wins
+ * @param flags the flags of the process; a later one wins
  */
 export function oldGenerationLimit(heapLimitBytes: number, flags: string): number {
   const mebibytesOf = (name: string): number => {
@@ -50,7 +52,7 @@ export function usedHeapBytes(): number {
 let collectableAt = 0;
 
 /**
- * Collects the garbage, so that it is not taken for data.
+ * Collects the garbage, so that it is not counted as data.
  *
  * @returns false if that would take too long, or was done too recently
  */

@@ -1,4 +1,4 @@
-/** Tests what a node tells one that is to join its cluster. */
+/** Tests the cluster information that a node sends to a joining node. */
 import type { DirectoryState, Member } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { resolveConfig } from "./config/load.ts";
@@ -12,7 +12,7 @@ const state = {
   members: new Map([memberOf(1, "active"), memberOf(2, "leaving"), memberOf(5, "gone")] as never),
 } as unknown as DirectoryState;
 
-test("members that leave introduce nobody, and the number of one that is gone stays taken", () => {
+test("leaving members are not listed, and the number of a removed member stays reserved", () => {
   expect(introductionTo(config(), state)).toEqual({
     cluster: "small",
     members: [{ node: 1, address: "a:1" }],

@@ -1,4 +1,4 @@
-/** What a node tells one that is to join its cluster. */
+/** The cluster information that a node sends to a joining node. */
 import type { DirectoryState } from "@khonsu/cluster";
 import type { ClusterIntroduction } from "@khonsu/transport-connect";
 import type { NodeConfig } from "./config/schema.ts";

@@ -1,7 +1,8 @@
 /**
- * A node: it opens its parts in order and closes them in the opposite order. The parts are the consensus log
- * on disk, the links to other nodes, the node's identity, and the port. The node takes part in its cluster as
- * soon as `open` has returned. It may learn its cluster later, because founding nodes wait for one another.
+ * A node: it opens its parts in order and closes them in reverse order. The parts are the consensus log on
+ * disk, the links to other nodes, the node's identity, and the port. The node takes part in its cluster as
+ * soon as `open` has returned. It may learn its cluster later, because the initial nodes wait for one
+ * another.
  */
 
 import { join } from "node:path";
@@ -62,7 +63,7 @@ import { VERSION } from "./version.ts";
 
 /** The interval at which a waiting node checks whether it is ready, in milliseconds. */
 const READY_POLL_MS = 20;
-/** The channel between nodes for questions about membership. */
+/** The channel between nodes for membership requests. */
 const DIRECTORY_CHANNEL = "directory";
 /** The channel between nodes for the digests by which replicas are compared. */
 const DIGEST_CHANNEL = "digest";
@@ -145,7 +146,7 @@ export class KhonsuNode implements RunningNode {
     return this.#address;
   }
 
-  /** The paths that the node serves, without further pages. A test checks the access rules of each. */
+  /** The paths that the node serves, excluding additional pages. A test checks the access rules of each. */
   get paths(): readonly string[] {
     return [...(this.#server?.paths ?? []), ...REPORT_PATHS, ADMIN_PATH];
   }
@@ -226,7 +227,9 @@ export class KhonsuNode implements RunningNode {
       links: this.#peers?.status() ?? [],
       problems: [
         ...(this.#stopping === undefined ? [] : ["the node is stopping"]),
-        ...(this.#joinFailure === undefined ? [] : [`this node is no member: ${this.#joinFailure.message}`]),
+        ...(this.#joinFailure === undefined
+          ? []
+          : [`this node is not a member: ${this.#joinFailure.message}`]),
       ],
     });
   }
@@ -263,14 +266,15 @@ export class KhonsuNode implements RunningNode {
       log.info("stopping: leadership is handed over");
       await atMost(halfMs, this.#member.handOver());
       const groups = this.#groups.led();
-      if (groups.length > 0) log.info({ groups }, "still led here: whoever remains will elect a leader");
+      if (groups.length > 0)
+        log.info({ groups }, "still the leader here: the remaining nodes will elect a new one");
     }
     await this.#server?.stop(force ? 0 : halfMs);
     await this.#closers.close();
     log.info("stopped");
   }
 
-  /** Has renewed certificates used by the listener and by the links to other nodes. */
+  /** Applies renewed certificates to the listener and to the links to other nodes. */
   #keepTls(identity: TlsIdentity, peers: PeerNetwork): void {
     const onRenewed = (renewed: TlsIdentity): void => {
       this.#server?.renewTls(renewed);
@@ -281,7 +285,7 @@ export class KhonsuNode implements RunningNode {
     this.#closers.defer(renewal.start());
   }
 
-  /** Has a changed secret of the cluster used by the links to other nodes. */
+  /** Applies a changed cluster secret to the links to other nodes. */
   #keepSecret(secret: ClusterSecret | undefined, peers: PeerNetwork): void {
     const config = this.#config;
     if (config.secretFile === undefined || config.secret !== undefined) return;
@@ -379,10 +383,10 @@ export class KhonsuNode implements RunningNode {
       dropConsensus: (group, isEnded = false) => this.#groups.drop(group, isEnded),
       onProblem: (group, err) => {
         this.#openFailures.set(group, err);
-        log.error({ group, err }, "a replica could not be opened or deleted, yet");
+        log.error({ group, err }, "a replica could not be opened or deleted yet");
       },
       onMigrationStalled: (migration) => log.error(migration, "a key migration makes no progress"),
-      onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard, yet"),
+      onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
       restMs: placement.restMs,
       processorMs,
@@ -437,8 +441,7 @@ export class KhonsuNode implements RunningNode {
       bytesTotalMax: requestBytesMax(this.#config),
       sqlMemoryPercent: limits.sqlMemoryPercent,
       defer: (close) => this.#closers.defer(close),
-      onFailure: (what, err) =>
-        log.error({ what, err }, "a call of Flight failed in a way that should not be"),
+      onFailure: (what, err) => log.error({ what, err }, "a Flight call failed unexpectedly"),
     });
     const http = httpRoutes({
       status: () => this.status(),
@@ -469,8 +472,8 @@ export class KhonsuNode implements RunningNode {
   }
 
   /**
-   * Takes no part any more, because this node runs on a copy of its directory. Its votes could replace what
-   * the copy lacks.
+   * Stops participating, because this node runs on a copy of its directory. Its votes could replace those
+   * that the copy lacks.
    */
   #standAside(error: Error): void {
     if (this.#joinFailure !== undefined || this.#stopping !== undefined) return;
@@ -480,20 +483,22 @@ export class KhonsuNode implements RunningNode {
     void this.#member?.close();
   }
 
-  /** Joins the cluster, or rejoins it. A permanent refusal is logged and reported to all waiting callers. */
+  /**
+   * Joins the cluster, or rejoins it. A permanent rejection is logged and reported to all waiting callers.
+   */
   #join(member: ClusterMember): void {
     const { log } = this.#telemetry;
     member.join(this.address).then(
       () => this.#joinFailure ?? log.info(this.#identity, "this node is a member of its cluster"),
       (error: unknown) => {
         this.#joinFailure = error instanceof Error ? error : new Error(String(error));
-        log.fatal({ err: error }, "THIS NODE IS NO MEMBER, and will not become one");
+        log.fatal({ err: error }, "THIS NODE IS NOT A MEMBER, and will not become one");
       },
     );
   }
 }
 
-/** The largest message between nodes, in bytes. */
+/** The maximum size of a message between nodes, in bytes. */
 function messageBytesMax({ limits }: NodeConfig): number {
   return 2 * limits.messageBytes;
 }

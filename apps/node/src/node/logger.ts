@@ -1,5 +1,5 @@
 /**
- * The node's log: one JSON object a line on standard error (pino). Each line is written before the call
+ * The node's log: one JSON object per line on standard error (pino). Each line is written before the call
  * returns, so that a crash loses none.
  */
 import { destination, type Level, type Logger, pino } from "pino";

@@ -21,7 +21,7 @@ export class NodeResources {
   #lookedAt = Number.NEGATIVE_INFINITY;
   #isLooking = false;
 
-  /** @param now returns milliseconds since any fixed moment */
+  /** @param now returns milliseconds since an arbitrary origin */
   constructor(now: () => number) {
     this.#now = now;
   }

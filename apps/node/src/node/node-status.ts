@@ -5,7 +5,7 @@ import type { Outlook } from "@khonsu/cluster";
  * /status.json` and the status page. Another node may see another leader, or a link that this one does not.
  *
  * Points in time are milliseconds since 1970 by this node's clock, durations are milliseconds. Unknown values
- * are null, so that they appear in JSON. Optional fields are missing at nodes of earlier versions.
+ * are null, so that they appear in JSON. Optional fields are missing on nodes of earlier versions.
  */
 export interface NodeStatus {
   /**
@@ -15,7 +15,9 @@ export interface NodeStatus {
   readonly node: number;
   /** The name of the cluster in the configuration. */
   readonly cluster: string;
-  /** The random id that the cluster got when it was founded; empty while this node belongs to no cluster. */
+  /**
+   * The random id that the cluster got when it was bootstrapped; empty while this node belongs to no cluster.
+   */
   readonly clusterId: string;
   /** The version of this package. */
   readonly version: string;
@@ -30,7 +32,7 @@ export interface NodeStatus {
   readonly ready: boolean;
   /** The reasons why the node is not ready, as text; empty if it is. */
   readonly problems: readonly string[];
-  /** What needs attention although the node serves, as text. */
+  /** Problems that need attention although the node serves, as text. */
   readonly warnings?: readonly string[];
   readonly clock: ClockStatus;
   readonly placement: PlacementStatus;
@@ -38,7 +40,7 @@ export interface NodeStatus {
   readonly members: readonly MemberStatus[];
   /** All shards by number, including those without a replica here. */
   readonly shards: readonly ShardStatusReport[];
-  /** The transactions of clients through this node since its start. */
+  /** The client transactions through this node since its start. */
   readonly transactions: TransactionCounters;
   readonly storage: StorageStatus;
   /** The memory of the process, which may have several nodes. */
@@ -60,25 +62,28 @@ export interface PlacementStatus {
   readonly shardCount: number;
   readonly replicationFactor: number;
   /**
-   * The separator up to which a key is hashed, so that keys with the same beginning share a shard; null if
-   * the whole key is hashed.
+   * The separator up to which a key is hashed, so that keys with the same prefix share a shard; null if the
+   * whole key is hashed.
    */
   readonly prefixSeparator: string | null;
   /** The version of the directory. It increases with every change of members or replicas. */
   readonly version: number;
   /**
-   * The nodes that keep the directory, in ascending order. There are fewer than required while one is being
+   * The nodes that store the directory, in ascending order. There are fewer than required while one is being
    * replaced.
    */
   readonly directoryReplicas: readonly number[];
-  /** The shift of keys that is in progress, from one shard to another; null if there is none. */
+  /** The key migration that is in progress, from one shard to another; null if there is none. */
   readonly shift: {
     readonly number: number;
     readonly from: number;
     readonly to: number;
     readonly isCancelled: boolean;
   } | null;
-  /** Whether this node divides and merges its shards by itself, and their limit; null until it is open. */
+  /**
+   * Whether this node splits and merges its shards automatically, and their size limit; null until it is
+   * open.
+   */
   readonly growth?: { readonly isAutomatic: boolean; readonly bytesMax: number } | null;
 }
 
@@ -97,7 +102,7 @@ export interface MemberStatus {
   readonly linkProtocol: number | null;
   /** The reason if the link is down. */
   readonly linkError: string | null;
-  /** How many bytes wait to be sent to the member. */
+  /** The number of bytes queued for the member. */
   readonly queuedBytes: number;
 }
 
@@ -108,22 +113,22 @@ export type ReplicaRole =
   | "learner"
   /** The replica is not in the configuration that it knows. */
   | "outsider"
-  /** The replica has stopped for good because of a fault, which `fencedBecause` names. */
+  /** The replica has stopped permanently because of a fault, which `fencedBecause` names. */
   | "fenced";
 
 export interface ShardStatusReport {
   readonly shard: number;
-  /** The share of all hashes whose keys the shard has: from 0 to 1. */
+  /** The fraction of the hash space that the shard owns, from 0 to 1. */
   readonly keyShare: number;
-  /** These hashes, each span from `from` up to before `to`. */
+  /** The shard's hash spans, each from `from` (inclusive) to `to` (exclusive). */
   readonly spans?: readonly { readonly from: number; readonly to: number }[];
-  /** The number of the last shift that has changed them; 0 before the first. */
+  /** The shard epoch: the number of the last key migration that changed the spans; 0 before the first. */
   readonly edition?: number;
   /** Size and load of the replica on this node; null if there is none. */
   readonly usage?: ShardUsage | null;
   /**
    * The shard's leader as far as this node knows; null if none is known. For shards without a replica here,
-   * the node asks others.
+   * the node queries others.
    */
   readonly leader: number | null;
   /** The nodes that have a replica, in order of preference. */
@@ -135,9 +140,12 @@ export interface ShardStatusReport {
 export interface ShardUsage {
   /** The bytes of the newest values. */
   readonly bytes: number;
-  /** The share of one processor that the replica has taken lately. */
+  /** The fraction of one CPU that the replica has used recently. */
   readonly load: number;
-  /** On the leader of a shard outside its limits: what is due, or why nothing is done. Otherwise null. */
+  /**
+   * On the leader of a shard outside its limits: the planned action, or the reason why there is none.
+   * Otherwise null.
+   */
   readonly outlook: Outlook | null;
 }
 
@@ -160,8 +168,9 @@ export interface HostedShardStatus {
   /** How many transactions are prepared but not decided here. */
   readonly inDoubt: number;
   /**
-   * The turns of transactions that run again after a conflict (TX-33), as given by this replica: how many
-   * transactions wait for a turn or hold one, and the results of all requests since the replica was opened.
+   * The advisory locks of transactions that are retried after a conflict (TX-33), as granted by this replica:
+   * how many transactions wait for a lock or hold one, and the results of all requests since the replica was
+   * opened.
    */
   readonly turns: {
     readonly waiting: number;
@@ -195,14 +204,14 @@ export interface HostedShardStatus {
 
 export interface TransactionCounters {
   readonly committed: number;
-  /** How many of the committed transactions only read. */
+  /** How many of the committed transactions were read-only. */
   readonly readOnly: number;
   /**
-   * How many attempts were refused, by the kind of conflict, such as `write-write` or `busy`. Some could be
-   * tried again, others were given up.
+   * How many attempts were rejected, by the kind of conflict, such as `write-write` or `busy`. Some were
+   * retried, others abandoned.
    */
   readonly refused: Readonly<Record<string, number>>;
-  /** Commits a second over the last ten seconds. */
+  /** Commits per second over the last ten seconds. */
   readonly committedPerSecond: number;
   /** The time from the beginning of the first attempt to the acknowledgement; null if there was no commit. */
   readonly latencyMs: Quantiles | null;

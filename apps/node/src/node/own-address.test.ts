@@ -1,4 +1,4 @@
-/** Tests which address a node tells others. */
+/** Tests which address a node advertises. */
 import { isIP } from "node:net";
 import { expect, test } from "vitest";
 import { resolveConfig } from "./config/load.ts";
@@ -19,7 +19,7 @@ test.each<[Partial<NodeConfigInput>, string]>([
   [{ ...found("db.example:50052"), listen: { host: "0.0.0.0", port: 0 } }, "db.example:7000"],
   [found("localhost:50052"), "localhost:50052"],
   [{ ...found("127.0.0.1:50052"), listen: { host: "localhost" } }, "127.0.0.1:50052"],
-])("a node with %j tells others %s", (config, address) => {
+])("a node with %j advertises %s", (config, address) => {
   expect(ownAddress(resolveConfig({ ...JOINS, ...config }), 7000)).toEqual({ address, problem: undefined });
 });
 
@@ -27,7 +27,7 @@ test.each([
   [found("[::1]:50052"), "[::1]:50052"],
   [found("10.0.0.1:50052"), "10.0.0.1:50052"],
   [{ advertise: "db.example:50052", listen: { host: "localhost" } }, "db.example:50052"],
-])("a node with %j listens where others do not reach it", (config, address) => {
+])("a node with %j listens on an address that others cannot reach", (config, address) => {
   const problem = expect.stringContaining("set `listen.host`");
   expect(ownAddress(resolveConfig({ ...JOINS, ...config }), 7000)).toEqual({ address, problem });
 });
@@ -37,7 +37,7 @@ test.each<Partial<NodeConfigInput>>([
   { listen: { host: "::" } },
   { advertise: "[::]:7000", listen: { host: "::" } },
   { ...found("0.0.0.0:7000"), listen: { host: "0.0.0.0" } },
-])("a node with %j tells others the address of an interface", (config) => {
+])("a node with %j advertises the address of an interface", (config) => {
   const { address, problem } = ownAddress(resolveConfig({ ...JOINS, ...config }), 7000);
   const { hostname, port } = new URL(`http://${address}`);
   expect({ problem, port }).toEqual({ problem: expect.stringContaining("set `advertise`"), port: "7000" });

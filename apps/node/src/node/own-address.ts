@@ -1,6 +1,6 @@
 /**
  * The address at which other nodes and clients reach this node. The configuration may leave the port to the
- * system, or name an address that stands for all interfaces and cannot be dialled.
+ * system, or name a wildcard address, which cannot be dialled.
  */
 import { networkInterfaces } from "node:os";
 import { portOf } from "./config/parts.ts";
@@ -9,14 +9,14 @@ import type { NodeConfig } from "./config/schema.ts";
 export interface OwnAddress {
   /** The address as "host:port", with an IPv6 address in brackets. */
   readonly address: string;
-  /** Why others may not reach the node there; undefined if nothing speaks against it. */
+  /** Why others may not reach the node there; undefined if there is no known problem. */
   readonly problem: string | undefined;
 }
 
 const GUESSED =
-  "this node listens on all interfaces and tells others the address of one: set `advertise` to where they reach it";
+  "this node listens on all interfaces and advertises the address of one: set `advertise` to the address at which others reach it";
 const HIDDEN =
-  "others cannot reach this node unless something forwards to it, because it listens elsewhere than it tells them: set `listen.host`";
+  "others cannot reach this node unless something forwards to it, because it does not listen on the address that it advertises: set `listen.host`";
 
 /** @param port the port that the node listens on. Default: the configured one, which may be 0 */
 export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddress {
@@ -26,7 +26,7 @@ export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddres
   const colon = told.lastIndexOf(":");
   const host = bareHost(told.slice(0, colon));
   const advertisedPort = Number(told.slice(colon + 1));
-  // The founders' list cannot have the port that the system chooses.
+  // The list of initial members cannot contain a port that the system chooses.
   const isFree = advertisedPort === 0 || (advertise === undefined && listen.port === 0);
   const isGuess = isWildcard(host);
   const reached = isGuess ? hostOfInterface() : host;
@@ -34,7 +34,7 @@ export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddres
   return { address: addressOf(reached, isFree ? port : advertisedPort), problem };
 }
 
-/** Whether a node that listens on `own`, an address of loopback, is told to others as another host. */
+/** Whether a node that listens on `own`, a loopback address, is advertised as another host. */
 function isHidden(told: string, own: string): boolean {
   return isLoopback(own) && told !== own && !(isLoopback(told) && [told, own].includes("localhost"));
 }
@@ -55,7 +55,7 @@ export function bareHost(host: string): string {
   return host.replace(/^\[(.*)\]$/, "$1");
 }
 
-/** The host itself, or the address of one interface if it stands for all of them. */
+/** The host itself, or the address of one interface if it is a wildcard. */
 export function reachableHost(host: string): string {
   return isWildcard(bareHost(host)) ? hostOfInterface() : host;
 }
@@ -65,7 +65,7 @@ function isWildcard(host: string): boolean {
   return /^[0.:]+$/.test(host);
 }
 
-/** An address at which other machines may reach this one; that of loopback if there is none. */
+/** An address at which other machines may reach this one; the loopback address if there is none. */
 function hostOfInterface(): string {
   const outside = Object.values(networkInterfaces())
     .flatMap((each) => each ?? [])

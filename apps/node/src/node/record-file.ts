@@ -1,6 +1,6 @@
 /**
- * Keeps a node's identity in a file of its data directory. A new text is written to a second file and synced,
- * which then replaces the first. After a power failure there is either the old text or the new one.
+ * Stores a node's identity in a file of its data directory. New contents are written and synced to a second
+ * file, which then replaces the first. After a power failure the file has either the old or the new contents.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import type { RecordStore } from "@khonsu/cluster";

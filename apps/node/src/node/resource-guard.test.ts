@@ -1,4 +1,4 @@
-/** Tests that a node without room refuses what adds data, and takes everything else. */
+/** Tests that a node without free space rejects writes that add data, and accepts everything else. */
 import type { CommitCoordinator, ShardTransaction } from "@khonsu/cluster";
 import { KhonsuError } from "@khonsu/core";
 import { expect, test } from "vitest";
@@ -13,7 +13,7 @@ function commitOf(kind: "put" | "merge" | "delete" | "ensure") {
   return new Map([[0, request]]);
 }
 
-test("a node near its limit of memory or disk takes deletions only, until there is room", async () => {
+test("a node near its memory or disk limit accepts only deletions, until there is room", async () => {
   const state = { now: 0, usedBytes: 89 * MIB, disk: undefined as KhonsuError | undefined };
   const room = new ResourceGuard({
     memoryPercent: 90,
@@ -62,7 +62,7 @@ test("this process has room by default", () => {
 test.each([
   [{ put: new Uint8Array(8) }, "KHONSU_STORAGE_FULL"],
   [{ deleted: new Uint8Array(8) }, "inDoubt"],
-])("a node without room refuses rows, and deletes them (%#)", async (step, result) => {
+])("a node without room rejects new rows but allows deletes (%#)", async (step, result) => {
   const inner = { commit: async () => ({ kind: "inDoubt" }) } as unknown as CommitCoordinator;
   const room = new ResourceGuard({ memoryPercent: 0, disk: { refusal: () => undefined }, now: () => 0 });
   const writes = [{ key: "a", operation: { kind: "rows", steps: [step] } }];
@@ -76,7 +76,7 @@ test.each([
   ).toBe(result);
 });
 
-test("UP-5: an upload is refused once its pieces or its commit would not fit, with the limit", () => {
+test("UP-5: an upload is rejected once its pieces or its commit would not fit, with the limit", () => {
   const memory = () => ({ usedBytes: 40 * MIB, limitBytes: 100 * MIB });
   const roomOf = (memoryPercent: number) =>
     new ResourceGuard({ memoryPercent, memory, disk: { refusal: () => undefined }, now: () => 0 });

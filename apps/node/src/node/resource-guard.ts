@@ -1,7 +1,7 @@
 /**
- * Refuses transactions that add data while a node has little memory or disk space left. All values of its
- * shards are in memory, so the system would otherwise end the process, and again after each start. Reads and
- * deletions continue, and data is taken again as soon as there is room.
+ * Rejects transactions that add data while a node has little memory or disk space left. All values of its
+ * shards are in memory, so the system would otherwise kill the process, and again after each restart. Reads
+ * and deletions continue, and data is accepted again as soon as there is room.
  */
 
 import { totalmem } from "node:os";
@@ -12,7 +12,7 @@ import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./he
 
 /** The memory of a process, in bytes. */
 export interface MemoryUse {
-  /** Without files that are mapped into memory, which the system can drop. */
+  /** Excludes memory-mapped files, which the system can evict. */
   readonly usedBytes: number;
   readonly limitBytes: number;
 }
@@ -25,19 +25,21 @@ export interface RoomOptions {
   readonly memory?: () => MemoryUse;
   /** The size of the value of a key; undefined if this node has no replica of it. */
   readonly storedBytes?: (key: string) => number | undefined;
-  /** Why the logs take no entry at all, not even a deletion. Default: they always do. */
+  /** Why the logs accept no entry at all, not even a deletion. Default: they always do. */
   readonly logsFull?: () => string | undefined;
   /** In milliseconds. */
   readonly now: () => number;
 }
 
-/** How long a measurement counts, in milliseconds. */
+/** How long a measurement is valid, in milliseconds. */
 const AGE_MAX_MS = 100;
-/** A measurement also ends once commits have added this much, since a small heap can fill up sooner. */
+/** A measurement also expires once commits have added this much, since a small heap can fill up sooner. */
 const ADDED_BYTES_MAX = 2 ** 20;
-/** About what V8 does not count: the program's code, and the buffers of LevelDB and of the network. */
+/**
+ * An estimate of the memory that V8 does not count: the program's code, and the LevelDB and network buffers.
+ */
 const NATIVE_BYTES = 64 * 2 ** 20;
-/** About what a write takes in memory beside its key and rows. */
+/** The approximate memory overhead of a write, excluding its key and rows. */
 const WRITE_BYTES = 512;
 
 /** The commit of an upload may combine its pieces and encode the result. A read copies them too. */
@@ -68,7 +70,7 @@ export class ResourceGuard {
   /**
    * ClusterError `KHONSU_STORAGE_FULL` while no data may be added.
    *
-   * @param bytes about what the caller would add
+   * @param bytes the approximate size that the caller would add
    */
   refusal(bytes = 0): ClusterError | undefined {
     const now = this.#options.now();
@@ -110,7 +112,7 @@ export class ResourceGuard {
   }
 }
 
-/** @returns a coordinator that commits what adds data only while there is room */
+/** @returns a coordinator that commits transactions that add data only while there is room */
 export function withinRoom(inner: CommitCoordinator, room: ResourceGuard): CommitCoordinator {
   return {
     commit: (id, requests) => {
@@ -171,11 +173,11 @@ function liveMemory(percent: number): MemoryUse {
   return memoryOfProcess(collectGarbage() ? 0 : youngBytes());
 }
 
-/** @param garbageBytes of the heap */
+/** @param garbageBytes the size of the garbage in the heap */
 function memoryOfProcess(garbageBytes: number): MemoryUse {
   const { usedBytes, limitBytes } = wholeMemory();
   const [heapLimit, heapUsed] = [usableHeapBytes(), usedHeapBytes() - garbageBytes];
-  // The heap has a limit of its own. Whichever is nearer to its limit counts.
+  // The heap has its own limit. Whichever is nearer to its limit counts.
   const isHeapNearer = heapUsed / heapLimit > usedBytes / limitBytes;
   return isHeapNearer ? { usedBytes: heapUsed, limitBytes: heapLimit } : { usedBytes, limitBytes };
 }

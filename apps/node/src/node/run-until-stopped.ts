@@ -1,6 +1,6 @@
 /**
- * Runs a node as a process. The first SIGTERM or SIGINT stops the node in an orderly way, a second one ends
- * the process at once.
+ * Runs a node as a process. The first SIGTERM or SIGINT stops the node gracefully, a second one ends the
+ * process immediately.
  */
 import { flushCompileCache } from "node:module";
 import type { RunningNode } from "./running-node.ts";

@@ -15,20 +15,20 @@ export interface RunningNode extends AsyncDisposable {
   /** The address on which the node listens, as "host:port". */
   readonly address: string;
   /**
-   * Runs `body` in a transaction and commits it. Repeats this until there is no conflict. First waits until
-   * the node knows its cluster. All transactions of this handle share a session, so each of them sees what
-   * the earlier ones read and wrote.
+   * Runs `body` in a transaction and commits it. Retries after a conflict. First waits until the node knows
+   * its cluster. All transactions of this handle share a session, so each of them sees the reads and writes
+   * of the earlier ones.
    *
    * @example
    * ```ts
    * await node.transact((tx) => tx.append("events", batch));
    * ```
-   * @throws what the body throws; ClusterError, whose `code` and `retryable` say what to do; NodeError
-   *   `KHONSU_NODE_STOPPED`
+   * @throws the error of the body; ClusterError, whose `code` and `retryable` indicate what to do; NodeError
+   * `KHONSU_NODE_STOPPED`
    */
   transact<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: ClusterTransactOptions): Promise<R>;
   /**
-   * Does the same as `ClusterSession.begin`, in the session of this handle.
+   * Like `ClusterSession.begin`, in the session of this handle.
    *
    * @example
    * ```ts
@@ -46,7 +46,7 @@ export interface RunningNode extends AsyncDisposable {
    * ```ts
    * for await (const { changes } of node.watch({ prefix: "orders/" })) console.log(changes.length);
    * ```
-   * @throws as `begin`
+   * @throws the same errors as `begin`
    */
   watch(options?: ClusterWatchOptions): ClusterWatch;
   /**
@@ -56,7 +56,7 @@ export interface RunningNode extends AsyncDisposable {
    * ```ts
    * for await (const count of node.live((tx) => tx.table("orders", Order).count())) console.log(count);
    * ```
-   * @throws as `begin`
+   * @throws the same errors as `begin`
    */
   live<R>(body: (tx: ClusterTransaction) => R | Promise<R>, options?: LiveOptions): LiveQuery<R>;
   /**
@@ -66,7 +66,7 @@ export interface RunningNode extends AsyncDisposable {
    * ```ts
    * await node.session().transact((tx) => tx.write("settings", batch));
    * ```
-   * @throws as `begin`
+   * @throws the same errors as `begin`
    */
   session(): ClusterSession;
   /**
@@ -80,7 +80,7 @@ export interface RunningNode extends AsyncDisposable {
   status(): NodeStatus;
   /**
    * Resolves once the node serves, which means that it knows a leader for each of its shards. Rejects if the
-   * node stops before.
+   * node stops first.
    *
    * @example
    * ```ts
@@ -89,14 +89,14 @@ export interface RunningNode extends AsyncDisposable {
    */
   ready(): Promise<void>;
   /**
-   * Hands over leadership, finishes the current work, and closes everything. Further calls have no effect.
+   * Transfers leadership, finishes the current work, and closes everything. Further calls have no effect.
    *
    * @example
    * ```ts
    * await node.stop();
    * ```
-   * @param options.force skips handing over leadership, as after a second signal. Nothing acknowledged is
-   *   lost in either case.
+   * @param options.force skips the leadership transfer, as after a second signal. Nothing acknowledged is
+   * lost in either case.
    */
   stop(options?: { readonly force?: boolean }): Promise<void>;
 }

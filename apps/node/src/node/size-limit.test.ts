@@ -30,7 +30,7 @@ function commit(onConflict: NamedResolution): Promise<unknown> {
   return limited(inner, 10_000).commit({ birth: 1, random: 0, home: 0 }, requests);
 }
 
-test("limited refuses a transaction whose parts fit an entry, but whose decision may not", async () => {
+test("limited rejects a transaction whose parts fit an entry, but whose decision may not", async () => {
   await expect(commit("fail")).resolves.toEqual({ kind: "expired" });
   await expect(commit("ignore")).rejects.toMatchObject({ code: "KHONSU_TRANSACTION_TOO_LARGE" });
 });

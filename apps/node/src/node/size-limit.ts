@@ -1,7 +1,7 @@
 /**
- * Refuses a transaction whose part in a shard would exceed the maximum size of a log entry. No replica could
- * ever accept it, so asking one after the other would only take time. Remote clients are refused earlier, by
- * the size of their request.
+ * Rejects a transaction whose part in a shard would exceed the maximum size of a log entry. No replica could
+ * ever accept it, so trying each replica would only waste time. Remote clients are rejected earlier, by the
+ * size of their request.
  */
 import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
 
@@ -23,7 +23,7 @@ export function limited(inner: CommitCoordinator, bytesMax: number): CommitCoord
       for (const [shard, request] of requests) {
         const bytes = bytesOf(request) + ignored;
         if (bytes <= bytesMax) continue;
-        const message = `Cannot commit: what the transaction does in shard ${shard} takes up to ${bytes} bytes, and limits.messageBytes is ${bytesMax}`;
+        const message = `Cannot commit: the transaction's part in shard ${shard} takes up to ${bytes} bytes, and limits.messageBytes is ${bytesMax}`;
         return Promise.reject(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
       }
       return inner.commit(id, requests);
@@ -44,7 +44,7 @@ function ignorableBytes(requests: Iterable<ShardTransaction>): number {
   return bytes;
 }
 
-/** An upper bound of the entry's size. */
+/** An upper bound on the entry's size. */
 function bytesOf({ ranges, readBack, reads, rows: rowReads = [], writes }: ShardTransaction): number {
   let units = 0;
   let bytes = OVERHEAD_BYTES * (1 + reads.length + ranges.length + writes.length);

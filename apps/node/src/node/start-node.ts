@@ -12,23 +12,20 @@ export interface StartNodeOptions {
    * several nodes.
    */
   readonly isProcess?: boolean;
-  /** Further pages to serve beside `/status.json` and `/metrics`. Default: none. */
+  /** Additional pages to serve besides `/status.json` and `/metrics`. Default: none. */
   readonly pages?: readonly HttpRoute[];
   /**
    * Called once this process owns the data directory, before the node reads the files that its configuration
-   * names. Default: no call.
+   * names. Default: none.
    */
   readonly onOwned?: (() => Promise<void>) | undefined;
-  /**
-   * The versions of the protocol between nodes that this node speaks, for tests of upgrades. Default: all
-   * supported ones.
-   */
+  /** The peer protocol versions that this node supports, for upgrade tests. Default: all supported ones. */
   readonly peerProtocol?: ProtocolRange;
 }
 
 /**
  * Starts a node of a cluster. Resolves once the node listens and takes part in the cluster. `ready()`
- * resolves once it serves; founding nodes wait for one another before that.
+ * resolves once it serves; the initial nodes wait for one another before that.
  *
  * @throws NodeError `KHONSU_CONFIG_INVALID`; TransportError `KHONSU_LISTEN_FAILED`, `KHONSU_TLS_INVALID`;
  *   KhonsuError `KHONSU_STORAGE_LOCKED`, `KHONSU_STORAGE_CORRUPT`, `KHONSU_STORAGE_FAILED`; ClusterError

@@ -3,11 +3,11 @@ import { misspeltVariables } from "./config/misspelt.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import { createLogger } from "./logger.ts";
 
-/** @param others the names of further valid variables */
+/** @param others the names of additional valid variables */
 export function warnOfMisspelt({ cluster, log, node }: NodeConfig, others: readonly string[]): void {
   const found = misspeltVariables(process.env, others);
   if (found.length === 0) return;
   const logger = createLogger(log.level, { cluster, node });
   for (const { variable, nearest } of found)
-    logger.warn({ variable, nearest }, `${variable} is no setting: did you mean ${nearest}?`);
+    logger.warn({ variable, nearest }, `${variable} is not a setting: did you mean ${nearest}?`);
 }

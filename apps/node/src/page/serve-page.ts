@@ -1,7 +1,7 @@
 /**
  * Serves the status page and its files on the node's HTTP listener: `GET /` and the paths below `/page/`. All
- * files are read once, at the start. The page loads nothing from elsewhere, and a content policy makes the
- * browser enforce that.
+ * files are read once, at startup. The page loads nothing from elsewhere, and a content security policy makes
+ * the browser enforce that.
  */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -51,7 +51,7 @@ export function statusPage(): HttpRoute {
 }
 
 function loadAssets(): ReadonlyMap<string, Asset> {
-  // The browser gets the source files unchanged. They exist only in `src`, also in a built package.
+  // The browser gets the source files unchanged. They exist only in `src`, even in a built package.
   const directory = new URL("../../src/page/browser/", import.meta.url);
   const assets = new Map<string, Asset>(
     Object.entries(FILES).map(
@@ -59,7 +59,7 @@ function loadAssets(): ReadonlyMap<string, Asset> {
     ),
   );
   assets.set("/", assets.get("/page/index.html")!);
-  // The build for browsers lies beside the one that Node resolves to.
+  // The browser build is next to the one that Node resolves to.
   const lit = new URL("../lit-html.js", import.meta.resolve("lit-html"));
   assets.set("/page/lit-html.js", load(lit, "text/javascript; charset=utf-8"));
   return assets;
@@ -73,7 +73,7 @@ function load(url: URL, type: string): Asset {
 /** The policy allows only files of this node and the one script in the page itself, the import map. */
 function contentPolicy(page: string): string {
   const inline = page.match(/<script type="importmap">(.*?)<\/script>/s)?.[1];
-  if (inline === undefined) throw new Error("The status page has no map of imports");
+  if (inline === undefined) throw new Error("The status page has no import map");
   const hash = createHash("sha256").update(inline).digest("base64");
   return [
     "default-src 'none'",

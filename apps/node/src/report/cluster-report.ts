@@ -1,5 +1,5 @@
 /**
- * The report on the whole cluster as one of its nodes sees it, built from the answers of all nodes. `GET
+ * The report on the whole cluster as one of its nodes sees it, built from the responses of all nodes. `GET
  * /cluster.json`, the status page and `khonsu status` show it. Units are those of `NodeStatus`, and unknown
  * values are null.
  */
@@ -12,7 +12,7 @@ export interface ClusterReport {
   readonly format: 1;
   readonly cluster: string;
   readonly clusterId: string;
-  /** The node that asked the others and made this report. */
+  /** The node that queried the others and built this report. */
   readonly seenBy: number;
   readonly version: string;
   readonly now: number;
@@ -20,9 +20,9 @@ export interface ClusterReport {
   /** All members that have not left, by node. */
   readonly nodes: readonly NodeReport[];
   readonly shards: readonly ShardReport[];
-  /** The 20 largest tables, the largest first. Nodes of earlier releases report none. */
+  /** The 20 largest tables, largest first. Nodes of earlier releases report none. */
   readonly tables?: readonly TableReport[];
-  /** The transactions of all nodes that answer. */
+  /** The transactions of all nodes that respond. */
   readonly transactions: TrafficReport;
   /** The whole cluster over the last two minutes, oldest first. */
   readonly history: readonly HistorySample[];
@@ -50,11 +50,11 @@ export interface NodeReport {
   readonly zone: string | null;
   readonly weight: number;
   readonly state: MemberStatus["state"];
-  /** `older`: the node answers, but its release does not support this report. */
+  /** `older`: the node responds, but its release does not support this report. */
   readonly standing: "ready" | "not ready" | "silent" | "older";
-  /** The reasons why the node does not answer or is not ready. */
+  /** The reasons why the node does not respond or is not ready. */
   readonly problems: readonly string[];
-  /** What needs attention although the node serves. */
+  /** Problems that need attention although the node serves. */
   readonly warnings?: readonly string[];
   readonly version: string | null;
   readonly upMs: number | null;
@@ -65,7 +65,7 @@ export interface NodeReport {
   readonly latencyMs: Quantiles | null;
   readonly memory: MemoryStatus | null;
   readonly storage: StorageStatus | null;
-  /** How many bytes wait to be sent to the node by the one that made the report. */
+  /** The number of bytes that the reporting node has queued for this node. */
   readonly queuedBytes: number;
 }
 
@@ -74,7 +74,7 @@ export interface ShardReport {
   /** The leading node; null if no node leads with a majority. */
   readonly leader: number | null;
   readonly replicas: readonly number[];
-  /** The nodes whose replicas take part, as far as a node that answers can reach them. */
+  /** The nodes whose replicas take part, as far as a node that responds can reach them. */
   readonly voting: readonly number[];
   /**
    * How many of these replicas may fail before the shard stops. A negative number means that it has stopped.
@@ -82,10 +82,10 @@ export interface ShardReport {
   readonly spare: number;
   /**
    * The last entry that the leader has applied, or the highest one of any replica; null if no replica
-   * answered.
+   * responded.
    */
   readonly applied: number | null;
-  /** How many entries the slowest replica is behind; null if no replica answered. */
+  /** How many entries the slowest replica is behind; null if no replica responded. */
   readonly lag: number | null;
   readonly inDoubt: number;
   /** Problems that an operator should look at; empty if there are none. */
@@ -107,7 +107,7 @@ export interface TrafficReport {
   readonly committed: number;
   readonly readOnly: number;
   readonly committedPerSecond: number;
-  /** How many attempts were refused since the nodes started, by kind of conflict. */
+  /** How many attempts were rejected since the nodes started, by kind of conflict. */
   readonly refused: Readonly<Record<string, number>>;
   /** The latency over the last two minutes; null if there was no commit. */
   readonly latencyMs: Quantiles | null;

@@ -1,6 +1,6 @@
 /**
- * Asks the other nodes for their status when a user views the cluster through this node. Requests within half
- * a second share one report. A node that does not answer delays the report by at most a second.
+ * Queries the other nodes for their status when a user views the cluster through this node. Requests within
+ * half a second share one report. A node that does not respond delays the report by at most a second.
  */
 
 import type { ShardStateMachine } from "@khonsu/cluster";
@@ -12,7 +12,7 @@ import { LargestTables } from "./largest-tables.ts";
 import { makeReport } from "./make-report.ts";
 import { digestOf, type NodeDigest, type NodeResponse } from "./node-digest.ts";
 
-/** The channel between nodes for this question, which has no body. */
+/** The channel between nodes for this request, which has no body. */
 export const REPORT_CHANNEL = "status";
 const TIMEOUT_MS = 1000;
 const AGE_MAX_MS = 500;
@@ -22,13 +22,13 @@ export interface ClusterReporterOptions {
   readonly traffic: RecentTraffic;
   /** The states of the replicas on this node. Default: none. */
   readonly machines?: () => readonly ShardStateMachine[];
-  /** Asks another node over this channel. */
+  /** Calls another node over this channel. */
   readonly ask: (node: number, timeoutMs: number) => Promise<Uint8Array>;
 }
 
 export class ClusterReporter {
   readonly #options: ClusterReporterOptions;
-  /** The last answer of each node. The charts still need it after the node is gone. */
+  /** The last response of each node. The charts still need it after the node is gone. */
   readonly #last = new Map<number, NodeDigest>();
   readonly #tables = new LargestTables();
   #report: { readonly at: number; readonly promise: Promise<ClusterReport> } | undefined;
@@ -37,7 +37,7 @@ export class ClusterReporter {
     this.#options = options;
   }
 
-  /** This node's answer to others. */
+  /** This node's response to other nodes. */
   answer(): Uint8Array {
     return Buffer.from(JSON.stringify(this.#digest(this.#options.status())));
   }
@@ -79,7 +79,7 @@ export class ClusterReporter {
       return { node, digest };
     } catch (error) {
       const problem = messageOf(error);
-      // A node of an older release that does not know the question answers in this way.
+      // A node of an older release that does not support the request responds in this way.
       const isOlder = codeOf(error) === "KHONSU_PEER_FAILED" && problem.includes("There is no channel");
       return { node, problem, isOlder, last };
     }

@@ -1,11 +1,11 @@
-/** Finds the largest tables in the replicas of a node, for the report on the cluster. */
+/** Finds the largest tables in the replicas of a node, for the cluster report. */
 import { type ShardStateMachine, summaryOf } from "@khonsu/cluster";
 import { decodeDefinition } from "@khonsu/core/tables";
 import type { TableReport } from "./cluster-report.ts";
 
-/** The most tables of a report. */
+/** The maximum number of tables in a report. */
 export const TABLES_MAX = 20;
-/** A search passes over all keys, so each key delays the next search by this time, in milliseconds. */
+/** A search scans all keys, so each key delays the next search by this time, in milliseconds. */
 const PAUSE_MS_PER_KEY = 0.05;
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 
@@ -29,7 +29,7 @@ export class LargestTables {
   }
 }
 
-/** The largest of these tables. Of several reports on one table the first counts. */
+/** The largest of these tables. If a table is reported several times, the first report is used. */
 export function largest(tables: readonly TableReport[]): TableReport[] {
   const distinct = new Map(tables.toReversed().map((table) => [table.name, table]));
   return [...distinct.values()]

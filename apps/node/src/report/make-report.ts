@@ -1,6 +1,5 @@
 /**
- * Builds the report on the cluster from one node's status and the answers of the others. It is a pure
- * function.
+ * Builds the cluster report from one node's status and the responses of the others. It is a pure function.
  */
 import type { MemberStatus, NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport, NodeReport, ShardReport, TableReport, TrafficReport } from "./cluster-report.ts";
@@ -11,8 +10,8 @@ import { trafficHistory } from "./traffic-history.ts";
 import { verdictOf } from "./verdict.ts";
 
 /**
- * @param status the status of the node that asked
- * @param responses the answers of all members, including that node
+ * @param status the status of the reporting node
+ * @param responses the responses of all members, including that node
  * @param now the time by the clock of that node's traffic
  */
 export function makeReport(
@@ -28,7 +27,7 @@ export function makeReport(
     const response = responses.find(({ node }) => node === member.node);
     return nodeReport(member, response, shards);
   });
-  // The charts include what a node did before it stopped answering.
+  // The charts include a node's traffic from before it stopped responding.
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
   const { latencyMs, samples } = trafficHistory(past, now);
   const { directoryReplicas, prefixSeparator, version } = status.placement;
@@ -99,7 +98,7 @@ function nodeReport(
   };
 }
 
-/** The reason for a broken link, without the node and its address. The report shows these beside it. */
+/** The reason for a broken link, without the node and its address. The report shows these next to it. */
 function causeOf(problem: string): string {
   return problem.replace(/^Cannot reach node \d+ at \S+: /, "").replace(/^\[\w+\] /, "");
 }

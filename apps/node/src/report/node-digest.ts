@@ -1,7 +1,4 @@
-/**
- * A node's answer to others for the report on the whole cluster: its status, without the parts that others
- * know better.
- */
+/** A node's contribution to the cluster report: its status, without the parts that others know better. */
 
 import type { TrafficSlot } from "../node/metrics/recent-traffic.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
@@ -43,15 +40,15 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
   };
 }
 
-/** The result of asking a node. */
+/** The result of querying a node. */
 export interface NodeResponse {
   readonly node: number;
-  /** The node's answer; undefined if it did not answer, or if its release does not know the question. */
+  /** The node's response; undefined if it did not respond, or if its release does not support the request. */
   readonly digest?: NodeDigest | undefined;
   /** The reason why there is no digest. */
   readonly problem?: string | undefined;
-  /** Whether the node answered that it does not know the question. */
+  /** Whether the node responded that it does not support the request. */
   readonly isOlder?: boolean;
-  /** The node's last answer, while it does not answer. */
+  /** The node's last response, kept while it does not respond. */
   readonly last?: NodeDigest | undefined;
 }

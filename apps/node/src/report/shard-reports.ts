@@ -1,6 +1,6 @@
 /**
  * Combines the nodes' reports on each shard. The leader's report also covers the followers that did not
- * answer.
+ * respond.
  */
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { ShardReport } from "./cluster-report.ts";
@@ -11,14 +11,14 @@ interface Replica {
   readonly here: HostedShardStatus;
 }
 
-/** A replica that is more entries behind than this is in trouble. */
+/** A replica that lags by more entries than this is reported as a problem. */
 const LAG_MAX = 1000;
 /** The roles that vote. A candidate votes as well. */
 const VOTING: ReadonlySet<string> = new Set(["leader", "follower", "candidate"]);
 
 /**
- * @param placement the shards with their replicas, as the node that asked knows them
- * @param reached the nodes that answer, and those that one of them has a link to
+ * @param placement the shards with their replicas, as the reporting node knows them
+ * @param reached the nodes that respond, and those that one of them has a link to
  */
 export function shardReports(
   placement: NodeStatus["shards"],
@@ -63,7 +63,7 @@ function reportOf(
   const applied = (leader ?? byApplied[0])?.here.applied ?? null;
   const lags = [
     ...heard.map(({ here }) => Math.max(here.lag, (applied ?? 0) - here.applied)),
-    // If a replica does not answer, the leader knows only the last entry that it confirmed.
+    // If a replica does not respond, the leader knows only the last entry that it confirmed.
     ...(leader?.here.followers.filter(({ node }) => voting.includes(node)).map(({ lag }) => lag) ?? []),
   ];
   const lag = heard.length === 0 ? null : Math.max(0, ...lags);

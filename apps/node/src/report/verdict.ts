@@ -9,13 +9,13 @@ export interface VerdictFacts {
   readonly seenBy: number;
   readonly nodes: readonly NodeReport[];
   readonly shards: readonly ShardReport[];
-  /** The nodes that keep the directory of members. */
+  /** The nodes that store the directory of members. */
   readonly directoryReplicas: readonly number[];
-  /** The nodes that answer, and those that one of them reaches. */
+  /** The nodes that respond, and those that one of them reaches. */
   readonly reached: ReadonlySet<number>;
 }
 
-/** The shares of free disk space and of used heap at which the operator is warned. */
+/** The fractions of free disk space and of used heap at which the operator is warned. */
 const FREE_DISK_MIN = 0.05;
 const HEAP_MAX = 0.9;
 /** The name of the alarm in the problem of a node whose etcd is full. */
@@ -61,8 +61,8 @@ function headlineOf(
   if (stopped === shards.length) return joined(missing, "no shard can be read or written");
   if (stopped > 0) return joined(missing, `${stopped} of ${shards.length} shards cannot be read or written`);
   if (missing !== "") return joined(missing, "all data can be read and written");
-  if (!isWell) return "All data can be read and written, but something needs a look";
-  return nodes.length === 1 ? "The node and its shards are well" : `All ${nodes.length} nodes are well`;
+  if (!isWell) return "All data can be read and written, but something needs attention";
+  return nodes.length === 1 ? "The node and its shards are healthy" : `All ${nodes.length} nodes are healthy`;
 }
 
 function joined(missing: string, rest: string): string {
@@ -82,7 +82,7 @@ function silentPoint(
 
 function cutOffPoint(seenBy: number, silent: readonly NodeReport[]): string {
   const them = silent.length === 1 ? "it is" : "they are";
-  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(silent)} ${verb(silent, "runs", "run")}, ${them} cut off from node ${seenBy} and may continue without it: ask there.`;
+  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(silent)} ${verb(silent, "runs", "run")}, ${them} cut off from node ${seenBy} and may continue without it: check there.`;
 }
 
 function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardReport[]): string {
@@ -95,18 +95,18 @@ function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardRep
     ...(lost.length === 0
       ? []
       : [
-          `No majority of the replicas answers of ${shardList(lost)}: reads and writes there wait for a node to come back.`,
+          `No majority of the replicas responds for ${shardList(lost)}: reads and writes there wait for a node to come back.`,
         ]),
     ...(electing.length === 0
       ? []
-      : [`No leader yet of ${shardList(electing)}: an election takes about a second.`]),
+      : [`No leader yet for ${shardList(electing)}: an election takes about a second.`]),
   ];
   return points.join(" ") + going;
 }
 
 /**
- * How many nodes may fail at once before a working shard stops. If none may, the nodes whose loss would stop
- * one.
+ * How many nodes may fail at the same time before a working shard stops. If none may, the nodes whose loss
+ * would stop one.
  */
 function sparePoint(shards: readonly ShardReport[], isFurther: boolean): string {
   const working = shards.filter(({ leader }) => leader !== null);
@@ -126,7 +126,7 @@ function sparePoint(shards: readonly ShardReport[], isFurther: boolean): string 
 function directoryPoints({ directoryReplicas, reached }: VerdictFacts): string[] {
   const there = directoryReplicas.filter((node) => reached.has(node)).length;
   if (directoryReplicas.length === 0 || 2 * there > directoryReplicas.length) return [];
-  return ["No majority of the directory answers: members cannot be changed."];
+  return ["No majority of the directory responds: members cannot be changed."];
 }
 
 function resourceProblems({ memory, node, storage, warnings = [] }: NodeReport): string[] {

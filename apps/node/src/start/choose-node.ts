@@ -36,7 +36,7 @@ export interface StartChoice extends Wishes {
 }
 
 const OPEN_TO_CLIENTS =
-  "ANYBODY WHO REACHES THIS NODE CAN READ AND WRITE, although the cluster lets clients in only with a token or a certificate: write `tokens` or `tls.clientAuthority` into its configuration, as the other nodes have it";
+  "ANYBODY WHO REACHES THIS NODE CAN READ AND WRITE, although the cluster requires a token or a certificate from clients: add `tokens` or `tls.clientAuthority` to its configuration, as on the other nodes";
 /** The port of node 1. Further nodes on a machine use the ports after it. */
 const FIRST_PORT = 50_052;
 
@@ -61,7 +61,7 @@ export async function openChosenNode(choice: StartChoice): Promise<OpenedNode> {
 
 /**
  * The cluster to join, if there is one.
- * @param folders those of nodes that may be members already, and then have what lets them in
+ * @param folders the folders of nodes that may already be members, and so have the credentials to join
  */
 async function targetOf(
   { join, settings }: StartChoice,
@@ -108,7 +108,7 @@ async function openIn(
     await createNode(folder, node);
     if (target?.asksClients && isOpenToClients(node.guards)) wishes.onWarning(OPEN_TO_CLIENTS);
   } else if (isOfAnother(existing, target)) {
-    const message = `The node in ${folder} belongs to another cluster than the one to join: give another folder with --data`;
+    const message = `The node in ${folder} belongs to a different cluster than the one to join: give another folder with --data`;
     throw new CommandError(message, { code: "KHONSU_CLUSTER_MISMATCH" });
   }
   try {
@@ -169,8 +169,8 @@ function allRun(nodes: readonly ExistingNode[]): CommandError {
   const lines = nodes.map(({ folder, node }) => {
     const record = running.find(({ data }) => data === folder);
     const where = record === undefined ? "" : ` at ${record.address}, as process ${record.pid}`;
-    return `Node ${node} runs already${where}, with its data in ${folder}`;
+    return `Node ${node} is already running${where}, with its data in ${folder}`;
   });
-  const next = `${commandName()} start --join starts one more node of its cluster, ${commandName()} start --data and another folder a store of its own`;
+  const next = `${commandName()} start --join starts one more node of its cluster, ${commandName()} start --data with another folder starts a separate store`;
   return new CommandError(`${lines.join(". ")}. ${next}`, { code: "KHONSU_STORAGE_LOCKED" });
 }

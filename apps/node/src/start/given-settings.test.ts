@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { givenSettings } from "./given-settings.ts";
 
-test("a path is that of a file in the node's folder, or else of one in the current folder", () => {
+test("a path refers to a file in the node's folder, or else in the current folder", () => {
   const folder = mkdtempSync(join(tmpdir(), "khonsu-given-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "node.pem"), "");

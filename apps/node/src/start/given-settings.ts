@@ -1,6 +1,6 @@
 /**
  * The settings that the user gives `khonsu start`, as flags and in the environment. A relative path in them
- * is looked up in the node's folder, as one in its configuration is, and otherwise in the current folder.
+ * is looked up in the node's folder, like a path in its configuration, and otherwise in the current folder.
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -10,7 +10,7 @@ import { SETTINGS, variableOf } from "../node/config/overrides.ts";
 const OF_THE_FOLDER: ReadonlySet<string> = new Set(["node", "data", "join", "listen.host", "listen.port"]);
 const PATHS = /^(tokens|secretFile|tls\..*|consensus\.(passwordFile|tls\..*))$/;
 
-/** @returns all of them as "path=value", the more important ones last */
+/** @returns all of them as "path=value", in increasing order of precedence */
 export function givenSettings(
   flags: readonly string[],
   folder: string,

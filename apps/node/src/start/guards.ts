@@ -1,6 +1,6 @@
 /**
- * Finds the settings that guard a cluster and that a new node needs as well: those that the user gives, or
- * those of another node on this machine.
+ * Finds the security settings ("guards") of a cluster, which a new node also needs: those that the user
+ * gives, or those of another node on this machine.
  */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ export function newSecret(): ClusterSecret {
 export async function givenGuards(settings: readonly string[]): Promise<Guards> {
   const { pages, secret, secretFile, tls, tokens } = fromFlags({}, settings) as Partial<NodeConfig>;
   if (secret !== undefined && !isSecret(secret))
-    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot use the secret of the cluster: ${SECRET_FORM}`);
+    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot use the cluster secret: ${SECRET_FORM}`);
   return {
     ...(pages !== undefined && { pages }),
     ...(tls !== undefined && { tls }),
@@ -37,7 +37,7 @@ export async function givenGuards(settings: readonly string[]): Promise<Guards> 
 }
 
 /**
- * Checks the files that a new node is to use, so that its configuration does not name one that it cannot.
+ * Checks the files that a new node will use, so that its configuration does not name an unusable one.
  * @throws TransportError `KHONSU_TLS_INVALID`, `KHONSU_TOKENS_INVALID`
  */
 export async function checkGuards({ tls, tokens }: Guards): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Finds the cluster that `khonsu start --join` names. One address is enough: the node there introduces its
- * cluster over the protocol between nodes, with the same secret and the same certificates.
+ * cluster over the peer protocol, with the same secret and the same certificates.
  */
 
 import { connect } from "node:net";
@@ -23,9 +23,11 @@ export interface ClusterToJoin {
   readonly freeNumber: number;
   /** The address of this machine for members of the cluster. */
   readonly ownHost: string;
-  /** Whether the cluster lets clients in only with a token or a certificate. Older releases do not tell. */
+  /**
+   * Whether the cluster requires a token or a certificate from clients. Older releases do not report this.
+   */
   readonly asksClients?: boolean;
-  /** What the new node needs to be let in, and to let in nobody else. */
+  /** The settings that the new node needs to authenticate itself and its clients. */
   readonly guards: Guards;
 }
 
@@ -35,8 +37,8 @@ const ADDRESS = /^(?:\d{1,7}@)?((?:\[[0-9a-fA-F:.]+\]|[^\s:[\]/@]+):\d{1,5})$/;
 
 /**
  * @param text addresses separated by commas; true for the cluster that runs on this machine
- * @param given the guards that the user gives. They win over those of the nodes on this machine.
- * @throws CommandError if no node answers, or none lets this one in
+ * @param given the guards that the user gives. They override those of the nodes on this machine.
+ * @throws CommandError if no node responds, or none accepts this one
  */
 export async function clusterToJoin(text: string | true, given: Guards): Promise<ClusterToJoin> {
   const addresses = text === true ? addressesHere() : text.split(",").map((each) => addressIn(each.trim()));
@@ -47,7 +49,7 @@ export async function clusterToJoin(text: string | true, given: Guards): Promise
   }
   const here = runningNodes().find(({ address }) => addresses.includes(address));
   const known = here && (await guardsOf(here.data));
-  // A node that is given only its own certificate keeps the CAs, and so refuses the same clients.
+  // A node that is given only its own certificate keeps the CAs, and so rejects the same clients.
   const tls = given.tls && { ...known?.tls, ...given.tls };
   const guards = { ...known, ...given, ...(tls !== undefined && { tls }) };
   return { ...(await introducedBy(await reach(addresses).catch(explained), guards)), guards };
@@ -62,7 +64,7 @@ function addressIn(text: string): string {
 
 type Introduced = Omit<ClusterToJoin, "guards">;
 
-/** Asks the nodes in turn, and again while one of them does not know its cluster yet. */
+/** Queries the nodes in turn, and retries while one of them does not know its cluster yet. */
 async function introducedBy(addresses: readonly string[], guards: Guards): Promise<Introduced> {
   const tls = await readIdentity(guards.tls);
   const deadline = performance.now() + TIMEOUT_MS;
@@ -92,10 +94,10 @@ async function ask(address: string, tls: TlsIdentity | undefined, guards: Guards
       ownHost: await ownHostTowards(address),
     };
   } catch (error) {
-    // A node of an older release gives no introductions, but shows its status to everybody.
+    // A node of an older release does not support introductions, but its status is public.
     if (codeOf(error) !== "KHONSU_PEER_MISMATCH") throw error;
     if (secret !== undefined && !secret.isOptional)
-      throw new CommandError("The node is of an older release, and has no secret of the cluster", {
+      throw new CommandError("The node runs an older release, and has no cluster secret", {
         code: "KHONSU_PEER_UNAUTHENTICATED",
       });
     return fromStatus(address, tls);
@@ -125,13 +127,13 @@ interface Seed {
   readonly address: string;
 }
 
-/** @param reached the node that has answered, which may have moved since the members last heard of it */
+/** @param reached the node that has responded, which may have moved since the members last heard of it */
 function seeds(members: readonly Seed[], reached: Seed): string[] {
   const addresses = new Map([...members, reached].map(({ address, node }) => [node, address]));
   return Array.from(addresses, ([node, address]) => `${node}@${address}`);
 }
 
-/** The error that says why no node has introduced its cluster, and what to do about it. */
+/** The error that explains why no node has introduced its cluster, and what to do about it. */
 function refused(addresses: readonly string[], failures: readonly unknown[], guards: Guards): CommandError {
   const told = failures.map((error, index) => `${addresses[index]}: ${messageOf(error)}`).join("; ");
   const isRefusal = failures.some((error) => codeOf(error) === "KHONSU_PEER_UNAUTHENTICATED");
@@ -143,19 +145,19 @@ function refused(addresses: readonly string[], failures: readonly unknown[], gua
 function hintFor(told: string, isRefusal: boolean, { secret, tls }: Guards): string {
   const certificate = "with --set tls.certificate=…, --set tls.key=… and --set tls.peerAuthority=…";
   if (isRefusal && !told.includes("secret"))
-    return `Give this node a certificate of the cluster's authority, ${certificate}`;
+    return `Give this node a certificate from the cluster's CA, ${certificate}`;
   if (isRefusal && secret === undefined)
     return "Set KHONSU_SECRET to the secret of the cluster: the first node printed the whole command, and keeps the secret in the file cluster.secret beside its data";
   if (isRefusal) return "Set KHONSU_SECRET to the secret that the nodes of the cluster have, or to none";
   return tls === undefined
     ? `If the cluster uses TLS, give this node a certificate, ${certificate}`
-    : "If the cluster does not use TLS, leave out the settings of tls";
+    : "If the cluster does not use TLS, omit the tls settings";
 }
 
 function explained(error: unknown): never {
   if (!(error instanceof CommandError)) throw error;
   const hint =
-    "A node that khonsu start runs is reached from other machines if it was started with --host and the address of its machine";
+    "A node that khonsu start runs is reachable from other machines only if it was started with --host and the address of its machine";
   throw new CommandError(`${error.message}. ${hint}`, { code: "KHONSU_UNAVAILABLE", cause: error });
 }
 

@@ -18,14 +18,14 @@ export const CONFIG_FILE = "khonsu.config.yaml";
 export const SECRET_FILE = "cluster.secret";
 
 /**
- * The settings that guard a cluster, and are alike on all of its nodes: the secret of the cluster, TLS, and
- * who is let in as a client.
+ * The security settings that are the same on all nodes of a cluster: the cluster secret, TLS, and client
+ * authentication.
  */
 export interface Guards extends Partial<Pick<NodeConfig, "pages" | "tls" | "tokens">> {
   readonly secret?: ClusterSecret | undefined;
 }
 
-/** Whether every client that reaches the node is let in. */
+/** Whether every client that reaches the node is accepted. */
 export function isOpenToClients({ tls, tokens }: Pick<Guards, "tls" | "tokens">): boolean {
   return tokens === undefined && tls?.clientAuthority === undefined;
 }
@@ -35,7 +35,7 @@ export interface NewNode {
   readonly cluster: string;
   readonly host: string;
   readonly port: number;
-  /** Members of the cluster to join, as "node@host:port"; undefined if the node founds a cluster. */
+  /** Members of the cluster to join, as "node@host:port"; undefined if the node bootstraps a cluster. */
   readonly join: readonly string[] | undefined;
   readonly guards: Guards;
 }
@@ -61,7 +61,7 @@ export async function nodeIn(folder: string): Promise<ExistingNode | undefined> 
   // A start that was interrupted before the configuration was complete leaves only these files.
   if (names.every((name) => name === `${CONFIG_FILE}.new` || name === SECRET_FILE)) return undefined;
   if (!names.includes(CONFIG_FILE)) {
-    const message = `${folder} holds something else than a node that khonsu start made: give an empty folder, or one that is not there yet. A node with a configuration of its own is started with khonsu serve --config`;
+    const message = `${folder} holds something other than a node that khonsu start created: give an empty folder, or one that does not exist yet. A node with its own configuration is started with khonsu serve --config`;
     throw new CommandError(message, { code: "KHONSU_CONFIG_INVALID" });
   }
   const settings = await read(folder);
@@ -94,7 +94,7 @@ export async function createNode(
     ...(secret !== undefined && { secretFile: SECRET_FILE }),
     log: { level: "warn" as const },
   };
-  // A wrong setting would keep the node from each further start.
+  // An invalid setting would make every later start fail.
   resolveConfig(given);
   const settings = new Document(given);
   settings.commentBefore =
@@ -104,7 +104,7 @@ export async function createNode(
   await write(folder, settings);
 }
 
-/** Changes the address on which the node listens from its next start on. */
+/** Changes the address on which the node listens starting with its next start. */
 export async function moveNode(folder: string, host: string, port: number): Promise<void> {
   const settings = await read(folder);
   if (settings.getIn(["listen", "host"]) === host && settings.getIn(["listen", "port"]) === port) return;
@@ -115,7 +115,7 @@ export async function moveNode(folder: string, host: string, port: number): Prom
 }
 
 /**
- * Keeps a secret that the user gives, so that the node needs it only once and follows later changes of its
+ * Stores a secret that the user gives, so that the node needs it only once and follows later changes of its
  * file. Does nothing if the file has the secret already. Only the process that owns the folder may call it.
  */
 export async function keepSecret(folder: string, secret: ClusterSecret): Promise<void> {

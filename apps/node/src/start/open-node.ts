@@ -25,7 +25,7 @@ export interface OpenedNode {
   readonly folder: string;
   readonly node: RunningNode;
   readonly config: NodeConfig;
-  /** The secret that the node has read at its start. */
+  /** The secret that the node read at startup. */
   readonly secret: ClusterSecret | undefined;
 }
 
@@ -33,8 +33,8 @@ export interface OpenedNode {
 const PORTS_MAX = 100;
 
 /**
- * @param members of the cluster to join, as "node@host:port". If all nodes have moved, a member of that
- *   cluster finds the others there.
+ * @param members the members of the cluster to join, as "node@host:port". If all nodes have moved, a member
+ * of that cluster finds the others there.
  * @throws as `startNode`; `KHONSU_STORAGE_LOCKED` if the node is already running
  */
 export async function openNode(
@@ -74,8 +74,8 @@ export async function openNode(
 }
 
 /**
- * Has the node read its secret from the file in its folder, where a secret that the user gives is kept. A
- * file elsewhere, which the user has configured, is left alone.
+ * Makes the node read its secret from the file in its folder, where a secret that the user gives is kept. A
+ * file elsewhere, which the user has configured, is not changed.
  */
 function withOwnSecret(config: NodeConfig, folder: string) {
   const { secret, ...rest } = config;

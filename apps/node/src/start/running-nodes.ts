@@ -12,7 +12,7 @@ export interface RunningRecord {
   readonly node: number;
   /** The address on which the node listens, as "host:port". */
   readonly address: string;
-  /** The random id that the cluster got when it was founded. */
+  /** The random id that the cluster got when it was bootstrapped. */
   readonly clusterId: string;
   /** The folder with the node's data. */
   readonly data: string;
@@ -32,8 +32,8 @@ export function announce(record: Omit<RunningRecord, "pid">, home = homeFolder()
 }
 
 /**
- * Announces a node of this process if it knows its cluster. A member does from its start on, so that commands
- * and other nodes find it also while it waits for a majority.
+ * Announces a node of this process if it knows its cluster. A member knows it from startup, so that commands
+ * and other nodes find it even while it waits for a majority.
  */
 export function announceNode({ folder, node }: Pick<OpenedNode, "folder" | "node">): void {
   const { clusterId } = node.status();

@@ -51,7 +51,7 @@ export function welcome(parts: WelcomeParts): string {
 }
 
 function statusPage({ pages, tls }: WelcomeParts["config"], address: string): string {
-  if (pages === "nobody") return "shown to nobody, as its setting `pages` says";
+  if (pages === "nobody") return "disabled by its setting `pages`";
   return `${tls === undefined ? "http" : "https"}://${address}/`;
 }
 
@@ -62,7 +62,7 @@ function nextCommands({ command, config, status, isFound }: WelcomeParts): [line
     const look: [string, string] =
       config.pages === "nobody"
         ? [`${command} scan --keys${option}`, "what is stored"]
-        : [`${command} status${option}`, "all nodes, and what each has"];
+        : [`${command} status${option}`, "all nodes, and their data"];
     return [look, [join, "one more node"]];
   }
   return [
@@ -88,7 +88,7 @@ function membersOf({ members }: NodeStatus): number {
   return members.filter(({ state }) => state !== "gone").length;
 }
 
-/** The options that commands need to be let in. */
+/** The options that commands need to authenticate. */
 function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
   const options = [
     ...(tls === undefined ? [] : ["--ca"]),
@@ -100,7 +100,7 @@ function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
     : [`  Commands for its data and status need ${options.join(", ")} as well.`];
 }
 
-/** The command that joins the cluster from another machine, with what lets it in. */
+/** The command that joins the cluster from another machine, with its credentials. */
 function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
   const { pages = "everybody", tls, tokens } = config;
   // Without the settings for clients, the new node would serve the cluster's data to everybody.
@@ -118,11 +118,11 @@ function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
     : `KHONSU_SECRET=${text} ${command}`;
 }
 
-/** What anybody who reaches the node may do; undefined if that is nothing. */
+/** The access that anyone who reaches the node has; undefined if there is none. */
 function openAccess({ config, secret, status }: WelcomeParts): string | undefined {
   const { tls } = config;
   const isOpenToNodes = (secret === undefined || secret.isOptional) && tls?.peerAuthority === undefined;
   if (!isOpenToClients(config) && !isOpenToNodes) return undefined;
   const may = isOpenToNodes ? "read, write and join" : "read and write";
-  return `whoever reaches ${status.address} can ${may}; docs/security.md has what closes it`;
+  return `anyone who reaches ${status.address} can ${may}; docs/security.md explains how to prevent that`;
 }

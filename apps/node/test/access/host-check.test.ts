@@ -45,14 +45,14 @@ test.each([
 });
 
 test.each(["page.example", "page.", "127.0.0.1.page.example", "xdb.example", "db-1.example.page.example"])(
-  "the host %s is refused, with the setting that allows it",
+  "the host %s is rejected, with the setting that allows it",
   (host) => {
     expect(checkOf({ allowedHosts: ["*.db.example"] }).ask({ host })).toContain("allowedHosts");
     expect(checkOf({ allowedHosts: ["*"] }).ask({ host })).toBeUndefined();
   },
 );
 
-test("a refused origin is logged once, with the setting that allows it", () => {
+test("a rejected origin is logged once, with the setting that allows it", () => {
   const { ask, logged } = checkOf();
   for (let i = 0; i < 3; i++) ask({ host: "localhost:1", origin: "http://localhost:5173" });
   expect(logged).toEqual([expect.stringMatching(/"http:\/\/localhost:5173".*browserOrigins/)]);

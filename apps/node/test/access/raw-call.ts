@@ -19,7 +19,7 @@ export interface CallOptions {
 
 export interface RawCall {
   /** Sends one message and ends the request. */
-  /** @param announcedBytes the length that the envelope gives, if it is not that of the message */
+  /** @param announcedBytes the length that the envelope declares, if it is not that of the message */
   send(message: Uint8Array, announcedBytes?: number): void;
   /** The name of the status, such as "PermissionDenied". "OK" as soon as a message arrives, if `isEager`. */
   outcome(isEager?: boolean): Promise<string>;

@@ -1,4 +1,4 @@
-/** CL-11: real clients with a read-only token read, and every kind of write is refused. */
+/** CL-11: real clients with a read-only token read, and every kind of write is rejected. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
@@ -33,7 +33,7 @@ afterAll(async () => {
 test.each([
   ["Node", connectCluster],
   ["a page", connectFromPage],
-])("a client in %s reads, and its writes are refused", async (_, connect) => {
+])("a client in %s reads, and its writes are rejected", async (_, connect) => {
   await using client = await connect({ addresses: cluster.addresses, token });
   const denied = { code: "KHONSU_PERMISSION_DENIED", message: expect.stringContaining('"viewer"') };
   await expect(client.transact((tx) => tx.delete("t"))).rejects.toMatchObject(denied);
@@ -46,7 +46,7 @@ test.each([
   expect(keys).toEqual([["t", 1]]);
 });
 
-test("Flight SQL runs queries, and refuses changes and bulk loads", async () => {
+test("Flight SQL runs queries, and rejects changes and bulk loads", async () => {
   const connection = connectFlight(`http://${cluster.node(1).address}`);
   const client = new SqlClient(connection.client, { authorization: `Bearer ${token}` });
   const run = (query: string) => client.ask(pb.CommandStatementQuerySchema, { query });

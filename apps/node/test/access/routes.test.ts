@@ -38,7 +38,7 @@ import { openCall, type Protocol, type RawCall } from "./raw-call.ts";
 
 interface Route {
   readonly path: string;
-  /** Who may use it: a client that may read, one that may write, anybody, or another node. */
+  /** The required access: read, write, none, or that of a peer node. */
   readonly needs: "read" | "write" | "nothing" | "peer";
   readonly protocols: readonly Protocol[];
   readonly isStream: boolean;
@@ -107,7 +107,7 @@ const ROUTES: readonly Route[] = [
   call(khonsu.watch, "read", {}),
   call(khonsu.outcome, "write", { transactionId: "1.1.0" }),
   call(ClientService.method.describe, "read", { versionMin: 1, versionMax: 1 }),
-  // A refused write is a reply on these two streams; `read-only.test.ts` checks it.
+  // A rejected write is a reply on these two streams; `read-only.test.ts` checks it.
   call(ClientService.method.exchange, "read", {
     questions: [{ number: 1, question: { case: "coordinator", value: recovery } }],
   }),
@@ -191,7 +191,7 @@ afterAll(async () => {
 interface Trial {
   readonly node: KhonsuNode;
   readonly headers: (protocol: Protocol) => Readonly<Record<string, string>>;
-  /** Undefined leaves the route out. */
+  /** Undefined skips the route. */
   readonly expected: (route: Route) => string | undefined;
   /** Runs after all headers are sent, and before any body is. */
   readonly meanwhile?: () => Promise<unknown>;
@@ -199,7 +199,7 @@ interface Trial {
   readonly send?: (call: RawCall, message: Uint8Array, path: string) => void;
 }
 
-/** Calls all routes at once, and compares their outcomes. */
+/** Calls all routes concurrently, and compares their outcomes. */
 async function tryAll({ expected, headers, meanwhile, node, send }: Trial): Promise<void> {
   const calls = ROUTES.flatMap((route, index) => {
     const status = expected(route);
@@ -218,18 +218,18 @@ async function tryAll({ expected, headers, meanwhile, node, send }: Trial): Prom
   await meanwhile?.();
   for (const { call, message, path } of calls)
     send === undefined ? call.send(message) : send(call, message, path);
-  // A session begins with a message, whatever comes afterwards.
+  // A session begins with a message, regardless of what follows.
   const outcomes = calls.map(
     async ({ call, name, status }) => `${name}: ${await call.outcome(status === "OK")}`,
   );
   expect(await Promise.all(outcomes)).toEqual(calls.map(({ name, status }) => `${name}: ${status}`));
 }
 
-/** Other tests have the handshake between nodes. */
+/** Other tests cover the handshake between nodes. */
 const served = (route: Route) => (route.needs === "peer" ? undefined : (route.served ?? "OK"));
 const unauthenticated = (route: Route) =>
   route.needs === "read" || route.needs === "write" ? "Unauthenticated" : served(route);
-/** Pages have no body, and these methods answer before they read one. */
+/** Pages have no body, and these methods respond before they read one. */
 const readsBody = ({ method, path }: Route) => method !== "GET" && !path.endsWith("/DoExchange");
 
 test("the table has every route of a node", () => {
@@ -240,9 +240,10 @@ test("the table has every route of a node", () => {
 test("a valid token is served", () =>
   tryAll({ node: guarded, headers: () => as(TOKENS.writer), expected: served }));
 
-test("no token is refused", () => tryAll({ node: guarded, headers: () => ({}), expected: unauthenticated }));
+test("a call without a token is rejected", () =>
+  tryAll({ node: guarded, headers: () => ({}), expected: unauthenticated }));
 
-test("a wrong token is refused", () =>
+test("a wrong token is rejected", () =>
   tryAll({ node: guarded, headers: () => as("x".repeat(20)), expected: unauthenticated }));
 
 test("a read-only token reads and does not write", () =>
@@ -252,7 +253,7 @@ test("a read-only token reads and does not write", () =>
     expected: (route) => (route.needs === "write" ? "PermissionDenied" : served(route)),
   }));
 
-test("a token that is withdrawn while calls are open is refused in them, and in new ones", async () => {
+test("a revoked token is rejected in open calls and in new ones", async () => {
   const headers = () => as(TOKENS.leaver);
   const status = async () =>
     (await fetch(`http://${guarded.address}/status.json`, { headers: headers() })).status;
@@ -281,11 +282,11 @@ test.each([
   ],
   [{ origin: "https://page.example" }],
   [{ origin: "null" }],
-])("a page of another site is refused: %j", (headers) =>
+])("a page of another site is rejected: %j", (headers) =>
   tryAll({ node: open, headers: () => headers, expected: () => "PermissionDenied" }),
 );
 
-test("a foreign host is refused without an origin, except between nodes", () =>
+test("a foreign host is rejected without an origin, except between nodes", () =>
   tryAll({
     node: open,
     headers: () => ({ host: "page.example" }),
@@ -304,7 +305,7 @@ test("a client with a token is served under any name", () =>
     expected: served,
   }));
 
-test("an oversized request is refused", () => {
+test("an oversized request is rejected", () => {
   const large = Buffer.alloc(5 * MESSAGE_BYTES, " ");
   return tryAll({
     node: open,

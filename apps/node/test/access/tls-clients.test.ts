@@ -1,5 +1,5 @@
 /**
- * Certificates with clients that are not ours, under an intermediate CA, and while a CA is replaced as
+ * Tests certificates with third-party clients, under an intermediate CA, and during the CA rotation that
  * docs/security.md describes.
  */
 import { execFile, spawnSync } from "node:child_process";
@@ -26,7 +26,7 @@ const certify = (folder: string) =>
 beforeAll(() => certify("new"));
 afterAll(() => directory[Symbol.dispose]());
 
-/** A node's files with the certificate from one folder, and the CAs from some. */
+/** A node's files with the certificate from one folder, and the CAs from several. */
 function identityOf(folder: string, trusted: readonly string[]): TlsIdentity {
   return {
     certificate: textOf(`${folder}/node-1.pem`),
@@ -36,7 +36,7 @@ function identityOf(folder: string, trusted: readonly string[]): TlsIdentity {
   };
 }
 
-/** A listener that answers with the role of the caller's certificate. */
+/** A listener that responds with the role of the caller's certificate. */
 async function serve(tls: TlsIdentity) {
   const server = await startServer({
     tls,
@@ -115,7 +115,7 @@ test.runIf(has("openssl", "version")).each([
 );
 
 test.runIf(has("openssl", "version"))(
-  "CAs with empty names are replaced without a refused connection",
+  "CAs with empty names are replaced without a rejected connection",
   async () => {
     mkdirSync(place("old"));
     for (const name of ["nodes", "clients"]) await makeCertificate(`old/${name}-authority`, "/");

@@ -1,6 +1,4 @@
-/**
- * The quick form of the fuzzer. It has a process of its own, so that a hang or a trap fails only this test.
- */
+/** The quick form of the fuzzer. It has its own process, so that a hang or a trap fails only this test. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";

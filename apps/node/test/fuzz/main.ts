@@ -1,6 +1,6 @@
 /**
  * Reads damaged files of each format, and ends with status 1 unless each gives rows or `KHONSU_FILE_INVALID`
- * within the limits of CPU time and memory. A damaged backup must never give other rows than it had.
+ * within the limits of CPU time and memory. A damaged backup must never yield different rows.
  *
  *     node apps/node/test/fuzz/main.ts SEED RUNS [NAME...]
  */
@@ -61,7 +61,7 @@ async function contentOf(path: string): Promise<string> {
   return content;
 }
 
-/** @returns what is wrong */
+/** @returns a description of the problem */
 async function check(path: string, expected: string): Promise<unknown> {
   const before = process.cpuUsage();
   try {

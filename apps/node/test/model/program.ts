@@ -48,7 +48,7 @@ export type Action =
     }
   /** SQLite runs the same text. */
   | { readonly kind: "sql"; readonly text: string }
-  /** Through Flight or the command line, where the store has them. */
+  /** Through Flight or the command line, if the store supports them. */
   | { readonly kind: "load"; readonly step: BatchStep }
   | { readonly kind: "restart" };
 
@@ -70,7 +70,7 @@ export function generateProgram(random: Random, length: number): Action[] {
   };
   const batch = (table: TableName, kind: BatchMode): BatchStep => {
     const ids = random.shuffle([...Array(IDS).keys()]).slice(0, 1 + random.below(kind === "write" ? 25 : 6));
-    // Whether a table without a definition refuses a duplicate depends on how it was last written.
+    // Whether a table without a definition rejects a duplicate depends on how it was last written.
     const isNew = kind === "append" && (table === "t/plain" || !random.chance(4));
     const rows = ids.map((id) => ({ ...row(isNew ? nextId++ : id), stamp: random.below(2 ** 30) }));
     return {

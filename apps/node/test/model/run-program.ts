@@ -141,7 +141,8 @@ class Run {
         : Number(table.getChild("count")!.get(0)),
     );
     const result = await this.#subject.settle(running, true).catch((error) => {
-      // SQL refuses by name to write the few types that DuckDB lacks, and then changes nothing.
+      // SQL rejects writes of the few types that DuckDB lacks with a specific error, and then changes
+      // nothing.
       return /^SQL cannot write the \w+ column/.test(error.message) ? undefined : violation(error);
     });
     if (result !== undefined) assert.deepEqual(result, this.#model.statement(text));

@@ -4,7 +4,7 @@ import type { Range, Row, Step, TableName, WholeRow } from "./program.ts";
 
 export const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
 
-/** The steps to run, and what they give. */
+/** The steps to run, and their results. */
 export interface Expectation {
   readonly steps: readonly Step[];
   readonly results: readonly unknown[];
@@ -25,7 +25,7 @@ export class SqliteModel {
     return this.#all(`select id, n, u, stamp from "${table}" order by id`);
   }
 
-  /** The rows of a query, the number of changed rows, or the code of a refusal. */
+  /** The rows of a query, the number of changed rows, or the code of an error. */
   statement(text: string): unknown {
     return this.#atomically(() => (text.startsWith("select") ? this.#all(text) : this.#run(text)));
   }
@@ -76,7 +76,7 @@ export class SqliteModel {
       case "write":
       case "append":
       case "upsert":
-        // A batch is checked as a whole, so the rows that it replaces go first.
+        // A batch is checked as a whole, so the rows that it replaces are deleted first.
         if (step.kind === "write") this.#run(`delete from ${table}`);
         if (step.kind === "upsert")
           this.#run(`delete from ${table} where id in (${step.rows.map(({ id }) => id)})`);

@@ -21,7 +21,7 @@ import { quickKhonsu } from "../quick-khonsu.ts";
 import type { BatchMode } from "./program.ts";
 import { VIOLATED } from "./sqlite-model.ts";
 
-/** What the watches of all stores have in common. */
+/** The event fields that the watches of all stores share. */
 export interface Events {
   readonly started?: Promise<void>;
   next(): Promise<{ readonly value: unknown }>;
@@ -71,7 +71,7 @@ export async function onDisk(): Promise<Subject> {
 }
 
 /**
- * Two replicas of a shared store on disk. They take turns, so each has to replay the commits of the other. A
+ * Two replicas of a shared store on disk. They alternate, so each has to replay the commits of the other. A
  * restart closes both.
  */
 export async function sharedStore(): Promise<Subject> {

@@ -1,4 +1,4 @@
-/** Where nodes listen, what they tell others of it, and how they find each other after a move. */
+/** Tests the addresses that nodes listen on and advertise, and how nodes find each other after a move. */
 import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -36,7 +36,7 @@ async function stopAll(): Promise<void> {
   await Promise.all(running.splice(0).map((node) => node.stop()));
 }
 
-/** The test's own limit ends a wait in vain. */
+/** The test's own timeout ends a wait that never succeeds. */
 const LONG_TIMEOUTS = { timeout: 30_000 };
 const membersOf = (node: RunningNode) => node.status().members.map(({ address }) => address);
 
@@ -69,7 +69,7 @@ test("a node that joins is known at the address where it listens", async () => {
   expect(others[1]!.address).toMatch(/^\[::1\]:[1-9]\d*$/);
 });
 
-/** How the nodes know each other: all founders know all, and nodes that join know the first one. */
+/** How the nodes know each other: all initial members know all, and nodes that join know the first one. */
 const WAYS = {
   founders: (addresses: readonly string[]) => ({
     found: addresses.map((address, index) => ({ node: index + 1, address })),
@@ -92,7 +92,7 @@ test.each(["founders", "joined"] as const)("%s find each other after all have mo
   };
   const before = await startAt(ports.slice(0, 3));
   await before[0]!.transact((tx) => tx.write("kept", batch(7)));
-  // Each node keeps the directory, so that none of them can go on alone.
+  // Each node stores the directory, so that none of them can continue alone.
   await expect.poll(() => before[0]!.status().placement.directoryReplicas, LONG_TIMEOUTS).toEqual([1, 2, 3]);
   await stopAll();
   const after = await startAt(ports.slice(3));

@@ -1,6 +1,6 @@
 /**
- * Settings for clusters whose tests start whole processes one after the other. Leaders keep their role even
- * on a busy machine.
+ * Settings for clusters whose tests start whole processes sequentially. Leaders keep their role even on a
+ * busy machine.
  */
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 

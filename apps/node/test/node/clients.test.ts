@@ -29,7 +29,7 @@ test("a client writes through one node, and reads through another after its node
   }
 });
 
-test("a client comes to commit at the node that leads the home of what it writes, and asks no other", async () => {
+test("a client learns to commit at the leader of its writes' home shard, and calls no other node", async () => {
   const client = await connectCluster({ addresses: [cluster.node(1).address] });
   const counts = () => [1, 2, 3].map((node) => cluster.node(node).status().transactions.committed);
   const map = new KeyMap({ shardCount: client.shardCount });
@@ -52,7 +52,7 @@ test("a client comes to commit at the node that leads the home of what it writes
   }
 });
 
-test("health says that the node serves, to everybody who speaks JSON", async () => {
+test("the health service reports to any JSON client that the node is serving", async () => {
   const response = await fetch(`http://${cluster.node(2).address}/grpc.health.v1.Health/Check`, {
     method: "POST",
     headers: { "content-type": "application/json" },

@@ -1,4 +1,4 @@
-/** Tests what copies of a node's data directory do: put back later, and started beside the node itself. */
+/** Tests copies of a node's data directory: restored later, and started alongside the node itself. */
 import { cp, rename, rm } from "node:fs/promises";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";
@@ -33,7 +33,7 @@ async function countOn(node: number): Promise<number> {
   );
 }
 
-test("an old copy of a directory does not vote away what was written since", async () => {
+test("an old copy of a directory cannot use its votes to undo later writes", async () => {
   cluster = await LocalCluster.open(3);
   const data = cluster.configs[2]!.data;
   await cluster.stop(3);
@@ -62,7 +62,7 @@ test("an old copy of a directory does not vote away what was written since", asy
   expect(await countOn(3)).toBe(20);
 });
 
-test("a second process on a copy of a directory leaves the cluster alone", async () => {
+test("a second process on a copy of a directory does not affect the cluster", async () => {
   cluster = await LocalCluster.open(3);
   const config = cluster.configs[2]!;
   await cluster.stop(3);

@@ -1,6 +1,6 @@
 /**
- * Three nodes whose logs are in a real etcd serve as nodes with Paxos do. A cluster moves from one consensus
- * to the other by a backup, and a node does not change its consensus by itself.
+ * Three nodes whose logs are in a real etcd behave like nodes with Paxos. A cluster moves from one consensus
+ * to the other through a backup, and a node does not change its consensus implicitly.
  */
 
 import { join } from "node:path";
@@ -36,7 +36,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
   const total = (at: LocalCluster, id: number): Promise<unknown[]> =>
     at.node(id).transact(async (tx) => Promise.all(keys.map(async (key) => valueIn(await tx.read(key)))));
 
-  test("what is written through one is read through another, over several shards", async () => {
+  test("a write through one node is read through another, across several shards", async () => {
     await cluster.node(1).transact((tx) => {
       for (const [index, key] of keys.entries()) tx.write(key, batch(index));
     });
@@ -55,7 +55,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     await cluster.node(1).transact((tx) => tx.delete("large"));
   });
 
-  test("a node that stops hands leadership over, and comes back with everything", async () => {
+  test("a node that stops transfers leadership, and restarts with all data", async () => {
     await cluster.stop(1);
     const shards = cluster.node(2).status().shards;
     expect(shards.filter(({ leader }) => leader === 1)).toEqual([]);
@@ -79,7 +79,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     await expect(startNode({ ...alone, found, ...settings })).rejects.toMatchObject(refused);
   });
 
-  test.runIf(isLong)("a shard is divided while all its keys are counted up", async () => {
+  test.runIf(isLong)("a shard is split while all its keys are being incremented", async () => {
     const shards = () => cluster.node(2).status().shards.length;
     const before = shards();
     const first = await total(cluster, 2);
@@ -104,7 +104,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     });
   });
 
-  test.runIf(isLong)("the log of a shard that was merged away leaves etcd", async () => {
+  test.runIf(isLong)("the log of a shard that was merged away is deleted from etcd", async () => {
     const merging = await LocalCluster.open(3, { ...settings, retention: { outcomeMs: 1000 } });
     const client = new EtcdClient({ endpoints: etcd.endpoints });
     const log = `khonsu/${merging.node(1).status().clusterId}/log/3`;

@@ -1,4 +1,4 @@
-/** Real nodes divide, merge and remove shards by themselves, as `khonsu shards` tells them to. */
+/** Real nodes split, merge and remove shards automatically, as configured with `khonsu shards`. */
 import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
@@ -62,7 +62,7 @@ test.runIf(isLong)(
   120_000,
 );
 
-test("sizes are read as people write them", () => {
+test("human-readable sizes are parsed", () => {
   expect(["2GiB", "2 gib", "2Gi", "2147483648", "2048MiB"].map(byteSize)).toEqual(Array(5).fill(2 ** 31));
   expect(["1.5GB", "1500 M", " 1500000kB "].map(byteSize)).toEqual(Array(3).fill(1.5e9));
   for (const text of ["", "2", "0GB", "-1GB", "1,5GB", "GiB", "2GiB!", "2000TiB"]) {

@@ -47,7 +47,7 @@ test("a value larger than a message is read, scanned, backed up and restored", a
   }
   const expected = [true, [["large", APPENDS * ROWS]]];
   expect(await sumOf(client)).toEqual(expected);
-  // A node without the value's leader asks another one.
+  // A node that does not lead the value's shard calls another node.
   for (const { address } of cluster.nodes) {
     const through = await connectCluster({ addresses: [address] });
     expect(await sumOf(through)).toEqual(expected);

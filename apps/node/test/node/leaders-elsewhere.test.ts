@@ -1,4 +1,4 @@
-/** A node knows the leaders of shards without a local replica, because it asks nodes that have one. */
+/** A node knows the leaders of shards without a local replica, because it queries nodes that have one. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LocalCluster } from "./local-cluster.ts";
 

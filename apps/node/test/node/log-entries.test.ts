@@ -39,7 +39,7 @@ async function logs(): Promise<{ entries: number; leaders: string }> {
 
 /**
  * How many entries the logs gained while `each` ran `COUNT` times, and how many of them may come from the
- * clock. The clock moves the snapshot floors with at most one entry a shard and half a second. If a leader
+ * clock. The clock moves the GC thresholds with at most one entry per shard every half second. If a leader
  * changed, which costs entries too, the measurement is repeated.
  */
 async function entriesOf(
@@ -56,9 +56,9 @@ async function entriesOf(
   throw new Error("a leader changed in each attempt");
 }
 
-// Each transaction has its own session. What a session has seen in one shard may otherwise cost an idle shard
-// an entry that advances its clock.
-test("a transaction of one shard is one entry; one that only reads one key is none", async () => {
+// Each transaction has its own session. A timestamp that a session has seen in one shard may otherwise cost
+// an idle shard an entry that advances its clock.
+test("a single-shard transaction costs one entry, and a read of one key costs none", async () => {
   const written = await entriesOf((node, i) =>
     node.session().transact(async (tx) => {
       await tx.read(`key-${i}`);

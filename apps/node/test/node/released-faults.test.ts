@@ -1,6 +1,7 @@
 /**
  * Tests that a node serves data on which release d1238d47 had stopped. That release wrote the files, with one
- * node: concurrent commits overflowed a dictionary, and a split met a chunk above `limits.messageBytes`.
+ * node: concurrent commits overflowed a dictionary, and a split encountered a chunk above
+ * `limits.messageBytes`.
  */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -51,7 +52,7 @@ async function upgrade(name: string, config: Partial<NodeConfigInput>): Promise<
   return [node, stored];
 }
 
-test("a shard that a full dictionary had stopped has every acknowledged row, and takes more", async () => {
+test("a shard that a full dictionary had stopped has every acknowledged row, and accepts more", async () => {
   const [node, { acknowledged, key }] = await upgrade("stopped-by-dictionary", { placement: { shards: 2 } });
   await using db = await connectCluster({ addresses: [node.address] });
   const city = vectorFromArray(["city 500"], new Dictionary(new Utf8(), new Int8()));

@@ -1,4 +1,4 @@
-/** What a node and the command line still read once the two other nodes are gone. */
+/** Tests stale reads through a node and the command line after the two other nodes have stopped. */
 import { connectCluster } from "@khonsu/transport-connect";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("a remote client reads everything from the node that is left", async () => {
+test("a remote client reads everything from the remaining node", async () => {
   await using client = await connectCluster({ addresses: [address] });
   const read = await client.transact(
     async (tx) => [await Promise.all(KEYS.map((key) => tx.read(key))), tx.age] as const,
@@ -35,7 +35,7 @@ test("a remote client reads everything from the node that is left", async () => 
   expect(read[1]).toBeGreaterThanOrEqual(0);
 });
 
-test("the command line prints what is there, with its age", async () => {
+test("the command line prints the available data, with its age", async () => {
   const at = ["--address", address, "--consistency", "available"];
   const got = await quickKhonsu({}, "get", "key-3", ...at);
   expect(got).toEqual({

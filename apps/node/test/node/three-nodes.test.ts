@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("what is written through one node is read through another, over several shards", async () => {
+test("a write through one node is read through another, across several shards", async () => {
   const keys = Array.from({ length: 12 }, (_, index) => `key-${index}`);
   await cluster.node(1).transact((tx) => {
     for (const [index, key] of keys.entries()) tx.write(key, batch(index));
@@ -35,7 +35,7 @@ test("what is written through one node is read through another, over several sha
   ).toEqual([null, null, null, null]);
 });
 
-test("a node that stops hands leadership over, and comes back with what it had", async () => {
+test("a node that stops transfers leadership, and restarts with its data", async () => {
   await cluster.node(1).transact((tx) => tx.write("kept", batch(7)));
   await cluster.stop(1);
   expect(
@@ -60,7 +60,7 @@ test("a transaction that is larger than a log entry commits", async () => {
   expect(await cluster.node(1).transact(async (tx) => (await tx.read("large"))?.numRows)).toBe(large.numRows);
 });
 
-test("a stopped node says so", async () => {
+test("a stopped node reports that it is stopped", async () => {
   const node = cluster.node(3);
   await cluster.stop(3);
   await expect(node.transact(() => {})).rejects.toMatchObject({ code: "KHONSU_NODE_STOPPED" });
@@ -71,7 +71,7 @@ test("a stopped node says so", async () => {
   await (await cluster.start(3)).ready();
 });
 
-test("a single row that no log could take is refused", async () => {
+test("a single row that exceeds the log entry limit is rejected", async () => {
   const File = rowType({ id: new Int32(), bytes: new Binary() }, { key: "id" });
   const row = { id: 1, bytes: new Uint8Array(9 * 2 ** 20) };
   const commit = cluster.node(2).transact((tx) => tx.table("files", File).upsert(row), { maxRetries: 0 });

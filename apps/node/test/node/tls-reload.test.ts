@@ -17,7 +17,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const DAY_MS = 86_400_000;
 
-test("renewed files are used once certificate and key match, and one that expires soon is a warning", async () => {
+test("renewed files are used once certificate and key match, and one that expires soon causes a warning", async () => {
   const authority = await makeCa("nodes");
   const [former, renewed] = [await signedBy(authority), await signedBy(authority)];
   writeFileSync(files.certificate, former.certificate);
@@ -58,7 +58,7 @@ test("renewed files are used once certificate and key match, and one that expire
   expect(used).toEqual([{ certificate: renewed.certificate, key: renewed.key }]);
 });
 
-/** The certificate that a server shows. */
+/** The certificate that a server presents. */
 function shownBy(address: string): Promise<string> {
   const port = Number(address.split(":").at(-1));
   return new Promise((resolve, reject) => {
@@ -71,7 +71,7 @@ function shownBy(address: string): Promise<string> {
   });
 }
 
-test("a running node shows renewed certificates to clients and to other nodes", async () => {
+test("a running node presents renewed certificates to clients and to other nodes", async () => {
   const authority = await makeCa("nodes");
   const use = async () => {
     const { certificate, key } = await signedBy(authority);

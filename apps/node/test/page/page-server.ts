@@ -8,7 +8,7 @@ export interface PageServer extends AsyncDisposable {
   readonly url: string;
 }
 
-/** @param report returns the report; undefined makes the node answer with an error */
+/** @param report returns the report; undefined makes the node respond with an error */
 export async function servePage(report: () => ClusterReport | undefined): Promise<PageServer> {
   const page = statusPage();
   const server = createServer((request, response) => {

@@ -11,7 +11,7 @@ import { digestOf } from "../../src/report/node-digest.ts";
 import { sampleStatus } from "./sample-status.ts";
 
 export interface SampleOptions {
-  /** The node that makes the report. */
+  /** The node that builds the report. */
   readonly seenBy?: number;
   readonly silent?: readonly number[];
   /** The silent nodes that another node still reaches. */

@@ -36,7 +36,7 @@ afterAll(async () => {
 
 interface Opened extends AsyncDisposable {
   readonly page: Page;
-  /** The errors in the page, and its requests to other hosts than the node. */
+  /** The errors in the page, and its requests to hosts other than the node. */
   readonly complaints: string[];
 }
 
@@ -70,7 +70,7 @@ async function waitForText(page: Page, selector: string, text: string): Promise<
   );
 }
 
-test("shows the cluster, with nothing from elsewhere", async (context) => {
+test("shows the cluster, and loads nothing from other hosts", async (context) => {
   report = () => sampleReport(300);
   await using opened = await open(context);
   const { page, complaints } = opened;
@@ -104,8 +104,8 @@ test("shows the cluster, with nothing from elsewhere", async (context) => {
       "Disk free": "61 GiB",
     },
     ring: "Ring: 16 shards on 4 nodes.",
-    verdict: expect.stringMatching(/All 4 nodes are well\.\s+Any one node may fail\./),
-    // The first answer contains the last two minutes, so a page that is loaded again continues its charts.
+    verdict: expect.stringMatching(/All 4 nodes are healthy\.\s+Any one node may fail\./),
+    // The first response contains the last two minutes, so a page that is reloaded continues its charts.
     curve: 60,
   });
   expect(found.nodes[1]).toMatch(/ready[\s\S]*1\.4 GiB\s*18 %\s*3\.2 GiB\s*61 GiB free/);
@@ -127,7 +127,7 @@ test("is live until it is paused", async (context) => {
   await waitForText(page, "button.pill", "live");
 });
 
-test("names a node that dies, and tells those who hear the page", async (context) => {
+test("names a node that dies, and announces it to screen readers", async (context) => {
   report = () => sampleReport(300);
   await using opened = await open(context);
   const { page } = opened;
@@ -141,7 +141,7 @@ test("names a node that dies, and tells those who hear the page", async (context
   expect(await page.title()).toMatch(/^⚠ /);
 });
 
-test("says that the node does not answer, and continues when it does", async (context) => {
+test("reports that the node does not respond, and resumes when it does", async (context) => {
   report = () => sampleReport(300);
   await using opened = await open(context);
   const { page, complaints } = opened;
@@ -157,7 +157,7 @@ test("says that the node does not answer, and continues when it does", async (co
   expect(complaints).toEqual([]);
 });
 
-test("a page that never had an answer says why", async (context) => {
+test("a page that never got a response shows the reason", async (context) => {
   report = () => undefined;
   await using opened = await open(context);
   await waitForText(opened.page, ".waiting", "The node does not answer: it answered 503");
@@ -176,7 +176,7 @@ test("lists the largest tables with their rows and size, and shows their names a
   expect(opened.complaints).toEqual([]);
 });
 
-test("shows only shards in trouble on request; what nodes and users say is text", async (context) => {
+test("shows only shards with problems on request, and renders strings from nodes and users as text", async (context) => {
   const markup = "<img src=x onerror=alert(1)>";
   report = () =>
     sampleReport(300, {
@@ -219,12 +219,12 @@ test("a cluster without transactions, replicas or conflicts is shown too", async
   const nothing = { committed: 0, readOnly: 0, committedPerSecond: 0, refused: {}, latencyMs: null };
   report = () => ({ ...whole, clockAheadMs: null, transactions: nothing, history: [], shards: [] });
   await using opened = await open(context);
-  await waitForText(opened.page, ".empty", "Every shard is well");
+  await waitForText(opened.page, ".empty", "Every shard is healthy");
   await waitForText(opened.page, ".card:last-of-type .empty", "No attempt has been refused");
   expect(opened.complaints).toEqual([]);
 });
 
-test("a running node serves it, and says which of its files have not changed", async (context) => {
+test("a running node serves it, and reports which of its files have not changed", async (context) => {
   const [port] = await freePorts(1);
   const data = new TemporaryDirectory("khonsu-page-");
   const address = `127.0.0.1:${port}`;
@@ -263,7 +263,7 @@ test("a running node serves it, and says which of its files have not changed", a
   }
 });
 
-test("nothing lies beyond the edge, on a phone as on a desk", async (context) => {
+test("nothing overflows the viewport, on a phone or a desktop", async (context) => {
   report = () => sampleReport(300, { silent: [3] });
   await using opened = await open(context, { width: 320 });
   const { page } = opened;
@@ -281,7 +281,7 @@ test("nothing lies beyond the edge, on a phone as on a desk", async (context) =>
 test.each([
   [390, "light"],
   [1280, "dark"],
-] as const)("at a width of %i, %s, axe finds nothing against it", async (width, scheme, ...rest) => {
+] as const)("at a width of %i, %s, axe finds no violations", async (width, scheme, ...rest) => {
   const context = rest.at(-1) as unknown as TestContext;
   report = () => sampleReport(300, { silent: [3] });
   await using opened = await open(context, { width, scheme });

@@ -1,6 +1,6 @@
 /**
  * The work of clients while nodes are killed, and the history of what they saw: appends to lists, and
- * transfers in a bank. Each client fails over by itself.
+ * transfers in a bank. Each client fails over automatically.
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import type { MicroOp, Operation, Outcome } from "@khonsu/testkit/history";
@@ -66,7 +66,7 @@ export async function openAccounts(session: ClusterSession): Promise<void> {
 
 /**
  * Moves money between two accounts or reads all of them.
- * @returns what the client saw, as an operation of a history
+ * @returns the client's observation, as an operation of a history
  */
 export async function executeBank(
   session: ClusterSession,

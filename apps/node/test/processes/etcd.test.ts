@@ -1,7 +1,7 @@
 /**
  * Nodes with their logs in etcd are killed, paused, emptied and restarted under load, and so are the members
- * of etcd. Watches are cut, leases run out, and etcd forgets its history twice a second. The histories of the
- * clients are strictly serializable, and nothing acknowledged is lost.
+ * of etcd. Watches are cut, leases expire, and etcd compacts its history twice per second. The histories of
+ * the clients are strictly serializable, and nothing acknowledged is lost.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { Prng } from "@khonsu/testkit/simulator";

@@ -18,7 +18,7 @@ const { values } = parseArgs({
 });
 const kinds = values.kinds.split(",").map((name) => {
   const kind = FAULTS.find((known) => known === name);
-  if (kind === undefined) throw new RangeError(`There is no fault ${name}, but ${FAULTS.join(", ")}`);
+  if (kind === undefined) throw new RangeError(`There is no fault ${name}, only ${FAULTS.join(", ")}`);
   return kind;
 });
 

@@ -16,11 +16,11 @@ import { ProcessCluster } from "./process-cluster.ts";
 
 export interface LoadOptions {
   readonly seed: string;
-  /** The number of clients that append to lists. As many others move money. */
+  /** The number of clients that append to lists. The same number of other clients move money. */
   readonly clients: number;
   /**
    * The milliseconds that a client waits between two transactions. Default: 0. Without a pause the clients
-   * keep the processors busy, and the nodes take longer to start again.
+   * keep the CPUs busy, and the nodes take longer to start again.
    */
   readonly betweenMs?: number;
   /** The settings of the nodes. Default: those of the product, whose interruptions the long runs measure. */
@@ -178,7 +178,7 @@ async function finalReads(
   }
 }
 
-/** Repeats a read until it succeeds. On a busy machine one attempt may exceed the client's time limit. */
+/** Repeats a read until it succeeds. On a busy machine one attempt may exceed the client's timeout. */
 async function untilRead(
   process: number,
   history: Operation[],

@@ -37,7 +37,7 @@ export class NodeProcess {
     this.#data = data;
   }
 
-  /** From its next start on, the node speaks these versions of the protocol between nodes. */
+  /** Sets the peer protocol versions that the node supports after its next start. */
   async speak({ min, max }: ProtocolRange): Promise<void> {
     const program = await builtProgram("apps/node", "test/processes/serve-speaking.ts");
     this.#program = [program, `--speaks=${min}-${max}`];

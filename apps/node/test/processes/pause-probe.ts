@@ -1,7 +1,6 @@
 /**
- * Measures interruptions of service. One client for each shard commits to a key of that shard again and
- * again. The interruption after a fault lasts until each client has an acknowledged commit that began after
- * the fault.
+ * Measures interruptions of service. One client for each shard commits to a key of that shard repeatedly. The
+ * interruption after a fault lasts until each client has an acknowledged commit that began after the fault.
  */
 
 /** Commits something to the shard. The promise always settles. */

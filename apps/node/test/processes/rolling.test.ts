@@ -65,7 +65,7 @@ test("nodes are restarted one after another: clients see one history", async () 
 });
 
 test.runIf(isLong)(
-  "an upgrade of one node after another; one that skipped a version says so, and each goes on serving",
+  "in a rolling upgrade, a node that skipped a version reports it, and all nodes keep serving",
   async () => {
     const report = await runUnderLoad(
       { seed: "upgrade", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },

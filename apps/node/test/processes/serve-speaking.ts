@@ -1,6 +1,6 @@
 /**
- * `khonsu serve` as a node of another release would behave towards others. It speaks only the versions of the
- * protocol between nodes that `--speaks=1-2` names. Tests of upgrades use it.
+ * `khonsu serve` acting as a node of another release. It supports only the peer protocol versions that
+ * `--speaks=1-2` names. Tests of upgrades use it.
  */
 import { parseArgs } from "node:util";
 import { loadConfig } from "../../src/node/config/load.ts";

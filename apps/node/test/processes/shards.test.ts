@@ -1,6 +1,6 @@
 /**
- * The shards of real processes are merged, removed and divided under load, by the command line, while nodes
- * are killed. That is also how a cluster of an earlier release comes to have one shard.
+ * The shards of real processes are merged, removed and split under load, through the command line, while
+ * nodes are killed. That is also how a cluster of an earlier release ends up with one shard.
  */
 import { expect, test } from "vitest";
 import { isLong } from "../../../../tools/properties/src/how-many.ts";

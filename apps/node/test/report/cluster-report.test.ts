@@ -1,6 +1,6 @@
 /**
- * The report on a cluster in trouble says which nodes are missing, what still works, and which further
- * failures it can survive.
+ * The report on a degraded cluster says which nodes are missing, what still works, and which further failures
+ * it can survive.
  */
 import { describe, expect, test } from "vitest";
 import { RecentTraffic, SLOT_MS } from "../../src/node/metrics/recent-traffic.ts";
@@ -10,15 +10,15 @@ import { sampleReport, sampleStatuses } from "../page/sample-report.ts";
 import { sampleStatus } from "../page/sample-status.ts";
 
 describe("the verdict", () => {
-  test("of a cluster that is well says how many nodes may fail", () => {
+  test("of a cluster that is healthy says how many nodes may fail", () => {
     expect(sampleReport(300).verdict).toEqual({
       level: "well",
-      headline: "All 4 nodes are well",
+      headline: "All 4 nodes are healthy",
       points: ["Any one node may fail."],
     });
   });
 
-  test("names a dead node, what continues, and which further failure would stop what", () => {
+  test("names a dead node, the shards that continue, and the effect of a further failure", () => {
     const { nodes, shards, verdict } = sampleReport(300, { silent: [3] });
     expect(verdict).toEqual({
       level: "weakened",
@@ -39,12 +39,12 @@ describe("the verdict", () => {
     ]);
   });
 
-  test("of a node that is cut off does not call the others dead", () => {
+  test("of a partitioned node does not report the others as dead", () => {
     const { shards, verdict } = sampleReport(300, { silent: [2, 3, 4] });
     expect(verdict.level).toBe("stopped");
     expect(verdict.headline).toBe("Nodes 2, 3 and 4 are missing: no shard can be read or written");
     expect(verdict.points).toContain(
-      "Node 1 reaches no majority of the nodes. If nodes 2, 3 and 4 run, they are cut off from node 1 and may continue without it: ask there.",
+      "Node 1 reaches no majority of the nodes. If nodes 2, 3 and 4 run, they are cut off from node 1 and may continue without it: check there.",
     );
     // Node 1 still believes that it leads some shards.
     expect(new Set(shards.map(({ leader }) => leader))).toEqual(new Set([null]));
@@ -56,7 +56,7 @@ describe("the verdict", () => {
     expect(shards.every(({ spare }) => spare === 1)).toBe(true);
   });
 
-  test("tells a disk that is nearly full", () => {
+  test("reports a disk that is nearly full", () => {
     const { verdict } = sampleReport(300, {
       change: (status) =>
         status.node === 2 ? { ...status, storage: { ...status.storage, freeBytes: 2 ** 30 } } : status,
@@ -66,7 +66,7 @@ describe("the verdict", () => {
   });
 });
 
-test("shards without a leader, with a fenced or a lagging replica are in trouble", () => {
+test("shards without a leader, with a fenced or a lagging replica are reported as problems", () => {
   const { shards, verdict } = sampleReport(300, {
     change: (status) => ({
       ...status,
@@ -88,7 +88,7 @@ test("shards without a leader, with a fenced or a lagging replica are in trouble
   expect(verdict.headline).toBe("1 of 16 shards cannot be read or written");
 });
 
-test("rates and curves are those of all nodes, and keep what a dead node did", () => {
+test("rates and curves are those of all nodes, and keep a dead node's past traffic", () => {
   const whole = sampleReport(300);
   const [status] = sampleStatuses(300);
   expect(whole.transactions.committed).toBe(4 * status!.transactions.committed);
@@ -115,7 +115,7 @@ test("rates and curves are those of all nodes, and keep what a dead node did", (
   expect(latencyMs!.max / 100).toBeCloseTo(1, 0);
 });
 
-test("slots older than two minutes are gone", () => {
+test("slots older than two minutes are dropped", () => {
   let now = 0;
   const traffic = new RecentTraffic(() => now);
   traffic.onRefusal();

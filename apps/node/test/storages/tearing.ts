@@ -1,6 +1,6 @@
 /**
- * A faulty storage that writes some commits in part: now and then one of the two flights that change places
- * stays where it was.
+ * A faulty storage that writes some commits partially: occasionally one of the two swapped flights is not
+ * moved.
  */
 import type { RowsCommitRecord, Storage } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";

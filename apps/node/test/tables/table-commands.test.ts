@@ -101,7 +101,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     expect(await transact((tx) => tx.table("lines").by("byCode").get("b"))).toMatchObject({ item: "milk" });
   });
 
-  test("later writes obey the definition, and a refused one changes nothing", async () => {
+  test("later writes obey the definition, and a rejected one changes nothing", async () => {
     const again = await run("put", "lines", lines, "--append");
     expect([again.status, again.stderr]).toEqual([1, expect.stringContaining("KHONSU_CONSTRAINT_VIOLATED")]);
     await must("put", "lines", file("more.csv", "order,position,item,code\n1,2,7,b\n3,1,8,d\n"), "--upsert");
@@ -110,7 +110,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     expect(await described("lines")).toMatchObject({ rowCount: 2, key: ["order", "position"] });
   });
 
-  test("mistakes in a declaration are named", async () => {
+  test("mistakes in a declaration are reported", async () => {
     expect((await run("put", "t", lines, "--primary-key", "nope")).stderr).toMatch(
       /KEY_COLUMN_MISSING.*nope/,
     );
@@ -184,7 +184,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
   });
 });
 
-test("readBackup gives a divided value as one entry, with its definition", async () => {
+test("readBackup returns a split value as one entry, with its definition", async () => {
   async function* bytes(): AsyncGenerator<Uint8Array> {
     yield readFileSync(place("node.khonsu"));
   }

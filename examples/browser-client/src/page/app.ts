@@ -1,6 +1,6 @@
 /**
- * The page in the browser: it connects to the node that served it, shows the board as it changes, and carries
- * out the user's clicks.
+ * The page in the browser: it connects to the node that served it, shows the board as it changes, and handles
+ * the user's clicks.
  */
 import { connectCluster } from "@khonsu/transport-connect/browser";
 import { Board, type Proposal } from "./board.ts";
@@ -13,7 +13,7 @@ const field = document.querySelector("input")!;
 const notice = document.querySelector("#notice")!;
 
 /**
- * The rows by name. A proposal keeps its element as long as it exists, so that a click never meets an element
+ * The rows by name. A proposal keeps its element as long as it exists, so that a click never hits an element
  * that has just been replaced.
  */
 const rows = new Map<string, HTMLLIElement>();

@@ -13,7 +13,7 @@ const FlightType = rowType(
 export type Flight = RowOf<typeof FlightType>;
 
 export const AIRPORTS = ["AMS", "CDG", "FRA", "LHR", "MAD"] as const;
-/** A flight is late from this delay on, in minutes. */
+/** The delay at which a flight counts as late, in minutes. */
 export const LATE_MINUTES = 15;
 const DELAY_BOUNDS = [0, LATE_MINUTES, 30, 45, 60, 90];
 const FLIGHTS = 5000;

@@ -24,7 +24,7 @@ export interface StreamMessage {
 /** @returns the `length` bytes that `bytes` were compressed from */
 export type Decompress = (codec: "lz4" | "zstd", bytes: Uint8Array, length: number) => Uint8Array;
 
-/** Where the messages of a file are. @internal */
+/** The positions of a file's messages. @internal */
 export interface FileFooter {
   /** The metadata of a schema message. */
   readonly schema: Uint8Array;
@@ -38,7 +38,7 @@ const NOT_COMPRESSED = -1n;
 const LENGTH_BYTES = 8;
 const BODY_BYTES_MAX = 2 ** 31 - 1;
 
-/** How long the body behind the metadata is. @throws FlatBufferError @internal */
+/** The length of the body that follows the metadata. @throws FlatBufferError @internal */
 export function bodyBytesOf(metadata: Uint8Array): number {
   const buffer = new FlatBuffer(metadata);
   return buffer.int64(buffer.root(), 3);
@@ -133,7 +133,7 @@ function padded(length: number): number {
   return Math.ceil(length / 8) * 8;
 }
 
-/** @throws FlatBufferError that says what is wrong @internal */
+/** @throws FlatBufferError that describes the problem @internal */
 export function readFooter(footer: Uint8Array): FileFooter {
   const buffer = new FlatBuffer(footer);
   const root = buffer.root();

@@ -98,7 +98,7 @@ export function checkExpectation({ ifVersion, ifAbsent }: WriteOptions): void {
   throw new KhonsuError("KHONSU_INVALID_OPTION", "ifVersion and ifAbsent exclude each other");
 }
 
-/** Which keys a scan goes through, and how. @internal */
+/** The keys that a scan visits, and their order. @internal */
 export interface ScanPlan {
   readonly range: KeyRange;
   readonly isReverse: boolean;
@@ -139,7 +139,7 @@ export function rowPolicy(
   );
 }
 
-/** `base` with the values that `options` give. @internal */
+/** Returns `base` overridden by `options`. @internal */
 export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefined): ConflictPolicy {
   if (options === undefined || (options.onConflict === undefined && options.keyColumn === undefined))
     return base;

@@ -8,7 +8,7 @@ import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-val
 import { integerOfWords } from "../row-codec/column-types.ts";
 import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
 
-/** As `KeyValue`, except that a decimal is its integer of units. @internal */
+/** Like `KeyValue`, except that a decimal is its unscaled integer. @internal */
 export type SortValue = KeyValue | null;
 
 export type SortReader = (column: Data, row: number) => SortValue;

@@ -62,7 +62,7 @@ export interface LoadOptions extends WriteOptions {
   readonly definition?: TableDefinition | undefined;
 }
 
-/** @throws as the method that `mode` names @internal */
+/** @throws the errors of the method that `mode` names @internal */
 export function loadRows(
   tx: TransactionContext,
   key: string,
@@ -120,7 +120,7 @@ export async function stageRows(
   };
 }
 
-/** The batches, or one without rows if there is none. @internal */
+/** The batches, or one empty batch if there are none. @internal */
 export async function* orEmpty(
   batches: AsyncIterable<RecordBatch>,
   schema: Schema,

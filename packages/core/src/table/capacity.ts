@@ -113,7 +113,7 @@ export function roomBeside(schema: Schema, load: Load): number {
   return room;
 }
 
-/** Whether no place is beyond its limit. @internal */
+/** Whether every part is within its limit. @internal */
 export function fits(schema: Schema, load: Load): boolean {
   return roomBeside(schema, load) >= 0;
 }

@@ -19,12 +19,12 @@ import { assertUnique, Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
 
-/** All rows in one batch; combined at the first call and remembered. @internal */
+/** All rows in one batch; combined at the first call and cached. @internal */
 export function toBatch(value: StoredValue): RecordBatch {
   return value instanceof ChunkedValue || value instanceof Rows ? value.toBatch() : value;
 }
 
-/** All rows as a table. Only what was changed by key since the last time is copied. @internal */
+/** All rows as a table. Only parts changed by key since the last call are copied. @internal */
 export function toTable(value: StoredValue): Table {
   const chunks = chunksOf(value);
   return new Table(hasDictionaries(value.schema) ? chunks[0]!.schema : value.schema, [...chunks]);

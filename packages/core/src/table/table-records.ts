@@ -20,7 +20,7 @@ import { Contents, nextNumber } from "./table-contents.ts";
 import { tableLoad } from "./table-load.ts";
 import { PLACES_MAX, shapeOf, type TableShape, widenedShape } from "./table-shape.ts";
 
-/** Rows at neighbouring places. @internal */
+/** Rows with consecutive ids. @internal */
 export interface TableSegment {
   /** The id of the first row. */
   readonly first: number;

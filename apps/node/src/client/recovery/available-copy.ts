@@ -1,4 +1,4 @@
-/** Has `backup` and `export` read without a majority, and says what their result may lack. */
+/** Lets `backup` and `export` read without a majority, and reports the data that their result may lack. */
 import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
 import type { StoreClient } from "../store-client.ts";
 
@@ -24,7 +24,7 @@ export async function copyWith<R>(
     const time = new Date(Date.now() - oldestMs).toISOString();
     const age = `${(oldestMs / 1000).toFixed(1)} s ago`;
     process.stderr.write(
-      `as of ${age}: commits after ${time} may be missing, and none is included in part\n`,
+      `as of ${age}: commits after ${time} may be missing, and none is partially included\n`,
     );
   }
   return result;

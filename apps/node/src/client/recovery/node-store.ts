@@ -59,7 +59,7 @@ async function copyOfLogs(folder: string): Promise<string> {
   return copy;
 }
 
-/** What the folder may lack. */
+/** Notes on the data that the folder may lack. */
 function notesOn({ failures, missingShards, node, shards }: StoppedNode): string[] {
   const notes = [
     `reading the folder of node ${node} without its cluster. Commits that had not reached this node are missing, and one that was in progress when it stopped may be included`,

@@ -9,10 +9,10 @@ import { limitsOf } from "../../node/config/parts.ts";
 import { PaxosGroups } from "../../node/consensus/paxos-groups.ts";
 
 const POLL_MS = 5;
-/** A replica that applies nothing for so many polls lacks entries that only another node could send. */
+/** A replica that applies nothing for this many polls lacks entries that only another node could send. */
 const IDLE_POLLS_MAX = 2000;
 
-/** The groups in `directory`, which they change, so it has to be a copy. */
+/** The groups in `directory`. Opening them modifies it, so it must be a copy. */
 export function groupsIn(directory: string): PaxosGroups {
   const found = [{ node: 1, address: "127.0.0.1:0" }];
   const defaults = resolveConfig({ node: 1, cluster: "stopped", data: directory, found });
@@ -50,7 +50,7 @@ export async function replayLog(
 }
 
 /**
- * Counts the entries that the replica has accepted as decided. A replica records a decision up to a few
+ * Treats the entries that the replica has accepted as decided. A replica records a decision up to a few
  * seconds late, so after a crash its last acknowledged commits are among them. An entry of an older ballot
  * than the one before it is left over from a former leader, and ends the log.
  */

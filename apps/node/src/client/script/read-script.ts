@@ -22,7 +22,7 @@ import {
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { Expectation, Operation, Script } from "./operation.ts";
 
-/** A bare word, or one in quotation marks as in JSON, followed by the rest of the line. */
+/** A bare word or a JSON string, followed by the rest of the line. */
 const WORD = /^\s*(?:("(?:[^"\\]|\\.)*")|(\S+))\s*(.*)$/s;
 
 /** @throws FileError `KHONSU_SCRIPT_INVALID` with the line, `KHONSU_FILE_FAILED` */
@@ -40,7 +40,7 @@ export async function readScript(
   return parseScript(text, path, dirname(resolve(path)));
 }
 
-/** @param directory where files that the script names are looked for */
+/** @param directory the base directory for the files that the script names */
 export async function parseScript(text: string, name: string, directory: string): Promise<Script> {
   const operations: Operation[] = [];
   let schema: Schema | undefined;
@@ -81,7 +81,7 @@ async function operation(line: number, verb: string, text: string, around: Surro
     case "get":
     case "delete":
     case "scan":
-      if (rest !== "") throw new Mistake(`${JSON.stringify(rest)} is too much behind the key`);
+      if (rest !== "") throw new Mistake(`${JSON.stringify(rest)} is unexpected after the key`);
       return { line, verb, key };
     case "put":
     case "append":
@@ -90,7 +90,7 @@ async function operation(line: number, verb: string, text: string, around: Surro
     case "expect":
       return { line, verb, key, expectation: await expectation(rest, around) };
     default:
-      throw new Mistake(`${JSON.stringify(verb)} is no operation`);
+      throw new Mistake(`${JSON.stringify(verb)} is not an operation`);
   }
 }
 
@@ -99,7 +99,7 @@ async function expectation(text: string, around: Surroundings): Promise<Expectat
   if (kind === "rows") return { kind, rows: (await rowsOf(rest, around)).rows };
   if (kind === "version" && /^[1-9]\d*$/.test(rest)) return { kind, version: Number(rest) };
   if ((kind === "absent" || kind === "exists") && rest === "") return { kind };
-  throw new Mistake(`${JSON.stringify(text)} is none of absent, exists, version VERSION, rows ROWS`);
+  throw new Mistake(`${JSON.stringify(text)} is not one of absent, exists, version VERSION, rows ROWS`);
 }
 
 async function rowsOf(text: string, around: Surroundings): Promise<{ rows: RecordBatch; input: RowsInput }> {

@@ -1,4 +1,4 @@
-/** Runs a script as one transaction and returns what it read as text. */
+/** Runs a script as one transaction and returns its reads as text. */
 
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
@@ -71,7 +71,7 @@ interface Found {
 
 /**
  * Runs the operations in a transaction.
- * @returns what they read
+ * @returns the results of their reads
  */
 async function carryOut(
   tx: TransactionContext,
@@ -124,7 +124,7 @@ async function expectThat(
     return;
   }
   const rows = await tx.read(key);
-  if (expectation.kind === "absent" && rows !== undefined) fail("it is there");
+  if (expectation.kind === "absent" && rows !== undefined) fail("it exists");
   if (expectation.kind === "exists" && rows === undefined) fail("it is absent");
   if (expectation.kind !== "rows") return;
   if (rows === undefined) fail("it is absent");

@@ -6,11 +6,11 @@ import { reach } from "../reach.ts";
 import { fetchKnownCluster, type StatusConnection, type StatusResponse } from "./fetch-status.ts";
 import { send } from "./send.ts";
 
-/** The time limit for a change, in milliseconds. It is longer than a node's own attempts take. */
+/** The timeout for a change, in milliseconds. It is longer than a node's own attempts take. */
 const CHANGE_MS = 15_000;
 const POLL_MS = 250;
 
-/** @throws CommandError with the code of the refusal; `KHONSU_UNAVAILABLE` if no address answers */
+/** @throws CommandError with the code of the rejection; `KHONSU_UNAVAILABLE` if no address responds */
 export async function changeMembers(connection: StatusConnection, command: AdminCommand): Promise<void> {
   const problems: string[] = [];
   let unable: CommandError | undefined;
@@ -20,7 +20,7 @@ export async function changeMembers(connection: StatusConnection, command: Admin
       const { status, text } = await send(address, request, { ...connection, patienceMs: CHANGE_MS });
       if (status === 200) return;
       unable = refused(text, `${address} answered ${status}`);
-      // A node that starts or lags cannot make the change, while another one can.
+      // A node that is starting or lagging cannot make the change, while another one can.
       if (status !== 503 && unable.code !== "KHONSU_NOT_FOUNDED") throw unable;
     } catch (error) {
       if (error instanceof CommandError) throw error;
@@ -35,10 +35,10 @@ function refused(text: string, otherwise: string): CommandError {
     const { code, message } = JSON.parse(text) as Partial<AdminRefusal>;
     if (typeof code === "string" && typeof message === "string") return new CommandError(message, { code });
   } catch {
-    // The answer is not JSON, so it does not come from Khonsu.
+    // The response is not JSON, so it does not come from Khonsu.
   }
   return new CommandError(
-    `${otherwise}, which is no answer of Khonsu: look whether the address is that of a node`,
+    `${otherwise}, which is not a Khonsu response: check that the address belongs to a node`,
     {
       code: "KHONSU_UNAVAILABLE",
     },
@@ -46,9 +46,9 @@ function refused(text: string, otherwise: string): CommandError {
 }
 
 /**
- * Asks the cluster repeatedly until `holds` returns true. Nodes that do not answer are asked again.
+ * Polls the cluster until `holds` returns true. Nodes that do not respond are retried.
  *
- * @returns the answers for which it did
+ * @returns the responses that satisfied `holds`
  * @throws CommandError `KHONSU_TIMEOUT` after `seconds`
  */
 export async function waitFor(

@@ -1,6 +1,6 @@
 /**
- * Fetches the report on a cluster that its status page shows: `GET /cluster.json` of a node. An older release
- * does not have this route. The client then makes the report itself, from each node's `GET /status.json`.
+ * Fetches the cluster report that the status page shows: `GET /cluster.json` of a node. An older release does
+ * not have this route. The client then builds the report itself, from each node's `GET /status.json`.
  */
 import { messageOf } from "@khonsu/core/errors";
 import { CommandError } from "../../failure.ts";
@@ -12,10 +12,10 @@ import { fetchFrom, refusalOf, type StatusConnection, type StatusResponse } from
 import { send } from "./send.ts";
 
 /**
- * Asks the nodes in turn until one returns a report. A node that reports stopped shards may only be cut off
- * from the others, so the next nodes are asked as well.
+ * Queries the nodes in turn until one returns a report. A node that reports stopped shards may merely be
+ * partitioned from the others, so the next nodes are queried as well.
  *
- * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses answers
+ * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses responds
  */
 export async function fetchReport(connection: StatusConnection): Promise<ClusterReport> {
   const problems: string[] = [];
@@ -41,7 +41,7 @@ async function reportOf(address: string, connection: StatusConnection): Promise<
   return isWhole ? report : reportFrom(await fetchFrom(address, connection));
 }
 
-/** @param answers the first one must have a status */
+/** @param responses the first one must have a status */
 export function reportFrom(responses: readonly StatusResponse[]): ClusterReport {
   const own = responses[0]!.status!;
   return makeReport(

@@ -1,4 +1,4 @@
-/** Fetches `GET /status.json` from the given nodes and from the members that these know. */
+/** Fetches `GET /status.json` from the given nodes and from the members that they know. */
 import { messageOf } from "@khonsu/core/errors";
 import { CommandError } from "../../failure.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
@@ -7,22 +7,22 @@ import { type NodeConnection, send } from "./send.ts";
 
 export interface StatusConnection extends NodeConnection {
   readonly addresses: readonly string[];
-  /** The time limit for a node that accepts a connection, in milliseconds. Default: a short one. */
+  /** The timeout for a node that accepts a connection, in milliseconds. Default: a short one. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** The answer of one node, or the reason why there is none. */
+/** The response of one node, or the reason why there is none. */
 export type StatusResponse = { readonly address: string } & (
   | { readonly status: NodeStatus; readonly problem?: undefined }
   | { readonly status?: undefined; readonly problem: string }
 );
 
 /**
- * Asks the nodes in turn until one answers, then asks all members that this node knows. A node that starts
- * may know no cluster yet. Its answer counts only if there is no better one.
+ * Queries the nodes in turn until one responds, then queries all members that this node knows. A starting
+ * node may not know its cluster yet. Its response is used only if there is no better one.
  *
- * @returns an answer for each member, by address; at least one has a status
- * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses answers
+ * @returns a response for each member, by address; at least one has a status
+ * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses responds
  */
 export async function fetchCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
   const problems: string[] = [];
@@ -40,7 +40,9 @@ export async function fetchCluster(connection: StatusConnection): Promise<readon
   throw new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
 }
 
-/** As `fetchCluster`, for callers that act on the answers. It also throws if no node knows its cluster. */
+/**
+ * Like `fetchCluster`, for callers that act on the responses. It also throws if no node knows its cluster.
+ */
 export async function fetchKnownCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
   const responses = await fetchCluster(connection);
   if (knowsCluster(responses)) return responses;
@@ -58,7 +60,9 @@ export function newestOf(responses: readonly StatusResponse[]): NodeStatus {
     .reduce((newest, status) => (status.placement.version > newest.placement.version ? status : newest));
 }
 
-/** Asks one node, then all members that it knows. @throws Error that says why the node has no status */
+/**
+ * Queries one node, then all members that it knows. @throws Error that explains why the node has no status
+ */
 export async function fetchFrom(
   address: string,
   connection: NodeConnection,
@@ -68,7 +72,7 @@ export async function fetchFrom(
   return withOthers(address, status, connection);
 }
 
-/** Asks all addresses at once. */
+/** Queries all addresses in parallel. */
 export function queryNodes(
   addresses: readonly string[],
   connection: NodeConnection,
@@ -104,7 +108,7 @@ async function get(address: string, connection: NodeConnection): Promise<string>
   return text;
 }
 
-/** The error for an HTTP status that stands for a refusal. */
+/** The error for an HTTP status that denies access. */
 export function refusalOf(status: number): Error {
   if (status === 401)
     return new Error("it shows its status only to clients with a token or a certificate (--help)");
@@ -112,6 +116,6 @@ export function refusalOf(status: number): Error {
     return new Error(
       "it does not know the host name in this address: add the name to its setting `allowedHosts`",
     );
-  if (status === 404) return new Error("it shows its status to nobody (its setting `pages`)");
+  if (status === 404) return new Error("its status page is disabled (its setting `pages`)");
   return new Error(`it answered ${status}`);
 }

@@ -1,4 +1,4 @@
-/** Prints the members as a table: their addresses, their load, and the link of the asked node to each. */
+/** Prints the members as a table: their addresses, their load, and the queried node's link to each. */
 import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
 import colors from "picocolors";

@@ -1,4 +1,4 @@
-/** Has a cluster divide or merge shards, and waits until the keys have moved. */
+/** Asks a cluster to split or merge shards, and waits until the keys have migrated. */
 import { CommandError } from "../../failure.ts";
 import type { AdminCommand } from "../../node/http/admin-route.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
@@ -8,8 +8,8 @@ import { fetchKnownCluster, newestOf, type StatusConnection, type StatusResponse
 export type MigrationCommand = Extract<AdminCommand, { kind: "split" | "merge" }>;
 
 /**
- * @param seconds how long to wait. Undefined: the shift is only begun
- * @throws CommandError `KHONSU_SHIFT_REFUSED`, also if the shift was given up; `KHONSU_TIMEOUT`
+ * @param seconds how long to wait. If undefined, the migration is only started
+ * @throws CommandError `KHONSU_SHIFT_REFUSED`, also if the migration was cancelled; `KHONSU_TIMEOUT`
  */
 export async function migrateKeys(
   connection: StatusConnection,
@@ -20,21 +20,22 @@ export async function migrateKeys(
   const before = newestOf(await fetchKnownCluster(connection));
   const source = sourceIn(before);
   if (source === undefined) {
-    const message = `There is no shard ${command.shard}: khonsu shards list shows those that there are`;
+    const message = `There is no shard ${command.shard}: khonsu shards list shows the existing ones`;
     throw new CommandError(message, { code: "KHONSU_SHIFT_REFUSED" });
   }
-  // With the edition the command may go to a second node, if the first one dies before it answers.
+  // The shard epoch makes it safe to resend the command to a second node if the first dies before it
+  // responds.
   await changeMembers(
     connection,
     command.kind === "split" ? { ...command, edition: source.edition } : command,
   );
   if (seconds === undefined || source.keyShare === 0) return;
-  // The node that took the command may die before the others have heard of the shift.
+  // The node that received the command may die before the others have learned of the migration.
   const isOver = (responses: readonly StatusResponse[]) =>
     newestOf(responses).placement.version > before.placement.version && responses.every(isSettled);
   const after = await waitFor(connection, isOver, `the keys of shard ${command.shard} have moved`, seconds);
   if (sourceIn(newestOf(after))?.keyShare !== source.keyShare) return;
-  const message = `Shard ${command.shard} has its keys as before: the shift was given up`;
+  const message = `Shard ${command.shard} keeps its keys: the key migration was cancelled`;
   throw new CommandError(message, { code: "KHONSU_SHIFT_REFUSED" });
 }
 

@@ -1,4 +1,4 @@
-/** Sends one request to a node. It does not use `fetch`, which has no setting for trusted authorities. */
+/** Sends one request to a node. It does not use `fetch`, which has no setting for trusted CAs. */
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { text as textOf } from "node:stream/consumers";
@@ -6,9 +6,9 @@ import type { ClientTls } from "@khonsu/transport-connect";
 
 export interface NodeConnection {
   readonly token?: string | undefined;
-  /** The settings for TLS; undefined for a connection without encryption. */
+  /** The TLS settings; undefined for an unencrypted connection. */
   readonly tls?: ClientTls | undefined;
-  /** The time limit for the answer, in milliseconds. Default: 2,000. */
+  /** The response timeout, in milliseconds. Default: 2,000. */
   readonly patienceMs?: number;
 }
 
@@ -19,7 +19,7 @@ export interface NodeRequestParts {
   readonly body?: string;
 }
 
-/** @throws Error if no answer arrives in time */
+/** @throws Error if no response arrives in time */
 export function send(
   address: string,
   { method, path, body }: NodeRequestParts,

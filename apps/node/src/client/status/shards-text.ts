@@ -7,17 +7,17 @@ import { newestOf, type StatusResponse } from "./fetch-status.ts";
 import { bytes as bytesText } from "./status-text.ts";
 
 const OUTLOOKS: Readonly<Record<Outlook, string>> = {
-  large: "is large, and is divided after the rest between shifts",
-  busy: "is busy, and is divided if that lasts",
-  small: "is small and quiet, and is merged if that lasts",
+  large: "is large, and will be split after the cooldown between migrations",
+  busy: "is busy, and will be split if that continues",
+  small: "is small and quiet, and will be merged if that continues",
   "indivisible-data": "is large, but one key or placement prefix has most of its data",
   "indivisible-load":
     "is busy, but most requests are for one key or placement prefix, or many need both halves",
   "no-idle-node": "is busy, but the node that would lead a half is not idle",
-  "too-many-shards": "is large or busy, but there are four shards for each node already",
+  "too-many-shards": "is large or busy, but there are four shards per node already",
 };
 
-/** What `khonsu shards list --json` prints. Size, load and outlook of a shard are those at its leader. */
+/** The output of `khonsu shards list --json`. A shard's size, load and outlook come from its leader. */
 export function shardsList(responses: readonly StatusResponse[]) {
   const { placement, shards } = newestOf(responses);
   const led = responses.flatMap(({ status }) =>
@@ -59,12 +59,12 @@ function percent(share: number | null, maximumFractionDigits: number): string {
 
 function growthText({ bytesMax, isAutomatic }: NonNullable<NodeStatus["placement"]["growth"]>): string {
   return isAutomatic
-    ? `Shards are divided and merged by themselves. Their limit is ${bytesText(bytesMax)}.`
-    : "Shards are divided and merged by hand only.";
+    ? `Shards are split and merged automatically. Their limit is ${bytesText(bytesMax)}.`
+    : "Shards are only split and merged manually.";
 }
 
 function migrationText(migration: NodeStatus["placement"]["shift"]): string {
   if (migration === null) return "No keys are moving.";
   const { from, isCancelled, to } = migration;
-  return `Keys move from shard ${from} to shard ${to}.${isCancelled ? " This is to be given up." : ""}`;
+  return `Keys move from shard ${from} to shard ${to}.${isCancelled ? " This migration is being cancelled." : ""}`;
 }

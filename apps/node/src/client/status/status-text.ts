@@ -1,10 +1,10 @@
-/** Prints the report on a cluster as text for a terminal. */
+/** Prints the cluster report as text for a terminal. */
 import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
 import colors from "picocolors";
 import type { ClusterReport, NodeReport, ShardReport, Verdict } from "../../report/cluster-report.ts";
 
-/** With more shards than this, only those in trouble are listed, unless the user asks for all. */
+/** With more shards than this, only those with problems are listed, unless the user asks for all. */
 const SHARDS_MAX = 64;
 const LEVELS: Readonly<Record<Exclude<Verdict["level"], "well">, (text: string) => string>> = {
   weakened: colors.yellow,
@@ -19,7 +19,7 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
   const parts = [top.join("\n"), nodesTable(nodes)];
   if (listed.length > 0) parts.push(shardsTable(listed));
   if (listed.length < shards.length)
-    parts.push(colors.dim(`${shards.length - listed.length} more shards are well; --all lists them`));
+    parts.push(colors.dim(`${shards.length - listed.length} more shards are healthy; --all lists them`));
   return `${parts.join("\n\n")}\n`;
 }
 
@@ -31,7 +31,7 @@ function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: n
   return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(standing) : colors.red(standing)}, ${rest}`;
 }
 
-/** The lines of the verdict. There are none if the cluster is well, because the heading says so. */
+/** The lines of the verdict. There are none if the cluster is healthy, because the heading says so. */
 function verdictLines({ headline, level, points }: Verdict): string[] {
   if (level === "well") return [];
   return [LEVELS[level](`${printable(headline)}.`), ...points.map((point) => `  ${printable(point)}`)];
@@ -60,7 +60,7 @@ function nodesTable(nodes: readonly NodeReport[]): string {
 function nodeRow(node: NodeReport): Table.Cell[] {
   const { committedPerSecond, inDoubt, latencyMs, memory, standing, storage } = node;
   const start = [String(node.node), printable(node.address)];
-  // The reason for the missing answer is printed above the table.
+  // The reason for the missing response is printed above the table.
   if (standing === "silent") return [...start, { content: colors.red("no answer"), colSpan: 9 }];
   return [
     ...start,

@@ -40,8 +40,8 @@ export interface Loaded {
 const PROGRESS_BYTES_MIN = 2 ** 23;
 
 /**
- * Rows are converted to the types of an existing table if it keeps its columns. The table is asked for its
- * types only if those of the files do not fit, or if the files cannot be read again.
+ * Rows are converted to the types of an existing table if it keeps its columns. The table's types are fetched
+ * only if the files' types do not fit, or if the files cannot be read again.
  *
  * @param open is called once the first rows are read, so that a bad file creates no store
  */

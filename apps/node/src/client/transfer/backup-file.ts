@@ -20,7 +20,7 @@ export async function* readBackup(
   onEntry: (bytes: number) => void,
 ): AsyncGenerator<BackupValue, void, undefined> {
   const onManifest = ({ digest }: BackupManifest): void => {
-    if (digest !== expected.digest) throw invalid(path, "it changes while it is read");
+    if (digest !== expected.digest) throw invalid(path, "it changed while it was being read");
   };
   try {
     yield* readValues(opened(path), { onEntry, onManifest });
@@ -33,7 +33,7 @@ export async function* readBackup(
  * Reads the whole file.
  *
  * @throws FileError `KHONSU_FILE_FAILED`; `KHONSU_FILE_INVALID` if the file is not a backup, is damaged or
- *   incomplete, or has a later version of the format
+ * incomplete, or has a newer format version
  */
 export async function checkBackup(path: string): Promise<BackupManifest> {
   try {

@@ -12,7 +12,7 @@ import { checkBackup, readBackup } from "./backup-file.ts";
 import { Import, type Imported } from "./import-parts.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";
 
-/** The most keys that a restore writes in one transaction. */
+/** The maximum number of keys that a restore writes in one transaction. */
 const PART_KEYS = 64;
 
 /**
@@ -59,7 +59,7 @@ export async function restore(
 ): Promise<Imported> {
   const manifest = await checkBackup(path);
   const { digest, bytes, snapshot } = manifest;
-  // Earlier releases divided a backup into other parts, so their notes of progress must not match.
+  // Earlier releases split a backup into different parts, so their progress records must not match.
   const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-tables`;
   const run = new Import(store, source, { ...options, prefix: "" });
   const phase = progress.begin(`Restoring ${path}`, bytes);
@@ -80,7 +80,7 @@ export async function restore(
   }
 }
 
-/** BK-4: each value is written whole and with its definition. A large one is a part of its own. */
+/** BK-4: each value is written whole and with its definition. A large one is a separate part. */
 async function writeValues(
   store: StoreClient,
   run: Import,

@@ -1,8 +1,8 @@
 /**
- * Exports each key to a file of its own, with a list of the keys. The keys may have different columns.
+ * Exports each key to its own file, with a list of the keys. The keys may have different columns.
  *
  * A key is added to the list once its file is complete, and keys are exported in ascending order. An
- * interrupted export therefore continues after the last key of the list. The keys are read in several
+ * interrupted export therefore resumes after the last key of the list. The keys are read in several
  * snapshots, so two keys may show the store at different moments.
  */
 
@@ -161,7 +161,7 @@ async function readList(
   }
 }
 
-/** The path of the list of keys if `path` is a directory that `export --split` made. */
+/** The path of the list of keys if `path` is a directory that `export --split` created. */
 export async function listOfExport(path: string): Promise<string | undefined> {
   const list = join(path, LIST);
   try {

@@ -30,8 +30,8 @@ export async function exportToFile(
 ): Promise<Exported> {
   const isStandard = path === STANDARD;
   const format = options.format ?? (isStandard ? "csv" : formatOf(path));
-  // The temporary file has the same ending as the final one, because the ending decides on the format, the
-  // separator and the compression.
+  // The temporary file has the same extension as the final one, because the extension determines the format,
+  // the separator and the compression.
   const ending = isStandard ? ".arrows" : /(\.\w+)?(\.(gz|zst|zstd))?$/i.exec(path)![0];
   // Standard output, a pipe or a device gets a copy of the finished file, which only this user may read.
   const isStream = isStandard || (await stat(path).catch(() => undefined))?.isFile() === false;

@@ -1,7 +1,7 @@
 /**
- * Records the progress of an import under a key of its own. Each part writes this note in its own
- * transaction. A part is therefore in the store exactly if the note says so, even if the import was killed or
- * the acknowledgement of a commit got lost.
+ * Records the progress of an import under a separate key. Each part writes this progress note in its own
+ * transaction. A part is therefore in the store if and only if the note says so, even if the import was
+ * killed or the acknowledgement of a commit was lost.
  */
 
 import { createHash } from "node:crypto";
@@ -14,7 +14,7 @@ import { CommandError } from "../../failure.ts";
 export interface ImportNote {
   /** Identifies the file and how it is split. */
   readonly source: string;
-  /** How many parts are committed, counted from the first one. */
+  /** The number of leading parts that are committed. */
   readonly parts: number;
   /**
    * How many rows of the next part are committed, as `lengthOf` counts them. Older notes lack this column.
@@ -41,7 +41,7 @@ export function writeNote(tx: TransactionContext, prefix: string, { source, part
   tx.write(noteKey(prefix), batchOfRows([{ source, parts, rows }], SCHEMA));
 }
 
-/** A short text that identifies the content of the files and how they are split. */
+/** A short string that identifies the content of the files and how they are split. */
 export async function sourceOf(paths: readonly string[], how: readonly unknown[]): Promise<string> {
   const source = createHash("sha256");
   for (const path of paths) {
@@ -54,7 +54,7 @@ export async function sourceOf(paths: readonly string[], how: readonly unknown[]
 
 export function otherImport(prefix: string): CommandError {
   return new CommandError(
-    `Another import to ${JSON.stringify(prefix)}, of another file or split otherwise, was interrupted or runs: run that one again, or start again with --restart`,
+    `Another import to ${JSON.stringify(prefix)}, of another file or split differently, was interrupted or is running: run that one again, or start again with --restart`,
     { code: "KHONSU_IMPORT_MISMATCH" },
   );
 }

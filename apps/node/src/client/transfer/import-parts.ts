@@ -1,6 +1,6 @@
 /**
- * Writes parts one after the other. A part has one transaction, or several if it is too large for one. Each
- * transaction also updates the note of the import's progress.
+ * Writes parts sequentially. A part has one transaction, or several if it is too large for one. Each
+ * transaction also updates the import's progress note.
  */
 
 import type { TransactionContext } from "@khonsu/core";
@@ -18,7 +18,7 @@ export interface ImportOptions {
   /** What to do if a key already exists. */
   readonly exists: "fail" | "replace" | "append";
   readonly restart?: true;
-  /** Runs after the last part, while an interruption can still be resumed. It gets the written keys. */
+  /** Runs after the last part, while an interruption can still be resumed. It receives the written keys. */
   readonly finish?: ((keys: ReadonlySet<string>) => Promise<void>) | undefined;
 }
 
@@ -40,7 +40,7 @@ const UNKNOWN = new Set([
 ]);
 const ATTEMPTS_MAX = 10;
 const TOO_LARGE = new Set(["KHONSU_FRAME_TOO_LARGE", "KHONSU_TRANSACTION_TOO_LARGE"]);
-/** Half of a node's default `limits.messageBytes`. Pieces shrink if a node refuses them. */
+/** Half of a node's default `limits.messageBytes`. Pieces shrink if a node rejects them. */
 const PIECE_BYTES = 2 ** 22;
 const PIECE_BYTES_MIN = 2 ** 16;
 
@@ -149,7 +149,7 @@ export class Import {
   }
 
   /**
-   * Commits a part that must not be divided, unless an earlier run has.
+   * Commits a part that must not be split, unless an earlier run has.
    *
    * @param rows the number of its rows by key
    */
@@ -191,7 +191,7 @@ export class Import {
     await this.#store.transact((tx) => tx.delete(noteKey(prefix)));
   }
 
-  /** Adds to an error what is already in the store and how to continue. */
+  /** Extends an error with the progress so far and how to resume. */
   explain(error: unknown): unknown {
     const code = codeOf(error);
     if (!(error instanceof Error) || code === "KHONSU_IMPORT_MISMATCH") return error;
@@ -202,13 +202,13 @@ export class Import {
         : error;
     const restart =
       this.#options.exists === "append"
-        ? "import the others as a file of their own, with --restart"
+        ? "import the others as a separate file, with --restart"
         : "import it with --restart --exists replace";
     const next = ofFile
-      ? `once the file is mended, ${restart}`
+      ? `once the file is fixed, ${restart}`
       : this.#source === undefined
         ? `standard input and pipes cannot be resumed, so keep it as a file and ${restart}`
-        : "the same command continues after them";
+        : "the same command resumes after them";
     const message = `${messageOf(error)}. The first ${this.#rows} rows are in: ${next}`;
     return ofFile
       ? new FileError(error.code, message, error.cause)
@@ -287,7 +287,7 @@ function keyExists(keys: readonly string[], cause: unknown): CommandError {
       ? JSON.stringify(keys[0])
       : `One of ${JSON.stringify(keys[0])} and ${keys.length - 1} more keys`;
   return new CommandError(
-    `${which} is there already: give --exists replace, --exists append, or another --prefix`,
+    `${which} already exists: give --exists replace, --exists append, or another --prefix`,
     {
       code: "KHONSU_KEY_EXISTS",
       cause,

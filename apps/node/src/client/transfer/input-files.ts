@@ -29,7 +29,7 @@ async function matchesOf(pattern: string): Promise<readonly string[]> {
   const options = { expandDirectories: false, onlyFiles: false, absolute: isAbsolute(pattern) };
   const matches = await glob(pattern, options);
   if (matches.length === 0)
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file fits this pattern`);
+    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
   // The name of a folder ends with a slash. `**` matches both a folder and its files.
   const parents = new Set(matches.map((path) => path.slice(0, path.lastIndexOf("/", path.length - 2) + 1)));
   return matches.filter((path) => !parents.has(path)).sort();

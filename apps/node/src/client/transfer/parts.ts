@@ -49,7 +49,7 @@ export function groupBy(
     const names = batch.schema.fields.map(({ name }) => name).join(", ");
     throw new FileError(
       "KHONSU_FILE_INVALID",
-      `There is no column ${JSON.stringify(column)} to split by, but ${names}`,
+      `There is no column ${JSON.stringify(column)} to split by, only ${names}`,
     );
   }
   const read = columnReaders(batch)[at]!;

@@ -1,4 +1,4 @@
-/** Divides a part of an import by bytes, so that each piece fits into one transaction. */
+/** Splits a part of an import by bytes, so that each piece fits into one transaction. */
 import { encodeBatches, rangesOfSize, withUsedValues } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 
@@ -11,7 +11,7 @@ export interface Piece {
   readonly end: number;
 }
 
-/** An upper bound of what a write takes beside its key and its rows. */
+/** An upper bound on the size of a write, excluding its key and its rows. */
 const WRITE_BYTES = 128;
 
 /** Positions in a part count its rows, key by key. A key without rows counts as one. */
@@ -21,7 +21,7 @@ export function lengthOf(batches: Iterable<RecordBatch>): number {
   return length;
 }
 
-/** The rows from the position `from` on, in pieces of about `bytesMax`. A single row may be larger. */
+/** The rows starting at position `from`, in pieces of about `bytesMax`. A single row may be larger. */
 export function* piecesOf(part: Part, from: number, bytesMax: number): Generator<Piece, void, undefined> {
   let piece = new Map<string, RecordBatch>();
   let [bytes, end] = [0, 0];

@@ -1,4 +1,4 @@
-/** Handles the keys of an earlier import that a replacing one has not written. */
+/** Handles the keys of an earlier import that a replacing import has not written. */
 import type { StoreClient } from "../store-client.ts";
 import { noteKey } from "./import-note.ts";
 import { keyOfPart } from "./parts.ts";
@@ -35,7 +35,7 @@ export async function deleteLaterParts(store: StoreClient, prefix: string, count
 
 /**
  * Looks for a key with the prefix in the first gaps between those of `written`, without reading their values.
- * Each gap costs a request, so an import of very many keys is not searched to its end.
+ * Each gap costs a request, so an import of very many keys is not searched completely.
  */
 export function findOtherKey(
   store: StoreClient,

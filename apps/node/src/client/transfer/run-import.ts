@@ -1,4 +1,4 @@
-/** Imports the rows of files, or a directory that `khonsu export --split` made. */
+/** Imports the rows of files, or a directory that `khonsu export --split` created. */
 import { checkKey } from "@khonsu/core";
 import { FileError, type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
@@ -23,7 +23,7 @@ type Options = Pick<
 /**
  * @param paths files, folders, patterns and `-`, or one directory of `export --split`
  * @throws CommandError `KHONSU_IMPORT_MISMATCH`, `KHONSU_KEY_EXISTS`; FileError; the errors of a transaction.
- *   Committed parts stay, and running the same import again continues after them.
+ * Committed parts stay, and running the same import again resumes after them.
  */
 export async function runImport(
   store: StoreClient,
@@ -72,15 +72,15 @@ async function exportAmong(paths: readonly string[]): Promise<string | undefined
     if (paths.length === 1) return list;
     throw new FileError(
       "KHONSU_FILE_FAILED",
-      `Cannot read ${path}: it is imported on its own, not with other files`,
+      `Cannot read ${path}: it must be imported on its own, not with other files`,
     );
   }
   return undefined;
 }
 
 /**
- * Numbered parts are one table, so the rest of a longer one is deleted. Named keys are replaced one by one,
- * for example a day at a time, so the others stay.
+ * Numbered parts are one table, so the remainder of a longer earlier import is deleted. Named keys are
+ * replaced one by one, for example a day at a time, so the others stay.
  */
 async function finishReplacing(
   store: StoreClient,
@@ -110,7 +110,7 @@ function sum(numbers: readonly number[]): number {
 }
 
 /**
- * A text that identifies these files and how they are split; undefined for input that cannot be read twice.
+ * A string that identifies these files and how they are split; undefined for input that cannot be read twice.
  */
 async function noteOf(files: readonly ListedFile[], options: Options): Promise<string | undefined> {
   if (files.some(({ size }) => size === undefined)) return undefined;

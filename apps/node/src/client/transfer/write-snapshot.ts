@@ -1,7 +1,7 @@
 /**
- * Writes a file with the content of a store at one moment. One read-only transaction writes a temporary file,
- * which gets its final name once the transaction has ended without an error. A transaction that runs again
- * starts a new file.
+ * Writes a file with the content of a store at one snapshot. One read-only transaction writes a temporary
+ * file, which gets its final name once the transaction has ended without an error. A transaction that is
+ * retried starts a new file.
  */
 
 import { rmSync } from "node:fs";

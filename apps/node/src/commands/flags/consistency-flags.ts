@@ -1,4 +1,4 @@
-/** The options of the commands that can read what the reachable nodes have. */
+/** The options of the commands that support stale reads from the reachable nodes. */
 import process from "node:process";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ClientTransactOptions } from "../../client/store-client.ts";
@@ -24,7 +24,7 @@ export function withConsistency(command: Command): Command {
     );
 }
 
-/** The options of a read-only transaction. It tells the age of the data on standard error. */
+/** The options of a read-only transaction. It prints the age of the data on standard error. */
 export function readingOptions({ consistency, maxAge }: ConsistencyFlags): ClientTransactOptions {
   if (consistency !== "available") return { readOnly: true };
   return {

@@ -1,6 +1,6 @@
 /**
- * Options for what a text file leaves open, such as its separator or the order of dates. Without an option,
- * the value is detected from the file.
+ * Options for the properties that a text file does not declare, such as its separator or the order of dates.
+ * Without an option, the value is detected from the file.
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { wholeNumber } from "./whole-number.ts";

@@ -1,7 +1,4 @@
-/**
- * Runs audits one after the other during the traffic. It uses all nodes in turn, even while one of them is
- * down.
- */
+/** Runs audits sequentially during the traffic. It uses all nodes in turn, even while one of them is down. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CommitTimestamp } from "@khonsu/core";
 import { areEqual, type Totals } from "../flights.ts";
@@ -26,8 +23,8 @@ export class Auditor implements AsyncDisposable {
   #isOver = false;
 
   /**
-   * @param observed the commit that every audit must include at least. A snapshot may be slightly old, but
-   *   not older than the loaded flights.
+   * @param observed the commit that every audit must include. A snapshot may be slightly old, but not older
+   * than the loaded flights.
    */
   constructor(traffic: Traffic, expected: Totals, observed: CommitTimestamp) {
     this.#running = this.#audit(traffic, expected, observed);

@@ -12,16 +12,16 @@ import { NodeProcess } from "./node-process.ts";
 
 export const NODES = 3;
 /**
- * The length of a tick. A leader that is silent for ten ticks is replaced. On a busy machine leaders answer
+ * The length of a tick. A leader that is silent for ten ticks is replaced. On a busy machine leaders respond
  * late without being dead, and frequent replacements would stop all progress, so ticks are longer there.
  */
 const TICK_MS = { usual: 40, busy: 150 };
-/** The number of runnable processes for each processor from which the machine counts as busy. */
+/** The number of runnable processes per CPU at which the machine counts as busy. */
 const BUSY_LOAD = 3;
 /** Another process may take a port after it was found free and before the node listens on it. */
 const ATTEMPTS = 3;
 const POLL_MS = 20;
-/** The limit is generous, because everything takes long on a busy machine. */
+/** The limit is generous, because everything is slow on a busy machine. */
 const TIMEOUT_MS = 90_000;
 
 export class DemoCluster implements AsyncDisposable {
@@ -71,7 +71,7 @@ export class DemoCluster implements AsyncDisposable {
       if (known.length === this.nodes.length && holds(known)) return known;
       if (performance.now() > deadline) {
         const views = this.nodes.map(({ log, node }, index) => `node ${node}: ${view(told[index])}\n${log}`);
-        throw new CommandError(`It does not come about that ${what}\n${views.join("\n")}`);
+        throw new CommandError(`Timed out waiting until ${what}\n${views.join("\n")}`);
       }
       await sleep(POLL_MS);
     }

@@ -35,7 +35,7 @@ export interface Recovery {
    * that start.
    */
   readonly caughtUpMs: number;
-  /** How many log entries the node had to catch up with. */
+  /** How many log entries the node had to catch up on. */
   readonly missedEntries: number;
 }
 
@@ -116,7 +116,7 @@ async function untilServed(traffic: Traffic, shards: readonly number[], killedAt
     if (performance.now() - killedAt > TIMEOUT_MS) {
       const lost = shards.filter((_, index) => served[index] === undefined);
       const since = traffic.acknowledged.filter(({ at }) => at > killedAt).length;
-      const message = `Shards ${lost.join(", ")} are not served after their leader was killed`;
+      const message = `Shards ${lost.join(", ")} are unavailable after their leader was killed`;
       const others = `${since} commits elsewhere, ${traffic.retries} retries, given up: ${JSON.stringify(traffic.givenUp)}`;
       throw new CommandError(`${message} (${others})`);
     }

@@ -7,7 +7,7 @@ import { type Move, movesIn, type Slot, slotIn } from "../move-log.ts";
 
 export const LOGS_PREFIX = "log/moves/";
 
-/** Each worker logs its moves under a key of its own, so that workers do not wait for each other. */
+/** Each worker logs its moves under its own key, so that workers do not wait for each other. */
 export function logKey(worker: number): string {
   return `${LOGS_PREFIX}${String(worker).padStart(4, "0")}`;
 }
@@ -19,8 +19,8 @@ export interface Inspection {
 }
 
 /**
- * Reads everything in one snapshot. It is serializable, includes all that the session has seen, and never
- * restarts.
+ * Reads everything in one snapshot. It is serializable, includes everything that the session has seen, and
+ * never restarts.
  */
 export function inspect(session: ClusterSession): Promise<Inspection> {
   return session.transact(

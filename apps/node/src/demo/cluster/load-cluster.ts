@@ -1,4 +1,4 @@
-/** Loads the flights into the cluster, one batch a slot. The keys spread the slots over the shards. */
+/** Loads the flights into the cluster, one batch per slot. The keys spread the slots over the shards. */
 import type { ClusterSession } from "@khonsu/cluster";
 import type { TransactionContext } from "@khonsu/core";
 import { addFlights, Flight, flightBatch, NO_FLIGHTS, SLOT_COUNT, slotKey, type Totals } from "../flights.ts";
@@ -13,7 +13,7 @@ export interface ClusterLoad {
   readonly milliseconds: number;
 }
 
-/** @param onProgress gets the number of flights that a majority has on disk */
+/** @param onProgress receives the number of flights that a majority has on disk */
 export async function loadCluster(
   session: ClusterSession,
   rows: number,

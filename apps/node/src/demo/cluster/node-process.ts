@@ -10,7 +10,7 @@ import { CommandError } from "../../failure.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
 
 const MAIN = fileURLToPath(new URL("../../../bin/khonsu.mjs", import.meta.url));
-/** How many lines of the log are kept, to be shown if the node ends by itself. */
+/** How many lines of the log are kept, to be shown if the node exits unexpectedly. */
 const LOG_LINES_MAX = 40;
 const STATUS_MS = 5000;
 
@@ -68,7 +68,7 @@ export class NodeProcess {
     await exited;
   }
 
-  /** The node's status; undefined while it does not answer. */
+  /** The node's status; undefined while it does not respond. */
   async status(): Promise<NodeStatus | undefined> {
     try {
       const signal = AbortSignal.timeout(STATUS_MS);

@@ -1,6 +1,6 @@
 /**
- * Repeats an operation that fails for a temporary reason, such as a change of leaders or a busy machine. The
- * operation must be safe to repeat.
+ * Retries an operation that fails for a transient reason, such as a change of leaders or a busy machine. The
+ * operation must be idempotent.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { codeOf } from "@khonsu/core/errors";
 const ATTEMPTS = 30;
 const PAUSE_MS = 200;
 
-/** @param attempt has the same effect however often it runs */
+/** @param attempt must be idempotent */
 export async function persistently<T>(attempt: () => Promise<T>): Promise<T> {
   for (let made = 1; ; made++) {
     try {

@@ -13,8 +13,8 @@ const ms = (value: number) => `${number(value)} ms`;
 function head({ cluster, load, machine, options }: ClusterReport): string {
   const where = `Node ${machine.node.slice(1)}, ${machine.platform}, ${machine.cpus} CPUs, seed ${options.seed}`;
   const { nodes, replicas, shards, startMs } = cluster;
-  const what = `${nodes} node processes on loopback, ${countOf(shards, "shard")} of ${replicas} replicas, on disk; they served after ${ms(startMs)}.`;
-  const flights = `${number(load.totals.flights)} flights under 96 keys, loaded over them in ${ms(load.milliseconds)}.`;
+  const what = `${nodes} node processes on loopback, ${countOf(shards, "shard")} of ${replicas} replicas, on disk; ready after ${ms(startMs)}.`;
+  const flights = `${number(load.totals.flights)} flights under 96 keys, loaded across them in ${ms(load.milliseconds)}.`;
   return `${colors.bold("Khonsu demo")}  ${colors.dim(where)}\n${what}\n${flights}`;
 }
 
@@ -42,12 +42,12 @@ function traffic({ audits, cluster, options, traffic }: ClusterReport): string {
       `p50 ${ms(latency.p50)}, p99 ${ms(latency.p99)}`,
       `max ${ms(latency.max)}, retries and the failover included`,
     ),
-    row("Retries", number(traffic.retries), "every conflict was tried again"),
+    row("Retries", number(traffic.retries), "every conflict was retried"),
     row("Moved", `${number(flightsMoved)} flights`, "each transaction reads two rows and writes three"),
     row(
       "Audits",
       `${number(audits.audits)}, ${wrong(audits.wrong)}`,
-      "sums over all flights and shards, at one moment each",
+      "sums over all flights and shards, each on one snapshot",
     ),
   ];
   const heading = `${options.workers} workers reschedule flights through all nodes, serializable, for ${traffic.seconds.toFixed(1)} s`;
@@ -64,11 +64,11 @@ function failover({ failover, traffic }: ClusterReport): string {
       `until ${failover.ledShards.length === 1 ? "its shard" : `each of its ${failover.ledShards.length} shards`} had committed again`,
     ),
     row("Silence", ms(failover.silenceMs), "the longest time in which nothing was committed anywhere"),
-    row("Meanwhile", `${number(failover.commitsMeanwhile)} commits`, "acknowledged while it was gone"),
+    row("Meanwhile", `${number(failover.commitsMeanwhile)} commits`, "acknowledged while it was down"),
     row(
       "In doubt",
       number(inDoubt),
-      `commits not answered: ${committed} had taken effect, ${aborted} had not, ${unresolved} unknown`,
+      `commits without a response: ${committed} had taken effect, ${aborted} had not, ${unresolved} unknown`,
     ),
   ];
   return section(
@@ -83,7 +83,7 @@ function recovery({ failover, recovery }: ClusterReport): string {
     row(
       "Caught up",
       ms(recovery.caughtUpMs),
-      `with ${number(recovery.missedEntries)} entries of the logs that it had missed`,
+      `with ${number(recovery.missedEntries)} log entries that it had missed`,
     ),
   ];
   return section(`Node ${failover.node} is started again`, plainTable(rows));

@@ -45,18 +45,15 @@ export interface ClusterTraffic {
   readonly flightsMoved: number;
   /** The commits by the node that their client had chosen. */
   readonly commitsByNode: Readonly<Record<string, number>>;
-  /** How many transactions ran again after a conflict. */
+  /** How many transactions were retried after a conflict. */
   readonly retries: number;
-  /**
-   * The time from the first attempt to the acknowledged commit. It includes repeated attempts and the
-   * failover.
-   */
+  /** The time from the first attempt to the acknowledged commit. It includes retries and the failover. */
   readonly latency: Latency;
   /**
-   * The commits without an answer at the time of the kill. Clients looked their outcomes up by transaction
+   * The commits without a response at the time of the kill. Clients looked their outcomes up by transaction
    * id.
    */
   readonly inDoubt: { readonly committed: number; readonly aborted: number; readonly unresolved: number };
-  /** How many transactions clients gave up, by the code of the error. None of them was applied. */
+  /** The number of transactions that clients abandoned, by error code. None of them was applied. */
   readonly givenUp: Readonly<Record<string, number>>;
 }

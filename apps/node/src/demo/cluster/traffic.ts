@@ -36,11 +36,11 @@ export class Traffic implements AsyncDisposable {
   readonly latency = new LatencyRecorder();
   /** The ids of the moves whose outcome is unknown. */
   readonly unresolved = new Set<number>();
-  /** The commits without an answer whose outcome was found later. */
+  /** The commits without a response whose outcome was found later. */
   readonly resolved = { committed: 0, aborted: 0 };
-  /** How many transactions ran again after a conflict. */
+  /** How many transactions were retried after a conflict. */
   retries = 0;
-  /** How many transactions were given up, by the code of the error. They were not applied. */
+  /** The number of abandoned transactions, by error code. They were not applied. */
   readonly givenUp: Record<string, number> = {};
   readonly #clients: readonly ClusterClient[];
   readonly #nodes: readonly number[];

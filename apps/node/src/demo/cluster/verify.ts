@@ -1,6 +1,6 @@
 /**
- * Checks the cluster at the end, through every node: no acknowledged move is lost, and none is there twice or
- * in part.
+ * Checks the cluster at the end, through every node: no acknowledged move is lost, and none is duplicated or
+ * partially applied.
  */
 import type { CommitTimestamp } from "@khonsu/core";
 import { connectCluster } from "@khonsu/transport-connect";
@@ -24,7 +24,7 @@ export interface Expected {
 
 /** @returns the checks of each node, made after all nodes have applied the same entries */
 export async function verify(cluster: DemoCluster, traffic: Traffic, expected: Expected): Promise<Check[]> {
-  const statuses = await cluster.until("all replicas have applied the same", isSettled);
+  const statuses = await cluster.until("all replicas have applied the same entries", isSettled);
   const inDoubt = statuses
     .flatMap(({ shards }) => shards)
     .reduce((sum, { here }) => sum + (here?.inDoubt ?? 0), 0);
@@ -43,7 +43,7 @@ export async function verify(cluster: DemoCluster, traffic: Traffic, expected: E
     const seen = await persistently(() => inspect(session));
     checks.push(
       check(
-        `Through node ${node}: it is this node that was asked`,
+        `Through node ${node}: this node served the request`,
         client.address === address,
         String(client.address),
       ),
@@ -62,16 +62,16 @@ function checksOf(where: string, seen: Inspection, traffic: Traffic, { totals, s
   const torn = tornSlots(slots, seen.slots, seen.moves);
   return [
     check(
-      `${where}all flights and both checksums are there`,
+      `${where}all flights and both checksums are intact`,
       areEqual(seen.totals, totals),
       describe(seen.totals),
     ),
     check(
-      `${where}every acknowledged move is there, once`,
+      `${where}every acknowledged move is present once`,
       lost === 0 && twice === 0,
       `${lost} lost, ${twice} twice`,
     ),
-    check(`${where}nothing is there that was told to have failed`, foreign === 0, `${foreign} moves are`),
+    check(`${where}no move that was reported as failed is present`, foreign === 0, `${foreign} moves are`),
     check(`${where}the logs account for the moves of every slot`, torn === 0, `${torn} slots differ`),
   ];
 }

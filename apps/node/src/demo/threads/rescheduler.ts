@@ -1,4 +1,4 @@
-/** A worker thread of the demo. It joins the store, and reschedules flights whenever it is told to. */
+/** A worker thread of the demo. It joins the store, and reschedules flights on request. */
 import { parentPort, workerData } from "node:worker_threads";
 import { type SharedHandle, SharedKhonsu } from "@khonsu/threads";
 import { Random } from "../random.ts";

@@ -21,7 +21,7 @@ export class Reschedulers implements AsyncDisposable {
     return this.acknowledged.reduce((sum, count) => sum + count, 0);
   }
 
-  /** Adds threads until there are so many. */
+  /** Adds threads until there are this many. */
   async growTo(threads: number): Promise<void> {
     const { acknowledged } = this;
     const joining: Promise<unknown>[] = [];
@@ -44,7 +44,7 @@ export class Reschedulers implements AsyncDisposable {
     return result;
   }
 
-  /** Terminates the last thread, wherever it is, and returns its number. */
+  /** Terminates the last thread, at any point in its work, and returns its number. */
   async terminateLast(): Promise<number> {
     await this.#workers.pop()!.terminate();
     return this.#workers.length;

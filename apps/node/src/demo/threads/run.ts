@@ -111,8 +111,8 @@ function finalChecks(last: Analysis, departures: string, acknowledged: Int32Arra
     moves === acknowledged[thread] || (thread === victim && moves === acknowledged[thread]! + 1);
   const found = `committed ${last.movesByThread.join(", ")}; acknowledged ${acknowledged.join(", ")}`;
   return [
-    check("Every acknowledged move is there, once", last.movesByThread.every(isRight), found),
-    check("No move is there in part", last.isWhole, "the flights and the counters disagree"),
+    check("Every acknowledged move is present once", last.movesByThread.every(isRight), found),
+    check("No move is partially applied", last.isWhole, "the flights and the counters disagree"),
     check("Every slot has as many departures as before", last.departures === departures, last.departures),
   ];
 }

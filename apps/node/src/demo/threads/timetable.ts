@@ -9,7 +9,7 @@ export const COUNTERS = "counters";
 export const Counter = rowType({ thread: new Int32(), moves: new Int32() }, { key: "thread" });
 export const CANDIDATES = 24;
 
-/** Gives a flight the departure of the candidate with the most similar distance, and the reverse. */
+/** Swaps the departure of a flight with that of the candidate with the most similar distance. */
 export function exchangeDepartures(
   tx: Transaction,
   thread: number,

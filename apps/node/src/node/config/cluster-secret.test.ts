@@ -1,4 +1,4 @@
-/** Tests the forms in which the secret of a cluster may be given, and what its file may look like. */
+/** Tests the accepted formats of the cluster secret and of its file. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,7 +31,7 @@ test.each([
   [" \n", "the file is empty"],
   ["short", "expected 16 to 256 ASCII characters"],
   [`${first}\nпароль-пароль-пароль`, "expected 16 to 256 ASCII characters"],
-])("a file with %j is refused", async (content, why) => {
+])("a file with %j is rejected", async (content, why) => {
   writeFileSync(secretFile, content);
   await expect(readSecret({ secretFile })).rejects.toMatchObject({
     code: "KHONSU_CONFIG_INVALID",
@@ -39,7 +39,7 @@ test.each([
   });
 });
 
-test("a file that is missing is named, and a secret in the environment wins over it", async () => {
+test("a file that is missing is named, and a secret in the environment overrides it", async () => {
   const config = await loadConfig({
     file: join(import.meta.dirname, "../../../khonsu.config.example.yaml"),
     environment: { KHONSU_SECRET_FILE: join(directory, "missing"), KHONSU_SECRET: `${first},none` },
@@ -48,7 +48,7 @@ test("a file that is missing is named, and a secret in the environment wins over
   await expect(readSecret({ secretFile: config.secretFile })).rejects.toThrow("missing");
 });
 
-test("messages do not repeat a secret", () => {
+test("messages do not reveal a secret", () => {
   const code = "KHONSU_CONFIG_INVALID";
   for (const secret of ["hidden", 1234567890123456 as unknown as string, ["hidden"] as unknown as string]) {
     const wrong = () => resolveConfig({ ...SMALL, secret });

@@ -1,7 +1,7 @@
 /**
- * The texts of the setting `secret`, or of the file that `secretFile` names. The first is the secret that
+ * The values of the setting `secret`, or of the file that `secretFile` names. The first is the secret that
  * this node proves to others. The rest are accepted from others while the secret is being replaced, and the
- * word `none` lets nodes in that have no secret yet.
+ * word `none` accepts nodes that have no secret yet.
  */
 import { readFile } from "node:fs/promises";
 import type { ClusterSecret } from "@khonsu/transport-connect";
@@ -12,13 +12,13 @@ export interface SecretSettings {
   readonly secretFile?: string | undefined;
 }
 
-/** Stands for nodes without a secret. */
+/** Represents nodes without a secret. */
 const NONE = "none";
-/** A text that a person would think of could be guessed from a proof. */
+/** A secret that a person would choose could be guessed from a proof. */
 const TEXT = /^[!-+\--~]{16,256}$/;
 
 export const SECRET_FORM =
-  "expected 16 to 256 ASCII characters without blanks and commas, such as openssl rand -hex 32 prints; or several with commas between; or none";
+  "expected 16 to 256 ASCII characters without spaces and commas, such as the output of openssl rand -hex 32; or several, separated by commas; or none";
 
 /** Whether `text` has the form of the setting. */
 export function isSecret(text: string): boolean {
@@ -26,7 +26,7 @@ export function isSecret(text: string): boolean {
   return words.length > 0 && words.every((word) => word === NONE || TEXT.test(word));
 }
 
-/** @returns undefined if nodes are linked with that have no secret, and this node has none itself */
+/** @returns undefined if this node has no secret and accepts nodes without one */
 export function toSecret(text: string): ClusterSecret | undefined {
   const words = wordsOf(text);
   const texts = words.filter((word) => word !== NONE);
@@ -34,7 +34,7 @@ export function toSecret(text: string): ClusterSecret | undefined {
 }
 
 /**
- * The secret of the cluster as the configuration has it. The setting `secret` wins over the file.
+ * The configured cluster secret. The setting `secret` overrides the file.
  * @throws NodeError `KHONSU_CONFIG_INVALID` if the file cannot be used
  */
 export async function readSecret({ secret, secretFile }: SecretSettings): Promise<ClusterSecret | undefined> {
@@ -45,7 +45,7 @@ export async function readSecret({ secret, secretFile }: SecretSettings): Promis
   const bytes = await readFile(secretFile).catch((cause: Error) => {
     throw invalid(cause.message, cause);
   });
-  // Windows PowerShell writes UTF-16 where a command's output goes to a file.
+  // Windows PowerShell writes UTF-16 when a command's output is redirected to a file.
   const isWide = bytes[0] === 0xff && bytes[1] === 0xfe;
   const text = new TextDecoder(isWide ? "utf-16le" : "utf-8").decode(bytes);
   if (text.trim() === "") throw invalid("the file is empty");

@@ -1,4 +1,7 @@
-/** A configuration is built from a file, the environment and flags, and each mistake in them is named. */
+/**
+ * Tests that a configuration is built from a file, the environment and flags, and that each mistake is
+ * reported.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +24,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-test("the example is a configuration, and names its defaults rightly", async () => {
+test("the example is a valid configuration, and states the correct defaults", async () => {
   const example = fileURLToPath(new URL("../../../khonsu.config.example.yaml", import.meta.url));
   const config = await loadConfig({ file: example });
   expect(config).toMatchObject({
@@ -33,7 +36,7 @@ test("the example is a configuration, and names its defaults rightly", async () 
   expect(config.data).toBe(fileURLToPath(new URL("../../../data/node-1", import.meta.url)));
 });
 
-test("JSON and YAML say the same, and the JSON Schema is that of the code", async () => {
+test("JSON and YAML are equivalent, and the JSON Schema matches the code", async () => {
   const json = await loadConfig({ file: file("a.json", JSON.stringify(SMALL)) });
   const yaml = "node: 1\ncluster: small\ndata: data\nfound: [{ node: 1, address: '127.0.0.1:50052' }]\n";
   expect(await loadConfig({ file: file("a.yaml", yaml) })).toEqual(json);
@@ -41,7 +44,7 @@ test("JSON and YAML say the same, and the JSON Schema is that of the code", asyn
   expect(JSON.parse(readFileSync(SCHEMA_FILE, "utf8"))).toEqual(JSON.parse(jsonSchema()));
 });
 
-test("flags win over the environment, and that over the file", async () => {
+test("flags override the environment, which overrides the file", async () => {
   const config = await loadConfig({
     file: file("b.json", JSON.stringify({ ...SMALL, listen: { port: 1, host: "127.0.0.2" } })),
     environment: { KHONSU_LISTEN_PORT: "2", KHONSU_LOG_LEVEL: "debug", KHONSU_CLUSTER: "123", HOME: "/" },
@@ -55,7 +58,7 @@ test("flags win over the environment, and that over the file", async () => {
   });
 });
 
-test("addresses to join are a list with commas", async () => {
+test("addresses to join are a comma-separated list", async () => {
   const { found: _, ...rest } = SMALL;
   const config = await loadConfig({
     file: file("c.json", JSON.stringify(rest)),
@@ -85,7 +88,7 @@ test("etcd is chosen in the environment, and its files are relative to the confi
   });
 });
 
-test("every setting has a variable of its own", () => {
+test("every setting has its own variable", () => {
   const variables = [...SETTINGS.keys()].map(variableOf);
   expect(new Set(variables).size).toBe(variables.length);
   expect(variables).toContain("KHONSU_CHECKPOINTS_RETAIN_ENTRIES");
@@ -102,27 +105,27 @@ test.each([
   [{ ...SMALL, tls: { certificate: "c" } }, /tls\.key: /],
   [{ ...SMALL, tls: { certificate: "c", key: "k", clientAuthority: "a" } }, /without tls\.peerAuthority/],
   [{ ...SMALL, found: [{ node: 2, address: "a:1" }] }, /found: node 1, this one, is missing/],
-  [{ ...SMALL, found: [...SMALL.found, ...SMALL.found] }, /found: node 1 or its address stands there twice/],
+  [{ ...SMALL, found: [...SMALL.found, ...SMALL.found] }, /found: node 1 or its address is listed twice/],
   [{ ...SMALL, found: undefined }, /exactly one of them/],
   [{ ...SMALL, join: ["2@a:1"] }, /exactly one of them/],
   [{ ...SMALL, found: undefined, join: ["a:1"] }, /join\.0: expected "node@host:port"/],
   [{ ...SMALL, timing: { tickMs: 1, electionTicks: 4 } }, /timing: .*40 ms/],
   [{ ...SMALL, consensus: { kind: "etcd" } }, /consensus\.endpoints: the members of etcd are needed/],
-  [{ ...SMALL, consensus: { endpoints: ["a:1"] } }, /consensus\.endpoints: only etcd has some/],
+  [{ ...SMALL, consensus: { endpoints: ["a:1"] } }, /consensus\.endpoints: only etcd has endpoints/],
   [
     { ...SMALL, consensus: { kind: "etcd", endpoints: ["a"] } },
     /consensus\.endpoints\.0: expected "host:port"/,
   ],
   [{ ...SMALL, consensus: { kind: "etcd", endpoints: ["a:1"], user: "u" } }, /one needs the other/],
-  [{ ...SMALL, consensus: { kind: "zookeeper" } }, /"zookeeper" is none of paxos, etcd/],
-] as const)("%j is refused, with the path of what is wrong", (input, reason) => {
+  [{ ...SMALL, consensus: { kind: "zookeeper" } }, /"zookeeper" is not one of paxos, etcd/],
+] as const)("%j is rejected, with the path of the invalid setting", (input, reason) => {
   expect(() => resolveConfig(input as never)).toThrow(
     expect.objectContaining({ code: "KHONSU_CONFIG_INVALID" }),
   );
   expect(() => resolveConfig(input as never)).toThrow(reason);
 });
 
-test("a file that is not there, or is no JSON and no YAML, and a flag that there is not, are named", async () => {
+test("a missing file, a file that is neither JSON nor YAML, and an unknown flag are reported", async () => {
   const code = "KHONSU_CONFIG_INVALID";
   const missing = loadConfig({ file: join(directory, "none.json") });
   await expect(missing).rejects.toMatchObject({ code, message: expect.stringContaining("none.json") });
@@ -149,11 +152,11 @@ test.each([
   [{ ...SMALL, port: 1 }, "port: there is no such setting: did you mean listen.port?"],
   [{ ...SMALL, colour: 1 }, /colour: there is no such setting$/m],
   [{ ...SMALL, data: "" }, "data: it must not be empty"],
-])("%j is told in plain words", (input, words) => {
+])("%j is reported in plain words", (input, words) => {
   expect(() => resolveConfig(input as never)).toThrow(words);
 });
 
-test("a variable that is misspelt is named with the right one, and those of others are left alone", () => {
+test("a misspelt variable is reported with the correct name, and other programs' variables are ignored", () => {
   const nearestTo = (variable: string, value = "1") =>
     misspeltVariables({ [variable]: value }, ["KHONSU_ADDRESS", "KHONSU_TIMEOUT"])[0]?.nearest;
   expect(nearestTo("KHONSU_LISTEN_PROT")).toBe("KHONSU_LISTEN_PORT");
@@ -174,7 +177,7 @@ test("a variable that is misspelt is named with the right one, and those of othe
     expect(nearestTo(name)).toBeUndefined();
 });
 
-test("a node listens where it is told to, or where the founders know it, or at the port of its number", () => {
+test("a node listens on the configured port, else on its bootstrap address, else on the default for its number", () => {
   const initialMember = { ...SMALL, found: [{ node: 1, address: "127.0.0.1:6000" }] };
   expect(portOf(resolveConfig({ ...initialMember, listen: { port: 7000 } }))).toBe(7000);
   expect(portOf(resolveConfig(initialMember))).toBe(6000);

@@ -1,6 +1,6 @@
 /**
- * The errors that keep a node from starting or serving. Each has a stable code and a message that names what
- * to correct.
+ * The errors that prevent a node from starting or serving. Each has a stable code and a message that names
+ * what to correct.
  */
 import { KhonsuError } from "@khonsu/core/errors";
 
@@ -10,7 +10,7 @@ export type NodeErrorCode =
    */
   | "KHONSU_CONFIG_INVALID"
   /**
-   * The node does not know its cluster yet, because the founding nodes wait for one another. `ready()`
+   * The node does not know its cluster yet, because the initial nodes are waiting for one another. `ready()`
    * resolves once it serves.
    */
   | "KHONSU_NODE_NOT_READY"

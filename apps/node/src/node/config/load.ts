@@ -1,6 +1,6 @@
 /**
- * Builds a configuration from a file (JSON or YAML), the environment and flags, and checks it. An error names
- * each wrong value.
+ * Builds a configuration from a file (JSON or YAML), the environment and flags, and validates it. An error
+ * names each invalid value.
  */
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
@@ -33,7 +33,7 @@ export async function loadConfig({ file, environment = {}, flags = [] }: ConfigS
 }
 
 /**
- * Checks a configuration that a program passes. Paths are relative to the current directory.
+ * Validates a configuration that a program passes. Paths are relative to the current directory.
  * @throws NodeError `KHONSU_CONFIG_INVALID`
  */
 export function resolveConfig(input: NodeConfigInput): NodeConfig {
@@ -83,7 +83,7 @@ function problemsOf({ endpoints, kind, passwordFile, tls, user }: NodeConfig["co
   if (kind === "etcd" && endpoints === undefined)
     problems.push('consensus.endpoints: the members of etcd are needed, such as ["10.0.0.7:2379"]');
   if (kind !== "etcd" && endpoints !== undefined)
-    problems.push("consensus.endpoints: only etcd has some, and consensus.kind is not etcd");
+    problems.push("consensus.endpoints: only etcd has endpoints, and consensus.kind is not etcd");
   if ((user === undefined) !== (passwordFile === undefined))
     problems.push("consensus.user, consensus.passwordFile: one needs the other");
   if ((tls?.certificate === undefined) !== (tls?.key === undefined))
@@ -95,10 +95,10 @@ function problemsOf({ endpoints, kind, passwordFile, tls, user }: NodeConfig["co
 function contradictions({ consensus, found, join, node, timing, tls }: NodeConfig): string[] {
   const problems = problemsOf(consensus);
   if (tls?.clientAuthority !== undefined && tls.peerAuthority === undefined) {
-    problems.push("tls.clientAuthority: without tls.peerAuthority everybody can speak as a node");
+    problems.push("tls.clientAuthority: without tls.peerAuthority anyone can act as a node");
   }
   if ((found === undefined) === (join === undefined)) {
-    problems.push("found, join: exactly one of them says how the node came into its cluster");
+    problems.push("found, join: exactly one of them must be set");
   }
   if (found !== undefined) {
     if (!found.some((member) => member.node === node))
@@ -106,11 +106,11 @@ function contradictions({ consensus, found, join, node, timing, tls }: NodeConfi
     const twice = found.find(({ node, address }, index) =>
       found.slice(0, index).some((other) => other.node === node || other.address === address),
     );
-    if (twice !== undefined) problems.push(`found: node ${twice.node} or its address stands there twice`);
+    if (twice !== undefined) problems.push(`found: node ${twice.node} or its address is listed twice`);
   }
   if (timing.tickMs * timing.electionTicks < 40) {
     problems.push(
-      "timing: electionTicks of tickMs each come to less than 40 ms, which a busy machine exceeds by itself",
+      "timing: electionTicks times tickMs is less than 40 ms, which normal delays on a busy machine exceed",
     );
   }
   return problems;

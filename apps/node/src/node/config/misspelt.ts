@@ -1,5 +1,5 @@
 /**
- * Finds environment variables that look like a setting but are none. They cause a warning and not an error.
+ * Finds environment variables that look like a setting but are not. They cause a warning and not an error.
  * Otherwise a node would refuse to start because of another program's variable.
  */
 import { nearest } from "./nearest.ts";
@@ -28,7 +28,7 @@ const OF_KUBERNETES =
   /_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$/;
 const LINK = /^(tcp|udp|sctp):\/\//;
 
-/** @param others the names of further valid variables, such as those that commands read */
+/** @param others the names of additional valid variables, such as those that commands read */
 export function misspeltVariables(
   environment: Readonly<Record<string, string | undefined>>,
   others: Iterable<string>,
@@ -43,7 +43,7 @@ export function misspeltVariables(
   });
 }
 
-/** `KHONSU_PORT` may come from Kubernetes or be a misspelt setting. Its value tells which. */
+/** `KHONSU_PORT` may come from Kubernetes or be a misspelt setting. Its value shows which. */
 function isOfKubernetes(variable: string, value: string): boolean {
   return OF_KUBERNETES.test(variable) && (variable !== "KHONSU_PORT" || LINK.test(value));
 }

@@ -5,8 +5,8 @@ import distance from "damerau-levenshtein";
 const SLIPS_MAX = 2;
 
 /**
- * The candidate that `name` most likely stands for. It differs by a typing error, or has all words of `name`,
- * in any order and possibly with others, as `LISTEN_PORT` does for `PORT`.
+ * The candidate that `name` most likely means. It differs by a typing error, or has all words of `name`, in
+ * any order and possibly with others, as `LISTEN_PORT` does for `PORT`.
  */
 export function nearest(name: string, candidates: Iterable<string>): string | undefined {
   const words = wordsOf(name);

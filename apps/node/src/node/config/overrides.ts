@@ -9,7 +9,7 @@ import { nearest } from "./nearest.ts";
 import { configSchema } from "./schema.ts";
 
 /**
- * All settings as paths with dots, with the form of their values. Lists of members can only be set in the
+ * All settings as paths with dots, with the type of their values. Lists of members can only be set in the
  * file.
  */
 export const SETTINGS: ReadonlyMap<string, "text" | "list" | "value"> = new Map(leaves(configSchema, ""));

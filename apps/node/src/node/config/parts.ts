@@ -7,14 +7,14 @@ import type { NodeConfig } from "./schema.ts";
 const DEFAULT_PORT_BASE = 50_051;
 
 /**
- * The limits for the clients that the log of a group remembers. These clients are its replicas, and each
+ * The limits for the client sessions that a group's log tracks. These clients are its replicas, and each
  * start of a replica counts as a new one. There are therefore few of them, each with many commands in flight.
  * The values are fixed, because checkpoints contain them.
  */
 const SESSIONS = { sessionWindow: 4096, sessionsMax: 64 };
 
 /**
- * The port to listen on: the configured one, or that of this node's address among the founders, or the
+ * The port to listen on: the configured one, or that of this node's address among the initial members, or the
  * default for its number.
  */
 export function portOf({ found, listen, node }: NodeConfig): number {

@@ -1,5 +1,5 @@
 /**
- * Describes what is wrong with a configuration: the path of each setting, and what it requires. The text does
+ * Describes what is wrong with a configuration: the path of each setting, and its requirement. The text does
  * not assume knowledge of the validation library.
  */
 import type { z } from "zod";
@@ -33,7 +33,7 @@ function problemOf(issue: z.core.$ZodIssue, value: unknown, path: string): strin
         : `${kind} is needed, not ${shownAt(path, value)}`;
     }
     case "invalid_value":
-      return `${shown(value)} is none of ${issue.values.join(", ")}`;
+      return `${shown(value)} is not one of ${issue.values.join(", ")}`;
     case "too_small":
       if (issue.origin === "string" || issue.origin === "array") return "it must not be empty";
       return `${shown(value)} is too small: ${issue.inclusive ? "at least" : "more than"} ${issue.minimum} is needed`;
@@ -68,7 +68,7 @@ function valueAt(given: unknown, path: readonly PropertyKey[]): unknown {
   );
 }
 
-/** The value of a setting as messages show it. They do not repeat a secret. */
+/** The value of a setting as messages show it. They never reveal a secret. */
 function shownAt(path: string, value: unknown): string {
   return path === "secret" ? "the given value" : shown(value);
 }

@@ -41,7 +41,7 @@ const consensus = z.strictObject({
     .enum(["paxos", "etcd"])
     .default("paxos")
     .describe(
-      "Who keeps the logs of the shards: the nodes themselves, or an etcd. Fixed for the life of a cluster.",
+      "Where the shards' logs are stored: on the nodes themselves, or in etcd. Fixed for the life of a cluster.",
     ),
   endpoints: z
     .array(etcdEndpoint)
@@ -54,32 +54,32 @@ const consensus = z.strictObject({
     .min(1)
     .max(256)
     .default("khonsu")
-    .describe("etcd: what all keys of the cluster begin with. Clusters may share it."),
-  user: z.string().min(1).optional().describe("etcd: the user, if etcd asks for one."),
+    .describe("etcd: the prefix of all keys of the cluster. Clusters may share it."),
+  user: z.string().min(1).optional().describe("etcd: the user name, if etcd requires authentication."),
   passwordFile: path.optional().describe("etcd: the file with that user's password."),
   tls: z
     .strictObject({
       authority: path
         .optional()
-        .describe("PEM file: whose certificates the members of etcd show. Default: those that Node trusts."),
-      certificate: path.optional().describe("PEM file: the certificate of this node, if etcd asks for one."),
+        .describe("CA certificate (PEM) used to verify the etcd members. Default: the CAs that Node trusts."),
+      certificate: path.optional().describe("Client certificate (PEM) of this node, if etcd requires one."),
       key: path.optional().describe("PEM file: its private key."),
     })
     .optional()
-    .describe("etcd: for members that speak TLS."),
+    .describe("etcd: settings for members that use TLS."),
   leaseSeconds: z
     .int()
     .min(2)
     .max(3600)
     .default(3)
-    .describe("etcd: how long a node that falls silent keeps the lead of its shards, in seconds."),
+    .describe("etcd: how long an unresponsive node remains the leader of its shards, in seconds."),
   historyMs: z
     .int()
     .min(0)
     .max(2 ** 31 - 1)
     .default(60_000)
     .describe(
-      "etcd: how long it keeps what its keys were before, in milliseconds, for everybody who uses it. 0: somebody else compacts it.",
+      "etcd: how long etcd retains old revisions, in milliseconds. This affects all its users. 0: something else compacts etcd.",
     ),
 });
 
@@ -87,47 +87,45 @@ const initialMember = z.strictObject({ node: nodeId, address }).describe("A foun
 
 const tls = z
   .strictObject({
-    certificate: path.describe("PEM file: the certificate, with those between it and its authority."),
+    certificate: path.describe("PEM file: the certificate, followed by any intermediate certificates."),
     key: path.describe("PEM file: its private key."),
     peerAuthority: path
       .optional()
       .describe(
-        "PEM file: whose certificates other nodes must show (mutual TLS). Without it or a secret anybody who reaches the port can speak as a node.",
+        "CA certificate (PEM) used to verify other nodes (mutual TLS). Without it or a secret, anyone who can reach the port can act as a node.",
       ),
     clientAuthority: path
       .optional()
       .describe(
-        "PEM file: whose certificates clients must show, beside a token where there are tokens. Another authority than that of the nodes, which it needs.",
+        "CA certificate (PEM) used to verify clients, in addition to any token. Requires peerAuthority, and must be a different CA.",
       ),
   })
-  .describe(
-    "For clients and for other nodes. Without it the port speaks as it is, to everybody who reaches it.",
-  );
+  .describe("TLS for clients and for other nodes. Without TLS, traffic is unencrypted.");
 
-// Programs may make a whole `NodeConfig`, so a setting that came after the first release is optional there,
-// and has its default here.
+// Programs may build a complete `NodeConfig`, so a setting that was added after the first release is optional
+// there, and has its default here.
 export const MEMORY_PERCENT_DEFAULT = 85;
 export const SQL_MEMORY_PERCENT_DEFAULT = 25;
 
 export const configSchema = z
   .strictObject({
     $schema: z.string().optional().describe("For editors; not looked at."),
-    node: nodeId.describe("The number of this node, unique in the cluster and for life."),
+    node: nodeId.describe("The number of this node. It is unique in the cluster and never changes."),
     cluster: z
       .string()
       .regex(
         /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,
         "expected up to 63 letters, digits, dots, dashes, underscores",
       )
-      .describe("The name of the cluster, for people: it is in the log and in the status."),
-    data: path.describe("The directory of everything that is durable; relative to the configuration file."),
+      .describe("A display name for the cluster, shown in the log and in the status."),
+    data: path.describe("The directory for all durable data, relative to the configuration file."),
     found: z
       .array(initialMember)
       .min(1)
       .max(64)
       .optional()
       .describe(
-        "All founding members, this node included, the same list on each of them. Its addresses are read at each start, the rest only for an empty disk.",
+        "The initial members that bootstrap the cluster, including this node; the same list on each of them. The addresses are read at each start, the rest only with an empty data directory.",
       ),
     join: z
       .array(
@@ -147,18 +145,18 @@ export const configSchema = z
           .min(0)
           .max(65_535)
           .optional()
-          .describe("Default: that of this node in `found`, or else 50051 + node. 0: any that is free."),
+          .describe("Default: this node's port in `found`, or else 50051 + node. 0: any free port."),
       })
       .prefault({}),
     advertise: address
       .optional()
       .describe(
-        "Where others reach this node. Default: as `found` has it, or else listen.host and the port that it listens on. Set it for 0.0.0.0 and `::`.",
+        "The address at which others reach this node. Default: its address in `found`, or else listen.host and the port that it listens on. Set it when listening on 0.0.0.0 or `::`.",
       ),
     zone: zone
       .optional()
-      .describe("Replicas of a shard are put into different zones, as far as there are enough."),
-    weight: weight.default(1).describe("The share of replicas of this node, relative to others."),
+      .describe("The replicas of a shard are placed in different zones, if there are enough zones."),
+    weight: weight.default(1).describe("This node's share of the replicas, relative to other nodes."),
     placement: z
       .strictObject({
         shards: z
@@ -166,7 +164,7 @@ export const configSchema = z
           .min(1)
           .max(SHARDS_MAX)
           .default(SHARDS_DEFAULT)
-          .describe("How many shards a new cluster begins with. `khonsu shards` divides and merges them."),
+          .describe("The initial number of shards of a new cluster. `khonsu shards` splits and merges them."),
         shardBytes: z
           .int()
           .min(0)
@@ -174,7 +172,7 @@ export const configSchema = z
           .optional()
           .meta({ default: SHARD_BYTES_DEFAULT })
           .describe(
-            "A shard with more bytes than this is divided. 0: none is divided or merged by itself. `khonsu shards limit` and `auto` come before it.",
+            "A shard larger than this many bytes is split. 0 disables automatic splits and merges. `khonsu shards limit` and `auto` override this setting.",
           ),
         restMs: z
           .int()
@@ -182,19 +180,19 @@ export const configSchema = z
           .max(86_400_000)
           .optional()
           .meta({ default: COOLDOWN_MS_DEFAULT })
-          .describe("The time without a shift before one begins by itself, in milliseconds."),
+          .describe("The cooldown after a key migration before an automatic one may start, in milliseconds."),
         replicas: z
           .int()
           .min(1)
           .max(REPLICAS_MAX)
           .default(REPLICAS_DEFAULT)
-          .describe("Replicas of each shard, as far as there are nodes."),
+          .describe("The number of replicas per shard, if there are enough nodes."),
         delimiter: z
           .string()
           .refine((text) => text.length === 1 && text <= "\x7f", "expected one ASCII character")
           .optional()
           .describe(
-            "Only what comes before it in a key is hashed, so that a scan within stays in one shard. Fixed when the cluster is founded.",
+            "Only the part of a key before this separator is hashed, so that a scan within that prefix stays in one shard. Fixed when the cluster is bootstrapped.",
           ),
       })
       .prefault({}),
@@ -204,21 +202,21 @@ export const configSchema = z
       .refine(isSecret, SECRET_FORM)
       .optional()
       .describe(
-        "The secret of the cluster, which nodes prove to each other. Best given as the variable. Several, with commas, while it is replaced.",
+        "The cluster secret, with which nodes authenticate each other. Best set through the environment variable. During a rotation, list several, separated by commas.",
       ),
     secretFile: path
       .optional()
-      .describe("The file with that secret, where `secret` is not set; read again when it changes."),
+      .describe("A file with the cluster secret, used if `secret` is not set. Reloaded when it changes."),
     tokens: path
       .optional()
       .describe(
-        "JSON file of the bearer tokens of clients that are let in; read again when it changes. Without it everybody is.",
+        "A JSON file with the bearer tokens of authorized clients. Reloaded when it changes. Without it, no token is required.",
       ),
     pages: z
       .enum(["everybody", "clients", "nobody"])
       .default("everybody")
       .describe(
-        "Who may see `/`, `/status.json`, `/cluster.json` and `/metrics`: everybody; those that are let in as clients; or nobody, and they are not served.",
+        "Access to `/`, `/status.json`, `/cluster.json` and `/metrics`: for everyone, only for authenticated clients, or disabled.",
       ),
     browserOrigins: z
       .array(z.string().min(1))
@@ -246,44 +244,46 @@ export const configSchema = z
           .max(64 * MIB)
           .default(8 * MIB)
           .describe(
-            "The largest message of a client or a peer, and with it the largest single row, in bytes.",
+            "The maximum size of a message from a client or a peer, and thus of a single row, in bytes.",
           ),
         requestsInFlight: z
           .int()
           .min(1)
           .max(1_000_000)
           .default(1024)
-          .describe("Requests of one client that are not answered yet."),
+          .describe("The maximum number of outstanding requests per client."),
         connections: z.int().min(1).max(1_000_000).default(4096).describe("Connections at a time."),
         peerQueueBytes: z
           .int()
           .min(MIB)
           .max(1024 * MIB)
           .default(64 * MIB)
-          .describe("Bytes that wait for one peer."),
+          .describe("The maximum number of bytes queued for one peer."),
         memoryPercent: z
           .int()
           .min(1)
           .max(100)
           .optional()
           .meta({ default: MEMORY_PERCENT_DEFAULT })
-          .describe("The share of its memory above which the node takes no more data, in percent."),
+          .describe("The memory use, in percent, above which the node rejects new data."),
         sqlMemoryPercent: z
           .int()
           .min(1)
           .max(100)
           .optional()
           .meta({ default: SQL_MEMORY_PERCENT_DEFAULT })
-          .describe("The share of its memory that SQL may use if the data leaves that much, in percent."),
+          .describe(
+            "The percentage of the node's memory that SQL may use, if the data leaves that much free.",
+          ),
       })
       .prefault({}),
     retention: z
       .strictObject({
-        snapshotMs: milliseconds.default(60_000).describe("How old a snapshot may be, in milliseconds."),
+        snapshotMs: milliseconds.default(60_000).describe("The maximum age of a snapshot, in milliseconds."),
         snapshotMaxMs: milliseconds
           .default(3_600_000)
           .describe(
-            "How old one may be that a transaction goes on reading at, such as a backup, in milliseconds. So long may old versions be kept.",
+            "The maximum age of a snapshot that a transaction is still reading, such as a backup, in milliseconds. Old versions may be retained this long.",
           ),
         outcomeMs: milliseconds
           .default(120_000)
@@ -298,19 +298,19 @@ export const configSchema = z
           .min(1)
           .max(10_000_000)
           .default(65_536)
-          .describe("Entries after which a shard makes a checkpoint."),
+          .describe("The number of log entries after which a shard writes a checkpoint."),
         bytes: z
           .int()
           .min(1024)
           .max(4096 * MIB)
           .default(64 * MIB)
-          .describe("Bytes of entries after which it makes one."),
+          .describe("The total size of log entries, in bytes, after which a shard writes a checkpoint."),
         retainEntries: z
           .int()
           .min(0)
           .max(10_000_000)
           .default(8192)
-          .describe("Entries kept at most for replicas that lag a little."),
+          .describe("The maximum number of log entries retained for replicas that lag slightly."),
       })
       .prefault({}),
     timing: z
@@ -320,16 +320,18 @@ export const configSchema = z
           .min(1)
           .max(1000)
           .default(50)
-          .describe("The unit of time of consensus, in milliseconds."),
+          .describe("The length of a consensus tick, in milliseconds."),
         electionTicks: z
           .int()
           .min(4)
           .max(1000)
           .default(10)
-          .describe("Ticks without a leader before another is looked for."),
+          .describe("The number of ticks without a leader before an election starts."),
         shutdownMs: milliseconds
           .default(10_000)
-          .describe("How long handing over and draining may take when the node stops."),
+          .describe(
+            "The time allowed for transferring leadership and draining requests when the node stops.",
+          ),
       })
       .prefault({}),
     log: z
@@ -340,7 +342,7 @@ export const configSchema = z
   })
   .describe("Configuration of a Khonsu node.");
 
-/** The configuration as a file or a caller of `startNode` gives it. */
+/** The configuration as a file or a caller of `startNode` provides it. */
 export type NodeConfigInput = z.input<typeof configSchema>;
 /** The configuration with all defaults filled in. */
 export type NodeConfig = z.output<typeof configSchema>;

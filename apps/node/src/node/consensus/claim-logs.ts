@@ -1,7 +1,7 @@
 /**
- * Keeps a node from going on with another consensus than it began with. Its groups would begin again with
- * empty logs. `consensus` in the data directory is a folder with the logs of Paxos, or a file that says where
- * they are. A version of Khonsu that knows no such file does not start there either.
+ * Prevents a node from switching to a different consensus implementation, because its groups would restart
+ * with empty logs. `consensus` in the data directory is a folder with the Paxos logs, or a file that says
+ * where the logs are. A Khonsu version that does not know such a file also refuses to start there.
  */
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { putInPlace } from "../../durable-file.ts";
@@ -12,7 +12,7 @@ type Kind = "etcd" | "paxos";
 const NAMES: Readonly<Record<Kind, string>> = { etcd: "etcd", paxos: "Khonsu's own consensus" };
 
 /**
- * @param path of `consensus` in the data directory
+ * @param path the path of `consensus` in the data directory
  * @throws NodeError `KHONSU_CONFIG_INVALID` if the logs are kept by the other kind
  */
 export async function claimLogs(path: string, kind: Kind): Promise<void> {
@@ -40,6 +40,6 @@ async function kindAt(path: string): Promise<Kind | undefined> {
   if (text.includes('"etcd"')) return "etcd";
   throw new NodeError(
     "KHONSU_CONFIG_INVALID",
-    `Cannot read ${path}: it says nothing that this version knows`,
+    `Cannot read ${path}: this version does not understand its contents`,
   );
 }

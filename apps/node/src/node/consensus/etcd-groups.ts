@@ -1,4 +1,4 @@
-/** The groups of a node whose logs are in an etcd, beside the node. */
+/** A node's groups, with their logs in an external etcd. */
 import { readFile } from "node:fs/promises";
 import type { OpenConsensus } from "@khonsu/cluster";
 import { EtcdClient, type EtcdError, EtcdLogs, type EtcdTls } from "@khonsu/consensus-etcd";
@@ -12,10 +12,10 @@ import type { GroupReport, HostedGroups } from "./hosted-groups.ts";
 export interface EtcdGroupsOptions {
   readonly runtime: Runtime;
   readonly config: Pick<NodeConfig, "checkpoints" | "consensus">;
-  /** Where the node keeps the kind of its consensus. */
+  /** The file in which the node records its kind of consensus. */
   readonly path: string;
   readonly log: Logger;
-  /** Reports that a group has stopped for good. */
+  /** Reports that a group has stopped permanently. */
   readonly onFenced: (group: number, error: EtcdError) => void;
 }
 
@@ -67,7 +67,7 @@ export class EtcdGroups implements HostedGroups {
     await (isEnded ? logs?.dissolve(group) : logs?.drop(group));
   }
 
-  /** Nodes have nothing to tell each other about logs. */
+  /** Nodes exchange no log messages. */
   receive(): void {}
 
   report(group: number): GroupReport | undefined {

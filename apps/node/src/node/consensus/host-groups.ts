@@ -1,4 +1,4 @@
-/** Chooses who keeps the logs of a node's groups, as the configuration says. */
+/** Chooses where the logs of a node's groups are stored, according to the configuration. */
 import { join } from "node:path";
 import type { Runtime } from "@khonsu/core";
 import { limitsOf } from "../config/parts.ts";

@@ -1,11 +1,11 @@
 /**
- * The replicas of groups on a node, whichever consensus keeps their logs. `PaxosGroups` keeps them on the
- * disks of the nodes, `EtcdGroups` in an etcd.
+ * The replicas of groups on a node, independent of the consensus implementation. `PaxosGroups` stores the
+ * logs on the nodes' disks, `EtcdGroups` in etcd.
  */
 import type { OpenConsensus } from "@khonsu/cluster";
 import type { HostedShardStatus } from "../node-status.ts";
 
-/** What a replica says of its log. */
+/** A replica's report on its log. */
 export interface GroupReport
   extends Pick<
     HostedShardStatus,
@@ -21,7 +21,7 @@ export interface GroupReport
     | "role"
     | "trimmed"
   > {
-  /** The node that leads, if the replica knows it. */
+  /** The leader, if the replica knows it. */
   readonly leader: number | undefined;
 }
 
@@ -33,14 +33,14 @@ export interface GroupError extends Error {
 export interface HostedGroups {
   /** Whether a group works only while this node reaches a majority of the nodes that have a replica. */
   readonly needsMajority: boolean;
-  /** Opens what all groups share. Called once, before any group is opened. */
+  /** Opens the resources that all groups share. Called once, before any group is opened. */
   start(): Promise<void>;
   readonly open: OpenConsensus;
   /**
    * Closes the replica of `group` if it is open, and deletes its data on this node. The group has removed
-   * this replica for good.
+   * this replica permanently.
    *
-   * @param isEnded whether the whole group has ended, so that what its replicas share is deleted too
+   * @param isEnded whether the whole group has ended, so that the data that its replicas share is deleted too
    */
   drop(group: number, isEnded: boolean): Promise<void>;
   /** Passes on a message from another node. */
@@ -51,12 +51,12 @@ export interface HostedGroups {
   led(): number[];
   /** The faults that stopped groups, by group. */
   readonly fenced: ReadonlyMap<number, Error>;
-  /** Why no group can work at the moment; undefined if they can. */
+  /** Why no group can work currently; undefined if they can. */
   readonly problem: string | undefined;
-  /** Why the logs take no entries for lack of space; undefined if they do. */
+  /** Why the logs accept no entries for lack of space; undefined if they do. */
   readonly fullBecause?: string | undefined;
-  /** What will become a problem unless an operator acts. */
+  /** Conditions that will become problems unless an operator acts. */
   readonly warnings?: readonly string[];
-  /** Closes all groups. Their logs stay. */
+  /** Closes all groups. Their logs are kept. */
   close(): Promise<void>;
 }

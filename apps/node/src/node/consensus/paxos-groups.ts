@@ -1,7 +1,7 @@
 /**
  * The Paxos groups that a node takes part in, each with a `ReplicatedLog`. All of them write to the node's
- * single acceptor log, so that one synced write a turn serves every group. A group that stopped because of a
- * fault stays in the list as fenced, with the reason, and the node is then not ready.
+ * single acceptor log, so that one synced write per event loop turn serves every group. A group that stopped
+ * because of a fault stays in the list as fenced, with the reason, and the node is then not ready.
  */
 import type { Consensus, LogApplication, ReplicaStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
@@ -23,7 +23,7 @@ import { SharedTimers } from "./shared-timers.ts";
 
 /** Larger messages are sent separately, so that they do not delay others. */
 const BULK_BYTES = 2 ** 17;
-/** What a commit may lose when the fastest follower pauses. */
+/** The maximum delay of a commit when the fastest follower pauses. */
 const RESERVE_DELAY_MS = 10;
 
 export interface PaxosGroupsOptions {
@@ -43,7 +43,7 @@ export interface PaxosGroupsOptions {
   readonly onRecovered?: (recovered: Recovered) => Recovered;
   /** Reports the milliseconds that a synced write took. */
   readonly onSync: (milliseconds: number) => void;
-  /** Reports that a group has stopped for good. */
+  /** Reports that a group has stopped permanently. */
   readonly onFenced: (group: number, error: PaxosError) => void;
 }
 
@@ -165,12 +165,12 @@ export class PaxosGroups implements HostedGroups {
 
   #send(group: number, envelope: Envelope): void {
     const message = this.#envelopes.encode(envelope);
-    // Followers would elect another leader if its signs of life waited behind a large command.
+    // Followers would elect another leader if its heartbeats waited behind a large command.
     const isBulk = envelope.message.kind === "chunk" || message.length > BULK_BYTES;
     this.#options.send(nodeOf(envelope.to), group, message, isBulk);
   }
 
-  /** Closes the replica of a group. Its log stays. */
+  /** Closes the replica of a group. Its log is kept. */
   async closeGroup(group: number): Promise<void> {
     const hosted = this.#groups.get(group);
     this.#groups.delete(group);
@@ -178,7 +178,7 @@ export class PaxosGroups implements HostedGroups {
   }
 
   #onFenced(group: number, error: PaxosError): void {
-    // A retired replica was removed from its group as the directory demands. It is deleted soon and is not a
+    // A retired replica was removed from its group as the directory requires. It is deleted soon and is not a
     // fault.
     if (error.code !== "KHONSU_REPLICA_RETIRED") this.#fenced.set(group, error);
     this.#options.onFenced(group, error);

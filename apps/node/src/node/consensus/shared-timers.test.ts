@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SharedTimers } from "./shared-timers.ts";
 
-/** A clock that a test sets by hand. */
+/** A clock that a test sets manually. */
 function manual() {
   const timers = new Set<{ readonly at: number; readonly run: () => void }>();
   const clock = {
@@ -36,7 +36,7 @@ function manual() {
   return clock;
 }
 
-test("who waits for the same point of a grid is called by one timer, and not before that point", () => {
+test("callbacks for the same grid point share one timer, and are not called before that point", () => {
   const property = fc.property(
     fc.array(fc.integer({ min: 0, max: 49_000 }), { minLength: 1, maxLength: 20 }),
     (microseconds) => {
@@ -57,7 +57,7 @@ test("who waits for the same point of a grid is called by one timer, and not bef
   fc.assert(property);
 });
 
-test("each is called once, in order, at most a millisecond early; what is cancelled is not, and leaves no timer", () => {
+test("each callback runs once, in order, at most a millisecond early; a cancelled one does not run and leaves no timer", () => {
   const clock = manual();
   const timers = new SharedTimers(clock);
   const called: string[] = [];
@@ -79,7 +79,7 @@ test("each is called once, in order, at most a millisecond early; what is cancel
   expect(clock.timers.size).toBe(0);
 });
 
-test("one that is called may cancel another of the same millisecond", () => {
+test("a callback may cancel another of the same millisecond", () => {
   const clock = manual();
   const timers = new SharedTimers(clock);
   const called: string[] = [];

@@ -2,7 +2,7 @@
  * Combines timers that are due within the same millisecond into one. The groups of a node tick at the same
  * times. With separate timers, the ticks would be spread over several turns of the event loop, because a
  * timer counts whole milliseconds from the turn in which it starts. Each turn would then cost a wake-up and
- * messages of its own.
+ * its own messages.
  */
 import type { Runtime } from "@khonsu/core";
 

@@ -40,7 +40,7 @@ const commandSchema = z.discriminatedUnion("kind", [
 /** The commands that this route accepts. */
 export type AdminCommand = z.infer<typeof commandSchema>;
 
-/** The answer to a command that was not carried out. */
+/** The response to a rejected command. */
 export interface AdminRefusal {
   readonly code: string;
   readonly message: string;
@@ -74,14 +74,14 @@ async function serve(
     return;
   }
   const body = await bodyOf(request);
-  // The token may have been withdrawn while the body arrived.
+  // The token may have been revoked while the body arrived.
   const lateRefusal = refusalOf(request, access);
   if (lateRefusal !== undefined) return respond(response, ...lateRefusal);
   const command = body === undefined ? undefined : parse(body);
   if (command === undefined) {
     respond(response, 400, {
       code: "KHONSU_INVALID_OPTION",
-      message: "The body is no change of members or shards",
+      message: "The body is not a change of members or shards",
       retryable: false,
     });
     return;
@@ -107,7 +107,7 @@ function refusalOf(
     [status, { code, message, retryable: false }] as const;
   if (method !== "POST") return refuse(405, "KHONSU_INVALID_OPTION", "Changes of members are posted");
   if (headers["content-type"]?.split(";", 1)[0] !== "application/json")
-    return refuse(415, "KHONSU_INVALID_OPTION", "The body is to be application/json");
+    return refuse(415, "KHONSU_INVALID_OPTION", "The body must be application/json");
   const reason = unauthenticated(request, access);
   if (reason !== undefined) return refuse(401, "KHONSU_UNAUTHENTICATED", reason);
   if (isReadOnly(request, access))
@@ -121,7 +121,7 @@ async function bodyOf(request: NodeRequest): Promise<string | undefined> {
   let length = 0;
   for await (const piece of request as AsyncIterable<Buffer>) {
     length += piece.length;
-    // Leaving the loop would close the connection before the refusal is sent.
+    // Leaving the loop would close the connection before the rejection is sent.
     if (length <= BODY_BYTES_MAX) pieces.push(piece);
   }
   return length > BODY_BYTES_MAX ? undefined : Buffer.concat(pieces).toString();

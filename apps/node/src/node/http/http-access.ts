@@ -1,14 +1,14 @@
 /**
- * Decides who may use a node's HTTP routes, which are not calls of a service. The rules are those for
+ * Authenticates requests to a node's HTTP routes that are not service calls. The rules are the same as for
  * clients. A bearer token is checked first. Pages also accept the token as the password in a browser's login
- * dialogue, with any user name.
+ * dialog, with any user name.
  */
 import { type Authenticator, connectionOf, type NodeRequest } from "@khonsu/transport-connect";
 
 export interface HttpAccess {
   /** Checks tokens; undefined if none is required. */
   readonly authenticator: Authenticator | undefined;
-  /** Whether a certificate of the clients' authority is required. */
+  /** Whether a certificate from the client CA is required. */
   readonly needsCertificate: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface HttpAccess {
 export const BEARER_CHALLENGE = 'Bearer realm="khonsu"';
 export const PAGE_CHALLENGES = [BEARER_CHALLENGE, 'Basic realm="khonsu", charset="UTF-8"'];
 
-/** The reason why the request is refused, as text; undefined if it is accepted. */
+/** The reason why the request is rejected, as text; undefined if it is accepted. */
 export function unauthenticated(
   request: NodeRequest,
   { authenticator, needsCertificate }: HttpAccess,
@@ -38,7 +38,7 @@ export function isReadOnly(request: NodeRequest, { authenticator }: HttpAccess):
   return authenticator?.authenticate(tokenOf(request.headers.authorization, false))?.isReadOnly === true;
 }
 
-/** The case of the scheme's letters does not matter (RFC 9110, section 11.1). */
+/** The scheme is case-insensitive (RFC 9110, section 11.1). */
 function tokenOf(authorization: string | undefined, takesPassword: boolean): string | undefined {
   const [, scheme, credentials] = authorization?.match(/^([a-z]+) +(\S+) *$/i) ?? [];
   if (scheme?.toLowerCase() === "bearer") return credentials;

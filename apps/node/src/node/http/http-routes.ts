@@ -1,7 +1,7 @@
 /**
- * Serves HTTP requests from browsers, metric scrapers and curl, beside the node's services. The routes are
+ * Serves HTTP requests from browsers, metric scrapers and curl, alongside the node's services. The routes are
  * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, and changes of members. The setting `pages`
- * says who may use all of them but the last.
+ * controls access to all but the last.
  */
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";
 import type { ClusterReport } from "../../report/cluster-report.ts";

@@ -1,6 +1,6 @@
 /**
- * Hands durations to a histogram many at a time. One by one they would delay each commit and each vote, since
- * the code of a histogram has left the processor's caches by then.
+ * Passes durations to a histogram in batches. Recording them one by one would delay each commit and each
+ * vote, since the histogram's code is no longer in the CPU caches by then.
  */
 import type { Histogram } from "prom-client";
 
@@ -21,7 +21,7 @@ export class GatheredDurations {
     if (this.#count === GATHERED_MAX) this.flush();
   }
 
-  /** To be called before the histogram is read. */
+  /** Must be called before the histogram is read. */
   flush(): void {
     for (let i = 0; i < this.#count; i++) this.#histogram.observe(this.#milliseconds[i]! / 1000);
     this.#count = 0;

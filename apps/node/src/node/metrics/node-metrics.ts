@@ -1,7 +1,7 @@
 /**
  * The metrics that Prometheus reads from `GET /metrics`. Counters and histograms of commits and synced writes
- * are updated when the events happen. All other metrics come from the node's status, which is read once for
- * each scrape. docs/monitoring.md lists the metrics.
+ * are updated when the events happen. All other metrics come from the node's status, which is read once per
+ * scrape. docs/monitoring.md lists the metrics.
  */
 
 import { setTimeout } from "node:timers/promises";
@@ -28,14 +28,14 @@ export class NodeMetrics {
   readonly #fenced: Counter;
   /**
    * Whether metrics of the process are still to be added. That is done at the first scrape, because a timer
-   * measures the event loop's delay a hundred times a second from then on.
+   * measures the event loop's delay a hundred times per second from then on.
    */
   #lacksProcess: boolean;
   /** The status for the current scrape. */
   #status: NodeStatus | undefined;
 
   /**
-   * @param status reads the node's status, once for each scrape
+   * @param status reads the node's status, once per scrape
    * @param isProcess whether to include metrics of the process. If a process has several nodes, only one of
    *   them should.
    */
@@ -46,21 +46,21 @@ export class NodeMetrics {
     this.#lacksProcess = isProcess;
     this.#commits = new Counter({
       name: "khonsu_commits_total",
-      help: "Attempts to commit through this node, by what became of them.",
+      help: "Commit attempts through this node, by result.",
       labelNames: ["result"],
       registers,
     });
     this.#commitSeconds = new GatheredDurations(
       new Histogram({
         name: "khonsu_commit_seconds",
-        help: "From the request to commit to the acknowledgement, of those that committed.",
+        help: "Time from the commit request to the acknowledgement, for successful commits.",
         buckets: SECONDS,
         registers,
       }),
     );
     this.#validations = new Counter({
       name: "khonsu_validations_total",
-      help: "Validations of transactions that only read, one a shard.",
+      help: "Validations of read-only transactions, one per shard.",
       labelNames: ["result"],
       registers,
     });
@@ -74,7 +74,7 @@ export class NodeMetrics {
     );
     this.#fenced = new Counter({
       name: "khonsu_groups_fenced_total",
-      help: "Consensus groups that a fault has stopped. Above 0 somebody has to look.",
+      help: "Consensus groups that a fault has stopped. A value above 0 needs attention.",
       registers,
     });
     for (const series of STATUS_GAUGES) this.#addGauge(series, registers);
@@ -93,7 +93,7 @@ export class NodeMetrics {
 
   /** The metrics in the text format of Prometheus. */
   async text(): Promise<string> {
-    // The delays of the event loop are no numbers before the first is measured.
+    // The event loop delay metrics are NaN before the first measurement.
     if (this.#addProcess()) await setTimeout(FIRST_DELAYS_MS);
     this.#status = this.#readStatus();
     this.#commitSeconds.flush();
@@ -118,7 +118,7 @@ export class NodeMetrics {
     this.#fenced.inc();
   }
 
-  /** Adds the metrics of the process if they are still lacking. Returns whether they were. */
+  /** Adds the metrics of the process if they are still missing. Returns whether they were. */
   #addProcess(): boolean {
     if (!this.#lacksProcess) return false;
     this.#lacksProcess = false;

@@ -1,5 +1,5 @@
 /**
- * Quantiles of durations over about the last minute. Two histograms take turns, so that old values expire
+ * Quantiles of durations over about the last minute. Two histograms alternate, so that old values expire
  * without being stored one by one.
  */
 import { build, type Histogram } from "hdr-histogram-js";
@@ -15,7 +15,7 @@ export class RecentQuantiles {
   #previous = histogram();
   #turnedAt: number;
 
-  /** @param now returns milliseconds since any fixed moment */
+  /** @param now returns milliseconds since an arbitrary origin */
   constructor(now: () => number) {
     this.#now = now;
     this.#turnedAt = now();

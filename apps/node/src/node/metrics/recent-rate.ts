@@ -1,4 +1,4 @@
-/** A rate over the last ten seconds. Events are counted by the second, and the current second is left out. */
+/** A rate over the last ten seconds. Events are counted per second, and the current second is excluded. */
 
 const SECONDS = 10;
 
@@ -9,7 +9,7 @@ export class RecentRate {
   #second: number;
   readonly #startedAt: number;
 
-  /** @param now returns milliseconds since any fixed moment */
+  /** @param now returns milliseconds since an arbitrary origin */
   constructor(now: () => number) {
     this.#now = now;
     this.#second = Math.floor(now() / 1000);

@@ -1,5 +1,5 @@
 /**
- * The transactions of clients through a node over the last two minutes, in slots of two seconds, for charts.
+ * The client transactions through a node over the last two minutes, in slots of two seconds, for charts.
  * Durations are counted in buckets, each a fifth wider than the one before. The counts of several nodes can
  * therefore be added and still give quantiles.
  */
@@ -36,7 +36,7 @@ export class RecentTraffic {
   readonly #epoch: number;
   #slots: OpenSlot[] = [];
 
-  /** @param now returns milliseconds since any fixed moment and never goes back */
+  /** @param now returns milliseconds from a monotonic clock */
   constructor(now: () => number, wallClock: () => number = Date.now) {
     this.#now = now;
     this.#epoch = wallClock() - now();
@@ -85,7 +85,7 @@ function bucketOf(milliseconds: number): number {
   return Math.round(BUCKETS_PER_DOUBLING * Math.log2(Math.max(1, milliseconds * 1000)));
 }
 
-/** The duration in milliseconds that a bucket stands for, accurate to a tenth. */
+/** The duration in milliseconds that a bucket represents, accurate to a tenth. */
 export function millisecondsOf(bucket: number): number {
   return 2 ** (bucket / BUCKETS_PER_DOUBLING) / 1000;
 }

@@ -1,6 +1,6 @@
 /**
  * The metrics that are read from a node's status. Values that go up and down are gauges, values that only
- * rise are counters. Three counters are also served under older names without `_total`.
+ * increase are counters. Three counters are also served under older names without `_total`.
  */
 import type { HostedShardStatus, NodeStatus } from "../node-status.ts";
 
@@ -26,20 +26,16 @@ export const STATUS_GAUGES: readonly Series[] = [
   ),
   ofNode("khonsu_disk_size_bytes", "Size of the data's file system.", ({ storage }) => storage.sizeBytes),
   ofPeers("khonsu_peer_up", "1 if the link to the node is up.", ({ link }) => (link === "up" ? 1 : 0)),
-  ofPeers(
-    "khonsu_peer_queued_bytes",
-    "Bytes that wait to be sent to the node.",
-    ({ queuedBytes }) => queuedBytes,
-  ),
+  ofPeers("khonsu_peer_queued_bytes", "Bytes queued for the node.", ({ queuedBytes }) => queuedBytes),
   ofShards("leader", "1 if this node leads the shard.", ({ role }) => (role === "leader" ? 1 : 0)),
   ofShards("lag", "Entries that are decided and not applied here.", ({ lag }) => lag),
-  ofShards("follower_lag", "At the leader: entries that the slowest replica is behind.", ({ followers }) =>
+  ofShards("follower_lag", "On the leader: the lag of the slowest replica, in entries.", ({ followers }) =>
     Math.max(0, ...followers.map(({ lag }) => lag)),
   ),
   ofShards("in_doubt", "Transactions that are prepared and not decided.", ({ inDoubt }) => inDoubt),
   ofShards(
     "turns_waiting",
-    "Transactions that wait for their turn at contended keys.",
+    "Transactions that wait for an advisory lock on contended keys.",
     ({ turns }) => turns.waiting,
   ),
   ofShards("queued", "Proposals that wait.", ({ queued }) => queued),
@@ -63,7 +59,7 @@ export const STATUS_COUNTERS: readonly Series[] = [
   ofShards("applied_total", "Log entries applied; the index of the last one.", ({ applied }) => applied),
   {
     name: "khonsu_shard_turns_total",
-    help: "Turns at contended keys since the replica was opened, by what became of them: granted, expired, denied.",
+    help: "Advisory lock requests for contended keys since the replica was opened, by result: granted, expired, denied.",
     labelNames: ["shard", "result"],
     read: (status) =>
       hosted(status).flatMap(({ shard, here }) =>

@@ -16,7 +16,7 @@ export class Telemetry {
   readonly #resources: NodeResources;
   #syncs = 0;
 
-  /** @param now returns milliseconds since any fixed moment and never goes back */
+  /** @param now returns milliseconds from a monotonic clock */
   constructor(node: number, log: Logger, now: () => number, status: () => NodeStatus, isProcess: boolean) {
     this.log = log;
     this.metrics = new NodeMetrics(node, status, isProcess);
@@ -34,13 +34,13 @@ export class Telemetry {
     this.metrics.onSync(milliseconds);
   }
 
-  /** A group has stopped for good. This is reported in the log and in the metrics. */
+  /** A group has stopped permanently. This is reported in the log and in the metrics. */
   onFenced(group: number, error: GroupError): void {
     this.metrics.onFenced();
     const isWanted = error.code === "KHONSU_REPLICA_RETIRED";
     const what = isWanted
       ? "the replica was removed from its group"
-      : "THE GROUP IS FENCED: its replica has stopped for good";
+      : "THE GROUP IS FENCED: its replica has stopped permanently";
     this.log[isWanted ? "info" : "fatal"]({ group, code: error.code, err: error }, what);
   }
 
@@ -50,14 +50,14 @@ export class Telemetry {
     if ("code" in event && event.code === "KHONSU_PROTOCOL_VERSION")
       this.log.error(
         fields,
-        "a node speaks no version of the protocol in common with this one: upgrade the older",
+        "a node has no protocol version in common with this one: upgrade the older node",
       );
     else if (kind === "up") this.log.info(fields, "a link is up");
     else if (kind === "down") this.log.warn(fields, "a link is down, or could not be made");
-    else if (kind === "refused") this.log.warn(fields, "somebody was refused as a peer");
+    else if (kind === "refused") this.log.warn(fields, "a peer connection was rejected");
     else if (kind === "disowned")
       this.log.error({ ...fields, err: event.error }, "another node knows a later state of this one");
-    else this.log.error({ ...fields, err: event.error }, "a message of a peer could not be handled");
+    else this.log.error({ ...fields, err: event.error }, "a message from a peer could not be handled");
   }
 
   storage(directory: string): StorageStatus {

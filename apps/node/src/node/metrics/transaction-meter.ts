@@ -8,11 +8,11 @@ import { RecentQuantiles } from "./recent-quantiles.ts";
 import { RecentRate } from "./recent-rate.ts";
 import { RecentTraffic } from "./recent-traffic.ts";
 
-/** Gets every attempt to commit, for metrics. */
+/** Receives every commit attempt, for metrics. */
 export interface MeterEvents {
-  /** `result` is "committed" or the kind of refusal, as in `TransactionCounters.refused`. */
+  /** `result` is "committed" or the kind of rejection, as in `TransactionCounters.refused`. */
   readonly onCommit: (result: string, milliseconds: number) => void;
-  /** Reports the validation of a transaction that only read. */
+  /** Reports the validation of a read-only transaction. */
   readonly onValidation: (isValid: boolean) => void;
 }
 
@@ -27,7 +27,7 @@ export class TransactionMeter {
   /** The same counts over the last minutes, for charts. */
   readonly traffic: RecentTraffic;
 
-  /** @param now returns milliseconds since any fixed moment and never goes back */
+  /** @param now returns milliseconds from a monotonic clock */
   constructor(now: () => number, events: MeterEvents) {
     this.#now = now;
     this.#events = events;

@@ -1,6 +1,6 @@
 /**
- * CL-12: keeps web pages of other sites away. CORS alone does not: a site can point its own name at the
- * node's address (DNS rebinding), and the browser then treats the node as that site. Such a request still
+ * CL-12: blocks requests from other sites' web pages. CORS alone does not: a site can point its own name at
+ * the node's address (DNS rebinding), and the browser then treats the node as that site. Such a request still
  * names the site in its `Host`, so the node serves only names that no other site can have.
  */
 import { isIP } from "node:net";
@@ -19,12 +19,12 @@ export interface HostCheckOptions {
   readonly now: () => number;
 }
 
-/** Endings that public DNS does not serve. Containers and Kubernetes give them to services. */
+/** Suffixes that public DNS does not serve. Containers and Kubernetes assign them to services. */
 const PRIVATE_NAMES = ["*.localhost", "*.internal", "*.svc", "*.cluster.local"];
 const PEER_PATHS = "/khonsu.peer.v1.";
-/** The paths that need a token wherever there are tokens, and the health service, which shows no data. */
+/** The paths that need a token if tokens are configured, and the health service, which shows no data. */
 const GUARDED_PATHS = /^\/(khonsu\.client\.v1\.|arrow\.flight\.|grpc\.|admin\/)/;
-/** The log names each refusal once in this time, and no more than `LOGGED_MAX` different ones. */
+/** The log reports each rejection once in this interval, and no more than `LOGGED_MAX` different ones. */
 const LOG_MS = 60_000;
 const LOGGED_MAX = 16;
 
@@ -74,7 +74,7 @@ export class HostCheck {
     return this.#names.some((each) => (each.startsWith("*") ? name.endsWith(each.slice(1)) : each === name));
   }
 
-  /** Whether a page fails anyway: at the name in the node's certificate, or for lack of a token. */
+  /** Whether a page fails anyway: because of the name in the node's certificate, or for lack of a token. */
   #isGuarded(request: NodeRequest): boolean {
     const { access, config } = this.#options;
     if (connectionOf(request).isEncrypted) return true;
@@ -95,10 +95,10 @@ export class HostCheck {
   }
 }
 
-/** The name in "host:port", in lower case, without the dot that may end it. */
+/** The name in "host:port", in lower case, without a trailing dot. */
 function nameIn(authority: string): string {
   const name = /^\[(.*)\]/.exec(authority)?.[1] ?? authority.replace(/:\d*$/, "");
-  // Node's HTTP/2 client leaves out the brackets of an IPv6 address.
+  // Node's HTTP/2 client omits the brackets of an IPv6 address.
   const bare = isIP(authority) > 0 ? authority : name;
   // `example.` is a public name although it has one label, so it keeps its dot.
   return bare.toLowerCase().replace(/^(localhost|.+\..+)\.$/, "$1");

@@ -1,4 +1,4 @@
-/** Tests which nodes let strangers join. */
+/** Tests which nodes let unauthenticated peers join. */
 import { expect, test } from "vitest";
 import { resolveConfig } from "../config/load.ts";
 import type { NodeConfigInput } from "../config/schema.ts";

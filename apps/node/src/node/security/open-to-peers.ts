@@ -1,6 +1,6 @@
 /**
- * Recognizes a node that believes every program that reaches its port to be a node. Such a program can read
- * and write all data, even where clients need a token.
+ * Recognizes a node that accepts every program that reaches its port as a peer. Such a program can read and
+ * write all data, even if clients need a token.
  */
 import type { ClusterSecret } from "@khonsu/transport-connect";
 import type { NodeConfig } from "../config/schema.ts";

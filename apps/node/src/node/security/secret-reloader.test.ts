@@ -1,4 +1,4 @@
-/** Tests that a running node takes a changed secret from its file, once the file is complete. */
+/** Tests that a running node loads a changed secret from its file, once the file is complete. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ const directory = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 const [first, second] = ["first-0123456789", "second-0123456789"];
 
-test("a change is taken once two checks have found it; a file that cannot be used leaves the secret", async () => {
+test("a change is applied once two checks have seen it, and an unusable file leaves the secret unchanged", async () => {
   const secretFile = join(directory, "cluster.secret");
   const renewed: (ClusterSecret | undefined)[] = [];
   const lines: string[] = [];
@@ -35,7 +35,7 @@ test("a change is taken once two checks have found it; a file that cannot be use
   await change(`${second}\nnone`);
   await change("none");
   expect(renewed.slice(1)).toEqual([{ texts: [second], isOptional: true }, undefined]);
-  const used = "info: the changed secret of the cluster is used";
-  const refused = "error: the changed secret of the cluster cannot be used; the former stays";
+  const used = "info: the changed cluster secret is now in use";
+  const refused = "error: the changed cluster secret cannot be used; the previous one is kept";
   expect(lines).toEqual([used, refused, used, used]);
 });

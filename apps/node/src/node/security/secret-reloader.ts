@@ -1,6 +1,5 @@
 /**
- * Reads the file of the cluster's secret again while the node runs, so that the secret is replaced without a
- * restart.
+ * Reloads the cluster secret file while the node runs, so that the secret can be rotated without a restart.
  */
 import type { ClusterSecret } from "@khonsu/transport-connect";
 import { readSecret, type SecretSettings } from "../config/cluster-secret.ts";
@@ -11,13 +10,13 @@ const CHECK_MS = 2000;
 
 export interface SecretReloaderOptions {
   readonly config: SecretSettings;
-  /** The secret that the node has read at its start. */
+  /** The secret that the node read at startup. */
   readonly secret: ClusterSecret | undefined;
   readonly log: Pick<Telemetry["log"], "error" | "info">;
   readonly onRenewed: (secret: ClusterSecret | undefined) => void;
 }
 
-/** What a check has found: a secret, or the reason why there is none. */
+/** The result of a check: a secret, or the reason why there is none. */
 interface Finding {
   readonly secret?: ClusterSecret | undefined;
   readonly problem?: string;
@@ -25,7 +24,7 @@ interface Finding {
 
 export class SecretReloader {
   readonly #options: SecretReloaderOptions;
-  /** What is in use, or has been logged as a problem. */
+  /** The last result that was applied, or logged as a problem. */
   #handled: string;
   #last: string;
 
@@ -35,13 +34,19 @@ export class SecretReloader {
     this.#last = this.#handled;
   }
 
-  /** Checks regularly. The timer alone does not keep the process running. @returns a function that ends it */
+  /**
+   * Checks periodically. The timer alone does not keep the process running. @returns a function that stops
+   * the checks
+   */
   start(): () => void {
     const timer = setInterval(() => void this.check(), CHECK_MS).unref();
     return () => clearInterval(timer);
   }
 
-  /** Takes a change that two checks in a row have found, because a file may be read while it is written. */
+  /**
+   * Applies a change only after two consecutive checks have seen it, because a file may be read while it is
+   * written.
+   */
   async check(): Promise<void> {
     const { config, log, onRenewed } = this.#options;
     const found: Finding = await readSecret(config).then(
@@ -56,13 +61,13 @@ export class SecretReloader {
     if (found.problem !== undefined) {
       log.error(
         { problem: found.problem },
-        "the changed secret of the cluster cannot be used; the former stays",
+        "the changed cluster secret cannot be used; the previous one is kept",
       );
       return;
     }
     onRenewed(found.secret);
     const accepted = found.secret?.texts.length ?? 0;
-    log.info({ accepted, isOptional: isOptional(found.secret) }, "the changed secret of the cluster is used");
+    log.info({ accepted, isOptional: isOptional(found.secret) }, "the changed cluster secret is now in use");
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads the files of `tls` again while the node runs, so that renewed certificates are used without a
- * restart, and warns of certificates that expire soon.
+ * Reloads the files of `tls` while the node runs, so that renewed certificates are used without a restart,
+ * and warns of certificates that expire soon.
  */
 import { messageOf } from "@khonsu/core/errors";
 import { expiriesOf, type TlsIdentity } from "@khonsu/transport-connect";
@@ -15,7 +15,7 @@ const SOON_MS = 14 * DAY_MS;
 
 export interface TlsReloaderOptions {
   readonly files: NonNullable<NodeConfig["tls"]>;
-  /** The certificates that the node has read at its start. */
+  /** The certificates that the node read at startup. */
   readonly identity: TlsIdentity;
   readonly log: Pick<Telemetry["log"], "error" | "info" | "warn">;
   readonly onRenewed: (identity: TlsIdentity) => void;
@@ -36,13 +36,16 @@ export class TlsReloader {
     this.#warn();
   }
 
-  /** Checks regularly. The timer alone does not keep the process running. @returns a function that ends it */
+  /**
+   * Checks periodically. The timer alone does not keep the process running. @returns a function that stops
+   * the checks
+   */
   start(): () => void {
     const timer = setInterval(() => void this.check(), CHECK_MS).unref();
     return () => clearInterval(timer);
   }
 
-  /** Takes changed files, if they can be used, and repeats the warning once a day. */
+  /** Applies changed files if they are usable, and repeats the warning once a day. */
   async check(): Promise<void> {
     const { files, log, onRenewed } = this.#options;
     try {
@@ -66,7 +69,7 @@ export class TlsReloader {
     if (isKnown && !this.#problem?.isLogged) {
       this.#options.log.error(
         { problem: message },
-        "the changed files of `tls` cannot be used; the former stay",
+        "the changed files of `tls` cannot be used; the previous ones are kept",
       );
     }
     this.#problem = { message, isLogged: isKnown };

@@ -1,5 +1,5 @@
 /**
- * Draws the refused attempts as bars, by kind of conflict.
+ * Draws the rejected attempts as bars, by kind of conflict.
  *
  * @typedef {import("../../report/cluster-report.ts").ClusterReport} ClusterReport
  */
@@ -37,7 +37,7 @@ export function conflicts({ transactions }) {
       </li>`,
     )}
   </ul>
-  <p class="note">Shares are of all attempts. Clients run most of these again by themselves.</p>`;
+  <p class="note">Percentages refer to all attempts. Clients retry most of these automatically.</p>`;
 }
 
 /** @param {number} share */

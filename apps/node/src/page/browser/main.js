@@ -1,6 +1,6 @@
 /**
- * Asks the node once a second for the report on its cluster, and shows it. While the page is hidden, it does
- * not ask. If the node does not answer, the last report stays and is marked as old.
+ * Polls the node once per second for its cluster report, and shows it. While the page is hidden, it does
+ * not poll. If the node does not respond, the last report is kept and marked as stale.
  *
  * @typedef {import("../../report/cluster-report.ts").ClusterReport} ClusterReport
  */

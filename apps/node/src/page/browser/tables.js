@@ -82,7 +82,7 @@ function meter(used, limit) {
  */
 export function shardsTable({ shards }, colorOf, isTroubledOnly, selected) {
   const shown = isTroubledOnly ? shards.filter(({ troubles }) => troubles.length > 0) : shards;
-  if (shown.length === 0) return html`<p class="empty">Every shard is well.</p>`;
+  if (shown.length === 0) return html`<p class="empty">Every shard is healthy.</p>`;
   return table("shards", "Table of shards", [
     ["Shard"],
     ["State"],

@@ -10,7 +10,7 @@
  *
  * @typedef {object} View
  * @property {ClusterReport} report
- * @property {string | undefined} problem why the last answer is old
+ * @property {string | undefined} problem why the last report is stale
  * @property {number} ageMs how old it is
  * @property {boolean} isPaused
  * @property {boolean} isTroubledOnly
