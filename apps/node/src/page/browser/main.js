@@ -4,7 +4,6 @@
  *
  * @typedef {import("../../report/cluster-report.ts").ClusterReport} ClusterReport
  */
-import { messageOf } from "@khonsu/core/errors";
 import { render } from "lit-html";
 import { duration } from "./format.js";
 import { page } from "./view.js";
@@ -71,7 +70,7 @@ async function turn() {
     announce(undefined, report.verdict.headline);
     show({ report, problem: undefined, answeredAt: performance.now() });
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = error instanceof Error ? error.message : String(error);
     const problem = `The node does not answer: ${reason}.`;
     announce(problem, undefined);
     show({ problem });
