@@ -146,7 +146,7 @@ test.each([
   [{ ...SMALL, node: "first" }, 'node: a number is needed, not "first"'],
   [{ ...SMALL, listen: { port: 70_000 } }, "listen.port: 70000 is too large: at most 65535 is possible"],
   [{ ...SMALL, node: 0 }, "node: 0 is too small: at least 1 is needed"],
-  [{ ...SMALL, log: { level: "loud" } }, 'log.level: "loud" is none of trace, debug,'],
+  [{ ...SMALL, log: { level: "loud" } }, 'log.level: "loud" is not one of trace, debug,'],
   [{ ...SMALL, lisen: {} }, "lisen: there is no such setting: did you mean listen?"],
   [{ ...SMALL, listen: { prot: 1 } }, "listen.prot: there is no such setting: did you mean listen.port?"],
   [{ ...SMALL, port: 1 }, "port: there is no such setting: did you mean listen.port?"],
