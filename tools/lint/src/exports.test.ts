@@ -23,7 +23,7 @@ function exportsOf(file: string): string[] {
   ];
 }
 
-test("the packages export the names in exports.txt", async () => {
+function allExports(): string[] {
   const lines = globSync("{apps,packages}/*/package.json", { cwd: ROOT }).flatMap((manifest) => {
     const { name, exports } = JSON.parse(readFileSync(join(ROOT, manifest), "utf8"));
     return Object.entries(exports).flatMap(([subpath, target]) => {
@@ -34,5 +34,16 @@ test("the packages export the names in exports.txt", async () => {
       );
     });
   });
-  await expect([...new Set(lines)].sort().join("")).toMatchFileSnapshot("../exports.txt");
+  return [...new Set(lines)].sort();
+}
+
+test("the packages export the names in exports.txt", async () => {
+  await expect(allExports().join("")).toMatchFileSnapshot("../exports.txt");
+});
+
+// `--update` does not change this list. A release adds its names to it.
+test("every name that a release has exported is still exported", () => {
+  const released = readFileSync(join(import.meta.dirname, "../released-exports.txt"), "utf8");
+  const current = new Set(allExports());
+  expect(released.split(/(?<=\n)/).filter((line) => !current.has(line))).toEqual([]);
 });
