@@ -51,7 +51,8 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     runtime,
     wallClock,
     transport: { ask: stopped },
-    openConsensus: (group, application, how) => replay(group, application, how).then(() => STOPPED),
+    openConsensus: (group, application, how) =>
+      replay(group, withoutPauses(application), how).then(() => STOPPED),
   });
   const failures = new Map<number, unknown>();
   const directory = new DirectoryLog((state) => placement.learn(keysOf(state)));
@@ -76,6 +77,17 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     missingShards: placement.keys?.shards.filter((shard) => !placement.readable.has(shard)),
     failures,
     close: () => node.close(),
+  };
+}
+
+/** A replay has no other work to serve, and a long pause would look like a log that cannot be applied. */
+function withoutPauses(application: LogApplication): LogApplication {
+  return {
+    apply: (index, command) => application.apply(index, command),
+    save: () => application.save(),
+    savedBytes: () => application.savedBytes!(),
+    restore: (checkpointData) => application.restore(checkpointData),
+    restoreFrom: (pieces) => application.restoreFrom!(pieces),
   };
 }
 

@@ -207,6 +207,7 @@ export class ClusterNode {
       shard,
       (timestamp) => this.clock.merge(timestamp),
       (layout) => this.#onLayout(shard, layout),
+      runtime,
     );
     const consensus = await openConsensus(shard, log, how);
     const replica = new ShardReplica({

@@ -6,7 +6,9 @@
  */
 import type { ReplicaIdentity } from "../directory/state.ts";
 
-/** The state machine that the log feeds. Its methods are synchronous, except for `restoreFrom`. */
+/**
+ * The state machine that the log feeds. Its methods are synchronous, except for `prepare` and `restoreFrom`.
+ */
 export interface LogApplication {
   /**
    * Called once for each command, in the same order on every replica.
@@ -14,6 +16,12 @@ export interface LogApplication {
    * @returns the value with which `propose` resolves on this replica
    */
   apply(index: number, command: Uint8Array): unknown;
+  /**
+   * A log may call this before `apply`, with the same bytes. If it returns a promise, the application is
+   * computing the expensive part of the command in slices. The log then keeps its leadership, but calls no
+   * other method and completes no later barrier until the promise resolves. A rejection stops the replica.
+   */
+  prepare?(command: Uint8Array): Promise<void> | undefined;
   /**
    * The state after the last applied command, in chunks. The log may consume them lazily and apply more
    * commands meanwhile, so that a large state does not block the event loop.

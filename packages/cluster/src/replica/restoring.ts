@@ -1,6 +1,8 @@
 /** Builds the state of a shard from the chunks of a checkpoint as they arrive. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { Steps } from "@khonsu/core/tables";
 import { ShardStateMachine } from "../shard/state-machine.ts";
+import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
 import { Versions } from "../shard/versions.ts";
 import { FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
@@ -12,6 +14,11 @@ export class Restoring {
   /** Accepts the next chunk, which must not change afterwards. */
   push(piece: Uint8Array): void {
     this.#reader.push(piece);
+  }
+
+  /** Builds the indexes of the declared tables, after the last chunk. */
+  indexing(): Steps<void> {
+    return rebuildingIndexes(this.#versions);
   }
 
   /**

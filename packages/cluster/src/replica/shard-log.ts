@@ -8,7 +8,9 @@ import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { xxHash32 } from "@khonsu/core/values";
 import type { LogApplication } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
+import type { Command } from "../shard/command.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
+import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { LoadSampler } from "./load-sampler.ts";
@@ -27,6 +29,10 @@ export class ShardLog implements LogApplication {
   readonly demand = new LoadSampler();
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
+  readonly #runtime: Runtime | undefined;
+  /** The command that `prepare` has decoded for the next `apply`. */
+  #nextBytes: Uint8Array | undefined = undefined;
+  #next: Command | undefined = undefined;
   #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
@@ -39,12 +45,15 @@ export class ShardLog implements LogApplication {
    * @param onTimestamp receives the log's progress after each command: its clock, or the id expiry threshold
    * if that is higher. A transaction's start timestamp must be above both.
    * @param onLayout receives the key layout after a migration from or to this shard
+   * @param runtime for the pauses between slices of expensive work. Default: nothing is done in slices.
    */
   constructor(
     shard: number,
     onTimestamp: (timestamp: CommitTimestamp) => void,
     onLayout: (layout: KeyLayout) => void = () => {},
+    runtime?: Runtime,
   ) {
+    this.#runtime = runtime;
     this.shard = shard;
     this.#onLayout = onLayout;
     this.#onTimestamp = onTimestamp;
@@ -78,8 +87,17 @@ export class ShardLog implements LogApplication {
     return this.#previousEpoch;
   }
 
+  prepare(command: Uint8Array): Promise<void> | undefined {
+    if (this.#runtime === undefined) return undefined;
+    this.#next = decodeCommand(command);
+    this.#nextBytes = command;
+    const steps = this.#machine.preparing(this.#next);
+    return steps && inSlices(this.#runtime, steps);
+  }
+
   apply(_index: number, command: Uint8Array): Applied {
-    const decoded = decodeCommand(command);
+    const decoded = command === this.#nextBytes ? this.#next! : decodeCommand(command);
+    this.#next = this.#nextBytes = undefined;
     const { shifting, versions } = this.#machine;
     const { edition, state: before } = shifting;
     // Afterwards the commits of the source shard are among them, and a higher GC threshold hides some.
@@ -124,6 +142,7 @@ export class ShardLog implements LogApplication {
   async restoreFrom(pieces: AsyncIterable<Uint8Array>): Promise<void> {
     const restoring = new Restoring();
     for await (const piece of pieces) restoring.push(piece);
+    if (this.#runtime !== undefined) await inSlices(this.#runtime, restoring.indexing());
     this.#restored(restoring.end(this.shard));
   }
 

@@ -9,6 +9,7 @@ import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds } from "@khonsu/2pc";
 import type { KhonsuError } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import type { Steps } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable } from "./lock-table.ts";
@@ -16,6 +17,7 @@ import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
+import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
 import { type ShardTransaction, TABLES_VERSION, WIDENING_VERSION, type Write } from "./transaction.ts";
@@ -92,7 +94,7 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
     if (refusal !== undefined) return refusal;
     conflicts.push(write.key);
   }
-  const rules = { version: context.rules, isVote: true };
+  const rules = voteRules(context);
   const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
   // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
   // is missing, and may be acknowledged already. Earlier feature versions refuse immediately.
@@ -102,6 +104,28 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
     : context.locks.obstacleTo(footprintOf(transaction, context.versions));
   if (obstacle !== undefined) return { kind: "busy", ...obstacle };
   return verdict.kind === "certified" ? (refuseCrowded(verdict, context) ?? verdict) : verdict;
+}
+
+function voteRules({ rules }: CertifyContext): RowRules {
+  return { version: rules, isVote: true };
+}
+
+/**
+ * TB-13: computes the values that `certify` will need for the writes of whole tables. It changes no state.
+ */
+export function* precomputeWrites(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
+  const { isolation, knowsTables = false, snapshot, writes } = transaction;
+  if (isolation === "serializable" && outdatedRead(transaction, context) !== undefined) return;
+  const rules = { ...voteRules(context), knowsTables };
+  for (const write of writes) {
+    if (write.operation.kind === "rows") continue;
+    const isConflict = isConflicting(write, snapshot, context.versions);
+    if (isConflict && refuseConflict(transaction, write, context) !== undefined) return;
+    if (isConflict && write.onConflict === "ignore") continue;
+    const base = context.versions.newest(write.key)?.value;
+    if (!(yield* precomputing(write, base, written(write, isConflict, base, rules)))) return;
+    yield;
+  }
 }
 
 /** TX-40: the refusal if a table may not hold these rows together with those of prepared transactions. */
@@ -230,7 +254,7 @@ export function resolveWrites(
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, isConflict, base, rules);
+      const value = resultOf(write, base, written(write, isConflict, base, rules));
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       return unmergeable(key, error, knowsTables);
@@ -255,12 +279,12 @@ function unmergeable(
   return { ...refusal, index, value: value!.slice(0, SHOWN_LENGTH_MAX).toWellFormed() };
 }
 
-function resultOf(
+function* written(
   write: Write,
   isConflict: boolean,
   base: ShardValue | undefined,
   rules: WriteRules,
-): ShardValue | undefined {
+): Steps<ShardValue | undefined> {
   const { key, operation, onConflict, mergeBy } = write;
   switch (operation.kind) {
     case "delete":
@@ -270,11 +294,11 @@ function resultOf(
     case "rows":
       return base;
     case "merge":
-      return merged(base, write, operation.steps, rules);
+      return yield* merged(base, write, operation.steps, rules);
     case "put": {
-      if (!isConflict || onConflict !== "append") return replaced(base, write, operation);
+      if (!isConflict || onConflict !== "append") return yield* replaced(base, write, operation);
       const by = base?.definition === undefined ? mergeBy : { keyColumn: base.keyColumn!, isRequired: true };
-      return withRows(base, operation.value, by, key, rules);
+      return yield* withRows(base, operation.value, by, key, rules);
     }
   }
 }

@@ -13,7 +13,11 @@ import {
   applyTableChange,
   decodeDefinition,
   decodeTableChange,
+  definitionOf,
   type EncodedChange,
+  finish,
+  mergeInSteps,
+  type Steps,
   withDefinition,
 } from "@khonsu/core/tables";
 import {
@@ -211,7 +215,20 @@ export class ShardValue {
     rules: RowRules = { version: ROWS_VERSION },
     origin?: Origin,
   ): ShardValue {
+    return finish(ShardValue.merging(base, rows, by, key, rules, origin));
+  }
+
+  /** Like `merge`, in steps. @internal */
+  static *merging(
+    base: ShardValue | undefined,
+    rows: Uint8Array,
+    by: MergeBy | undefined,
+    key: string,
+    rules: RowRules,
+    origin?: Origin,
+  ): Steps<ShardValue> {
     const added = aboutRows(() => decodeRows(rows));
+    yield;
     if (base === undefined) {
       const column = keyColumnFor(by, added, undefined);
       return new ShardValue(
@@ -220,10 +237,11 @@ export class ShardValue {
         aboutRows(() => appendRows(undefined, toBatch(added), column, key)),
       );
     }
-    const before = base.decode();
+    const before = yield* base.decoding();
     const column = keyColumnFor(by, added, before);
     const batch = aboutRows(() => toBatch(added));
-    const after = aboutRows(() => appendRows(before, batch, column, key));
+    const after = yield* stepsAboutRows(mergeInSteps(before, batch, column, key));
+    yield;
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
     const released = base.#releasedBy(rules)?.put(before, batch, column);
     assertReleasedAccepts(released, batch, rules, key);
@@ -397,7 +415,17 @@ export class ShardValue {
 
   /** The rows. They are decoded once and cached. */
   decode(): StoredValue {
-    this.#decoded ??= this.#decodeFromBefore();
+    return this.#decoded ?? finish(this.decoding());
+  }
+
+  /** Like `decode`, in steps. @internal */
+  *decoding(): Steps<StoredValue> {
+    if (this.#decoded !== undefined) return this.#decoded;
+    let base: ShardValue | undefined = this.#before;
+    while (base !== undefined && base.#decoded === undefined) base = base.#before;
+    const rows = yield* this.#decodingOnto(base);
+    // A read may have decoded the value between two steps.
+    this.#decoded ??= rows;
     this.#before = undefined;
     return this.#decoded;
   }
@@ -410,21 +438,15 @@ export class ShardValue {
     return isKept ? this.decode() : this.#decodeAfresh();
   }
 
-  #decodeFromBefore(): StoredValue {
-    let base: ShardValue | undefined = this.#before;
-    while (base !== undefined && base.#decoded === undefined) base = base.#before;
-    return base === undefined ? this.#decodeAfresh() : this.#decodeOnto(base);
-  }
-
   #decodeAfresh(): StoredValue {
-    return this.#decodeOnto(undefined);
+    return finish(this.#decodingOnto(undefined));
   }
 
   /** @param base is decoded, or undefined */
-  #decodeOnto(base: ShardValue | undefined): StoredValue {
+  *#decodingOnto(base: ShardValue | undefined): Steps<StoredValue> {
     const chunks = this.#chunksAfter(base?.chunkCount ?? 0);
     try {
-      return withChunks(base === undefined ? undefined : base.#decoded, chunks);
+      return yield* withChunks(base === undefined ? undefined : base.#decoded, chunks);
     } catch (error) {
       // If the bytes are still those that were logged, every replica finds the same fault in them. Otherwise
       // only this replica is corrupt.
@@ -499,7 +521,7 @@ interface Decoded {
 }
 
 /** The leading Arrow streams of a value are combined in one step, which is faster with dictionaries. */
-function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): StoredValue {
+function* withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): Steps<StoredValue> {
   const leading: RecordBatch[] = [];
   let definition: string | undefined;
   for (const chunk of base === undefined ? chunks : []) {
@@ -507,13 +529,24 @@ function withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]
     if (read !== undefined && read.kind !== "table") break;
     leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
     definition ??= read?.definition;
+    yield;
   }
   const following = leading.length > 0 && leading.length < chunks.length ? chunks[leading.length] : undefined;
   definition ??= following && plainDefinition(following);
   let rows = base;
   if (definition !== undefined) rows = tableOfChunks(leading, decodeDefinition(definition), "");
   else if (leading.length > 0) rows = fromChunks(leading);
-  return chunks.slice(leading.length).reduce<Decoded>(withChunk, { rows, released: undefined }).rows!;
+  for (const chunk of chunks.slice(leading.length)) {
+    const read = readTableChunk(chunk);
+    // The first change of a declared table would build its indexes in one step.
+    if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
+    rows =
+      rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
+        ? yield* mergeInSteps(rows, changedRows(read?.put ?? chunk), read?.keyColumn, "")
+        : withChunk({ rows, released: undefined }, chunk).rows;
+    yield;
+  }
+  return rows!;
 }
 
 function releasedAfter(chunks: readonly Uint8Array[]): ReleasedDictionaries {
@@ -632,6 +665,15 @@ function keyColumnFor(
 export function aboutRows<T>(action: () => T): T {
   try {
     return action();
+  } catch (error) {
+    throw isKhonsuError(error) ? new RowError(error) : error;
+  }
+}
+
+/** Like `aboutRows`, in steps. */
+export function* stepsAboutRows<T>(steps: Steps<T>): Steps<T> {
+  try {
+    return yield* steps;
   } catch (error) {
     throw isKhonsuError(error) ? new RowError(error) : error;
   }

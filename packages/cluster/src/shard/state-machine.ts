@@ -17,8 +17,17 @@ import {
   type Vote,
 } from "@khonsu/2pc";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import type { Steps } from "@khonsu/core/tables";
 import { ClusterError, violated } from "../errors.ts";
-import { assignTimestamp, type Certified, certify, type Install, resolveWrites } from "./certify.ts";
+import {
+  assignTimestamp,
+  type Certified,
+  type CertifyContext,
+  certify,
+  type Install,
+  precomputeWrites,
+  resolveWrites,
+} from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
 import { footprintOf } from "./footprint.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
@@ -28,6 +37,8 @@ import type { RowsChange } from "./rows-change.ts";
 import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
 import { Fragments } from "./tables/fragments.ts";
+import { rebuildingIndexes } from "./tables/index-rebuild.ts";
+import { isExpensive } from "./tables/precomputed.ts";
 import {
   type Commitment,
   LATEST_VERSION,
@@ -253,6 +264,26 @@ export class ShardStateMachine {
 
   get preparedCount(): number {
     return this.#prepared.size;
+  }
+
+  /**
+   * TB-13: the expensive part of the next entry, in steps that change no state. `apply` then finds their
+   * results if it gets the same object. Undefined: the entry is cheap.
+   * @internal
+   */
+  preparing(command: Command): Steps<void> | undefined {
+    const { versions } = this;
+    if (command.kind === "take") return rebuildingIndexes(versions);
+    if (command.kind !== "commit" && command.kind !== "prepare") return undefined;
+    const { id, request } = command;
+    if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;
+    if (!this.shifting.serves(request) || request.snapshot < versions.floor) return undefined;
+    return this.#precomputing(request);
+  }
+
+  *#precomputing(request: ShardTransaction): Steps<void> {
+    const resolved = yield* this.uploads.resolving(request);
+    if (!("kind" in resolved)) yield* precomputeWrites(resolved, this.#context());
   }
 
   /**
@@ -507,22 +538,20 @@ export class ShardStateMachine {
     }
     const timestamp = assignTimestamp(transaction, this.#clock);
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
-    const { locks, versions } = this;
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
-    const verdict = certify(resolved, {
-      versions,
-      locks,
-      clock: this.#clock,
-      rules: this.#rules,
-      installsOf: this.#installsOf,
-    });
+    const verdict = certify(resolved, this.#context());
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
     this.#certified = verdict;
     const own = { timestamp, ignored: verdict.ignored };
     const value = votes === undefined ? own : mergeCommitments(own, votes);
     this.#raiseClock(value.timestamp);
     return { kind: "yes", value };
+  }
+
+  #context(): CertifyContext {
+    const { clock, locks, rules, versions } = this;
+    return { versions, locks, clock, rules, installsOf: this.#installsOf };
   }
 
   readonly #installsOf = (id: TransactionId): readonly Install[] => this.#prepared.get(id)!.installs;

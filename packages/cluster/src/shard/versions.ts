@@ -46,6 +46,7 @@ export class Versions {
   /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
   #byteLength = 0;
+  readonly #arrivedTables = new Set<string>();
   /** Scans all keys to remove those that are gone. */
   #removing: { readonly cursor: KeyCursor<ShardValue>; hasKept: boolean } | undefined;
 
@@ -208,6 +209,17 @@ export class Versions {
     this.#news.take(clock);
   }
 
+  /** The keys of the declared tables that were restored or received since the last call. */
+  takeArrivedTables(): string[] {
+    const keys = [...this.#arrivedTables];
+    this.#arrivedTables.clear();
+    return keys;
+  }
+
+  #arrived({ key, value }: Version<ShardValue>): void {
+    if (value?.definition !== undefined) this.#arrivedTables.add(key);
+  }
+
   /** Stores a version from another shard, or more chunks of it. A duplicate changes nothing. */
   receive({ behind, chunks, key, timestamp }: ReceivedVersion): void {
     const newest = this.#newestReceived(key, timestamp);
@@ -220,6 +232,7 @@ export class Versions {
       const before = sizeOf(newest);
       newest.value = newest.value!.continuedBy(chunks.slice(known));
       this.#byteLength += sizeOf(newest) - before;
+      this.#arrived(newest);
       return;
     }
     // SH-19: the key was deleted after this version, and both are purged. The deletion is resent too.
@@ -229,6 +242,7 @@ export class Versions {
     const value = chunks === undefined ? undefined : ShardValue.ofChunks(chunks, base);
     this.#hasOthers = true;
     const version = this.#install(key, timestamp, value);
+    this.#arrived(version);
     this.#news.came(version);
     for (const capture of this.#captures) capture.installed(version);
   }
@@ -268,7 +282,7 @@ export class Versions {
 
   /** Installs a version from a checkpoint. Versions arrive in key order. */
   restore({ key, timestamp, value }: RestoredVersion): void {
-    this.#install(key, timestamp, value);
+    this.#arrived(this.#install(key, timestamp, value));
   }
 
   /**

@@ -22,6 +22,9 @@ export type Outcome =
   /** The pieces before this one were dropped, so the command is not applied. */
   | { readonly kind: "dropped" };
 
+/** Work that yields a promise whenever it has to wait. */
+export type Pausing<T> = Generator<Promise<void>, T, void>;
+
 /** The pieces of a command whose last piece has not arrived yet. */
 interface Unfinished {
   readonly writer: string;
@@ -80,15 +83,25 @@ export class Applier {
   }
 
   /**
-   * Applies an entry if it is the next one, and ignores one that was already applied.
+   * Applies an entry if it is the next one, and ignores one that was already applied. It yields the promises
+   * of `LogApplication.prepare`, which the caller awaits before it continues or passes another entry.
    *
    * @returns false if entries before it are missing
    */
-  learn(number: number, revision: bigint, value: Uint8Array): boolean {
+  *learning(number: number, revision: bigint, value: Uint8Array): Pausing<boolean> {
     if (number <= this.#position.number) return true;
     if (number > this.#position.number + 1) return false;
     const entry = decodeEntry(value);
-    const outcomes = this.#apply(number, entry);
+    const outcomes: Outcome[] = [];
+    for (const command of this.#reassemble(number, entry)) {
+      if (!(command instanceof Uint8Array)) {
+        outcomes.push(command);
+        continue;
+      }
+      const preparing = this.#application.prepare?.(command);
+      if (preparing !== undefined) yield preparing;
+      outcomes.push({ kind: "applied", result: this.#application.apply(++this.#applied, command) });
+    }
     this.#position = { number, revision };
     this.#onEntry(entry, outcomes);
     return true;
@@ -119,7 +132,11 @@ export class Applier {
     this.#position = position;
   }
 
-  #apply(at: number, { commands, isContinued, isCut, number, writer }: LogEntry): Outcome[] {
+  /** For each command of the entry, its whole bytes, or why it is not applied. */
+  #reassemble(
+    at: number,
+    { commands, isContinued, isCut, number, writer }: LogEntry,
+  ): (Outcome | Uint8Array)[] {
     for (const [other, { at: last }] of this.#unfinished) {
       if (at - last > PIECES_KEPT_ENTRIES) this.#unfinished.delete(other);
     }
@@ -135,8 +152,7 @@ export class Applier {
         this.#unfinished.set(writer, { number, at, pieces });
         return { kind: "cut" };
       }
-      const whole = pieces.length === 1 ? command : Buffer.concat(pieces);
-      return { kind: "applied", result: this.#application.apply(++this.#applied, whole) };
+      return pieces.length === 1 ? command : Buffer.concat(pieces);
     });
   }
 }

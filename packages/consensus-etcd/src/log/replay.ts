@@ -11,7 +11,7 @@
 import type { LogApplication } from "@khonsu/cluster";
 import { EtcdError } from "../errors.ts";
 import type { Appender, StoredEntry } from "./appender.ts";
-import type { Applier, Position } from "./applier.ts";
+import type { Applier, Pausing, Position } from "./applier.ts";
 import type { Checkpointing } from "./checkpointing.ts";
 import type { EtcdCheckpoints } from "./checkpoints.ts";
 import { asError, type Fence } from "./fence.ts";
@@ -38,32 +38,58 @@ export class LogReplay {
   readonly #options: ReplayOptions;
   /** The pending read of new entries whose first request has not been sent yet. */
   #reading: Promise<void> | undefined = undefined;
-  #restoring: Promise<void> | undefined = undefined;
+  /** Set while a checkpoint replaces the state, or while the application prepares a command. */
+  #busy: Promise<void> | undefined = undefined;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
   }
 
-  /** @returns false if entries before these are missing, or while a checkpoint replaces the state */
+  /** @returns false if entries before these are missing, or while the application is busy */
   learn(entries: readonly StoredEntry[]): boolean {
-    const { appender, applier, fence } = this.#options;
-    if (this.#restoring !== undefined) return false;
-    return fence.guard(() => {
-      const isWhole = entries.every((entry) => this.#learnOne(entry));
-      for (let isNext = true; isNext && fence.reason === undefined; ) {
-        // This entry was stored before this replica had seen the preceding entries.
-        const stored = appender().storedAt(applier.position.number + 1);
-        isNext = stored !== undefined && this.#learnOne(stored);
-      }
-      return isWhole;
-    }, true);
+    if (this.#busy !== undefined) return false;
+    const learning = this.#learning(entries);
+    const step = this.#options.fence.guard(() => learning.next(), undefined);
+    if (step === undefined || step.done === true) return step?.value ?? true;
+    this.#busy = this.#continueAfter(step.value, learning);
+    // The entries that the watch reports during the pause are read afterwards.
+    this.#busy.then(() => this.catchUp()).catch(() => {});
+    return false;
   }
 
-  #learnOne({ key, modRevision, value }: StoredEntry): boolean {
+  async #continueAfter(preparing: Promise<void>, learning: Pausing<boolean>): Promise<void> {
+    const { fence } = this.#options;
+    try {
+      await preparing;
+      while (fence.reason === undefined) {
+        const step = learning.next();
+        if (step.done === true) break;
+        await step.value;
+      }
+    } catch (error) {
+      fence.stop(asError(error));
+    } finally {
+      this.#busy = undefined;
+    }
+  }
+
+  *#learning(entries: readonly StoredEntry[]): Pausing<boolean> {
+    const { appender, applier, fence } = this.#options;
+    let isWhole = true;
+    for (const entry of entries) isWhole &&= yield* this.#learningOne(entry);
+    for (let isNext = true; isNext && fence.reason === undefined; ) {
+      // This entry was stored before this replica had seen the preceding entries.
+      const stored = appender().storedAt(applier.position.number + 1);
+      isNext = stored !== undefined && (yield* this.#learningOne(stored));
+    }
+    return isWhole;
+  }
+
+  *#learningOne({ key, modRevision, value }: StoredEntry): Pausing<boolean> {
     const { applier, checkpointing, fence } = this.#options;
     if (fence.reason !== undefined) return true;
     const { applied, position } = applier;
-    const isNext = applier.learn(numberIn(key), modRevision, value);
+    const isNext = yield* applier.learning(numberIn(key), modRevision, value);
     if (applier.position !== position) checkpointing().onApplied(applier.applied - applied, value.length);
     return isNext;
   }
@@ -86,8 +112,8 @@ export class LogReplay {
         isDone = this.learn(next.kvs) && next.kvs.length < READ_MAX;
       else if (found !== undefined) this.#options.fence.stop(lost(position));
       // The watch may have been faster.
-      else if (this.#options.applier.position === position) this.#restoring ??= this.#restoreAfter(position);
-      await this.#restoring;
+      else if (this.#options.applier.position === position) this.#busy ??= this.#restoreAfter(position);
+      await this.#busy;
     }
   }
 
@@ -131,7 +157,7 @@ export class LogReplay {
       });
       if (isNewer !== true) fence.stop(lost(position));
     } finally {
-      this.#restoring = undefined;
+      this.#busy = undefined;
     }
   }
 

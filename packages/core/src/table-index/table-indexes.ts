@@ -23,7 +23,7 @@ import { comparePrefixes, type SortValue } from "./sort-value.ts";
 import { hashAll, hashChanged, uniqueKeyOf } from "./unique-values.ts";
 
 /** If more than one in this many rows has changed, sorting all rows is faster than updating entries. */
-const ROWS_PER_CHANGE_MIN = 8;
+export const ROWS_PER_CHANGE_MIN = 8;
 const CHANGES_MIN = 64;
 const SHORT_PAGE_ROWS = 32;
 

@@ -181,6 +181,15 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
+   * The same rows without a definition, so that changes maintain no indexes.
+   *
+   * @internal
+   */
+  undeclared(): Rows {
+    return new Rows({ ...this.#shape, definition: undefined }, this.#contents, this.#index, this.#indexed);
+  }
+
+  /**
    * The same rows and row ids with different columns. The remaining columns are shared (TB-12).
    *
    * @internal
@@ -450,6 +459,18 @@ export class Rows implements KeyedPlaces, RowTable {
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
   assertUniqueKeys(name: string): void {
     this.#indexUpToDate(name);
+  }
+
+  /**
+   * Like `assertUniqueKeys`, but incremental.
+   *
+   * @internal
+   */
+  *indexingKeys(name: string): Generator<void, void, void> {
+    while (this.#indexed < this.places) {
+      this.#indexUpTo(Math.min(this.places, this.#indexed + VERIFIED_PLACES), name);
+      yield;
+    }
   }
 
   /**

@@ -12,13 +12,14 @@ import { PaxosError } from "../errors.ts";
 import type { Input } from "../input.ts";
 import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 import type { DecidedEntry, Proposal } from "../log/entry.ts";
-import { type Slot, slotAfter } from "../log/slot.ts";
+import type { Slot } from "../log/slot.ts";
 import type { Configuration, MembershipChange } from "../membership/configuration.ts";
 import type { Envelope } from "../message.ts";
 import { DEFAULT_LIMITS, type ReplicaOptions } from "../options.ts";
 import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { BriefStatus, Status } from "../status.ts";
+import { ApplyQueue } from "./apply-queue.ts";
 import { readChunk, restore, takeCheckpoint } from "./checkpoint-data.ts";
 import { CheckpointGain } from "./checkpoint-gain.ts";
 import { DeferredFollowers } from "./deferred-followers.ts";
@@ -78,6 +79,7 @@ export class Driver {
   private isTakingCheckpoint = false;
   private readonly checkpointGain: CheckpointGain;
   private readonly answers = new PendingResults();
+  private readonly applying: ApplyQueue;
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
@@ -109,6 +111,19 @@ export class Driver {
       configuration: () => replica.configuration,
     });
     this.checkpointGain = new CheckpointGain(options.stateMachine);
+    this.applying = new ApplyQueue({
+      stateMachine: options.stateMachine,
+      apply: (slot, entry) => this.apply(slot, entry),
+      carryOut: (effect) => {
+        if (effect.kind === "takeCheckpoint") this.takeCheckpoint(effect);
+        else if (effect.kind === "restore") this.restore(effect);
+        else this.answers.onEffect(effect);
+      },
+      resume: (work) => {
+        if (!this.closed) this.run(work);
+      },
+      fail: (error) => this.fail(error),
+    });
     this.writes = new Writes(options.storage, {
       durable: (effects) => this.onDurable(effects),
       failed: (error) => this.feed({ kind: "storageFailed", message: `Cannot write: ${String(error)}` }),
@@ -128,12 +143,17 @@ export class Driver {
   }
 
   status(): Status {
-    return this.replica.status();
+    return this.asApplied(this.replica.status());
   }
 
   /** The part of `status` that is nearly free to compute. */
   brief(): BriefStatus {
-    return this.replica.brief();
+    return this.asApplied(this.replica.brief());
+  }
+
+  private asApplied<T extends Pick<Status, "applied">>(status: T): T {
+    const { pausedAt } = this.applying;
+    return pausedAt === undefined ? status : { ...status, applied: pausedAt };
   }
 
   /** The configuration as in `status`; undefined if this replica knows none. */
@@ -245,10 +265,11 @@ export class Driver {
     if (input !== undefined) this.ticks.adjust();
   }
 
-  private run(): void {
+  private run(first?: () => void): void {
     if (this.running) return;
     this.running = true;
     try {
+      first?.();
       for (let input = this.inputs.shift(); input !== undefined; input = this.inputs.shift()) {
         this.carryOut(this.replica.step(input));
       }
@@ -296,17 +317,14 @@ export class Driver {
         this.reserves.send(effect.envelope);
         break;
       case "decided":
-        this.apply(effect.first, effect.entries);
-        break;
+      case "alreadyDecided":
+      case "readReady":
       case "takeCheckpoint":
-        this.takeCheckpoint(effect);
+      case "restore":
+        this.applying.push(effect);
         break;
       case "readChunk":
         this.background(readChunk(this.options.storage, effect));
-        break;
-      case "restore":
-        this.checkpointGain.onImage(effect.checkpoint.size);
-        this.background(restore(this.options, effect.checkpoint));
         break;
       case "retired":
         this.onFenced(
@@ -339,19 +357,20 @@ export class Driver {
     this.cancelHope = this.options.clock.after(timeout, () => this.answers.onLeadershipLost(undefined));
   }
 
-  private apply(first: Slot, entries: readonly DecidedEntry[]): void {
+  private apply(slot: Slot, entry: DecidedEntry): void {
     const { outcomes } = this.answers;
-    for (let i = 0; i < entries.length; i++) {
-      const entry = entries[i]!;
-      const slot = slotAfter(first, i);
-      if (entry.kind === "command") {
-        const result = this.options.stateMachine.apply(slot, entry.command);
-        this.checkpointGain.onApplied(entry.command.length);
-        if (!outcomes.isEmpty) outcomes.resolve(entry, { slot, result });
-      } else if (entry.kind === "duplicate") {
-        this.answers.onDuplicate(entry);
-      }
+    if (entry.kind === "command") {
+      const result = this.options.stateMachine.apply(slot, entry.command);
+      this.checkpointGain.onApplied(entry.command.length);
+      if (!outcomes.isEmpty) outcomes.resolve(entry, { slot, result });
+    } else if (entry.kind === "duplicate") {
+      this.answers.onDuplicate(entry);
     }
+  }
+
+  private restore({ checkpoint }: EffectOf<"restore">): void {
+    this.checkpointGain.onImage(checkpoint.size);
+    this.background(restore(this.options, checkpoint));
   }
 
   private onDurable(effects: readonly PersistEffect[]): void {
@@ -366,6 +385,8 @@ export class Driver {
    * later.
    */
   private takeCheckpoint(effect: EffectOf<"takeCheckpoint">): void {
+    // A peer's checkpoint may have arrived during a pause of the application.
+    if (effect.slot < this.replica.status().checkpoint) return;
     if (this.isTakingCheckpoint || !this.checkpointGain.admit()) return;
     this.isTakingCheckpoint = true;
     const taken = takeCheckpoint(this.options, effect).finally(() => {

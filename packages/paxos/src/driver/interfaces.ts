@@ -21,13 +21,19 @@ export interface DriverTransport {
   send(envelope: Envelope): void;
 }
 
-/** The application. Its methods are deterministic, and synchronous except for `restoreFrom`. */
+/** The application. Its methods are deterministic, and synchronous except for `prepare` and `restoreFrom`. */
 export interface StateMachine {
   /**
    * Applies a command and returns the result for the client that proposed it. Called once per slot and run,
    * in slot order.
    */
   apply(slot: Slot, command: Uint8Array): unknown;
+  /**
+   * Called before each `apply`. If it returns a promise, the driver calls no other method until that
+   * resolves, so that expensive work can be spread over many event loop turns. It must not change the state
+   * or the result of `apply`. A rejection stops the replica.
+   */
+  prepare?(command: Uint8Array): Promise<void> | undefined;
   /**
    * Returns a checkpoint of the current state in chunks. The driver consumes one chunk per event loop turn,
    * so that a large checkpoint does not block other work. Commands applied in the meantime must not appear in

@@ -1,7 +1,7 @@
 /**
  * The application of the suite. It records all commands in order, and checks what a log promises to its
  * application: indexes rise, calls do not overlap, and no command comes before `restore` has replaced the
- * state.
+ * state. It prepares some of the commands asynchronously.
  */
 import assert from "node:assert/strict";
 import type { LogApplication } from "@khonsu/cluster";
@@ -21,18 +21,28 @@ export class RecordingApplication implements LogApplication {
   #last = 0;
   #isBusy = false;
   readonly #onFault: (fault: unknown) => void;
+  readonly #pause: () => Promise<void>;
 
   /**
    * @param onFault called when the log breaks a promise. An error alone is not enough, since the log may
    * survive it or stop for good.
    */
-  constructor(onFault: (fault: unknown) => void) {
+  constructor(onFault: (fault: unknown) => void, pause: () => Promise<void>) {
     this.#onFault = onFault;
+    this.#pause = pause;
   }
 
   /** The index of the last applied command. */
   get last(): number {
     return this.#last;
+  }
+
+  prepare(command: Uint8Array): Promise<void> | undefined {
+    if (!this.#alone(() => nameOf(command).endsWith("7"))) return undefined;
+    this.#isBusy = true;
+    return this.#pause().then(() => {
+      this.#isBusy = false;
+    });
   }
 
   apply(index: number, command: Uint8Array): string {

@@ -38,7 +38,7 @@ export class Replicas {
   }
 
   async open(id: number): Promise<RecordingApplication> {
-    const application = new RecordingApplication(this.#harm);
+    const application = new RecordingApplication(this.#harm, () => this.pause());
     this.#open.set(id, { consensus: await this.#group.open(id, application), application });
     return application;
   }

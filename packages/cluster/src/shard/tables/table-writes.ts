@@ -14,20 +14,21 @@ import {
   emptyBatchOf,
   isInferredKey,
   mergeRows,
+  type Steps,
   tableBy,
 } from "@khonsu/core/tables";
 import {
   concatWidening,
   encodeBatches,
-  type Rows,
   rangesOfSize,
   toBatch,
   withUsedValues,
   xxHash32,
 } from "@khonsu/core/values";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
 import { changedRows, decodeRows, type Origin, type RowsChange } from "../rows-change.ts";
-import { aboutRows, type RowRules, ShardValue } from "../shard-value.ts";
+import { aboutRows, type RowRules, ShardValue, stepsAboutRows } from "../shard-value.ts";
 import {
   type MergeBy,
   type MergeStep,
@@ -47,53 +48,65 @@ export interface WriteRules extends RowRules {
 }
 
 /** The result of a put: the rows under the definition that the write gives, or else under that of `base`. */
-export function replaced(
+export function* replaced(
   base: ShardValue | undefined,
   { key, definition }: Write,
   { value, further = [] }: Extract<Operation, { kind: "put" }>,
-): ShardValue {
-  const given = ShardValue.of(value).continuedBy(further);
+): Steps<ShardValue> {
+  let given = ShardValue.of(value);
+  for (const bytes of further) {
+    yield;
+    given = given.continuedBy([bytes]);
+  }
   if (definition === "" || (definition ?? base?.definition) === undefined) return given;
-  const before = definition === undefined ? base!.decode() : undefined;
-  return aboutRows(() => {
-    // The rows of the table are views of the stored bytes, so that the replica holds them only once (UP-7).
-    const parts = [value, ...further].map((bytes) => {
-      const rows = toBatch(decodeRows(bytes));
-      const fitting = before === undefined ? rows : conformWhole(before.schema, rows, key);
-      if (fitting === rows) return { bytes, rows };
-      const encoded = encodeBatches([fitting]);
-      return { bytes: encoded, rows: toBatch(decodeRows(encoded)) };
-    });
-    const own = definitionOf(before) ?? decodeDefinition(definition!);
-    const table = tableOfChunks(
-      parts.map(({ rows }) => rows),
-      own,
-      key,
-    ).verify(key);
-    const stored = before === undefined ? given : ShardValue.ofChunks(parts.map(({ bytes }) => bytes));
-    return ShardValue.declared(stored, table);
-  });
+  const before = definition === undefined ? yield* base!.decoding() : undefined;
+  const batches: RecordBatch[] = [];
+  let stored = before === undefined ? given : undefined;
+  // The rows of the table are views of the stored bytes, so that the replica holds them only once (UP-7).
+  for (const part of [value, ...further]) {
+    const { bytes, rows } = aboutRows(() => conformedPart(part, before?.schema, key));
+    batches.push(rows);
+    if (before !== undefined) stored = stored?.continuedBy([bytes]) ?? ShardValue.ofChunks([bytes]);
+    yield;
+  }
+  const table = aboutRows(() =>
+    tableOfChunks(batches, definitionOf(before) ?? decodeDefinition(definition!), key),
+  );
+  yield* stepsAboutRows(table.verifying(key));
+  return ShardValue.declared(stored!, table);
+}
+
+function conformedPart(
+  bytes: Uint8Array,
+  schema: Schema | undefined,
+  key: string,
+): { readonly bytes: Uint8Array; readonly rows: RecordBatch } {
+  const rows = toBatch(decodeRows(bytes));
+  const fitting = schema === undefined ? rows : conformWhole(schema, rows, key);
+  if (fitting === rows) return { bytes, rows };
+  const encoded = encodeBatches([fitting]);
+  return { bytes: encoded, rows: toBatch(decodeRows(encoded)) };
 }
 
 /** The result of the steps of a merge. @throws RowError */
-export function merged(
+export function* merged(
   base: ShardValue | undefined,
   { key, mergeBy }: Write,
   steps: readonly MergeStep[],
   rules: WriteRules,
-): ShardValue | undefined {
+): Steps<ShardValue | undefined> {
   let value = base;
   for (const step of steps) {
     const { change, isPartial, rows } = step;
     if (change !== undefined) {
-      value = redefined(value, { change, rows }, key);
+      value = yield* redefined(value, { change, rows }, key);
       continue;
     }
     const isDefault = isPartial !== true && mergeBy?.isRequired === false;
     const keyColumn =
       step.keyColumn !== undefined && isDefault ? keyOf(value, step.keyColumn) : step.keyColumn;
     const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
-    value = withRows(value, rows, by, key, rules, { isPartial, isOnlyStep: steps.length === 1 });
+    value = yield* withRows(value, rows, by, key, rules, { isPartial, isOnlyStep: steps.length === 1 });
   }
   return value;
 }
@@ -104,7 +117,7 @@ export function keyOf(table: ShardValue | undefined, defaultColumn: string): str
 }
 
 /** `base` with rows added, or merged by a key column. @throws RowError */
-export function withRows(
+export function* withRows(
   base: ShardValue | undefined,
   bytes: Uint8Array,
   by: MergeBy | undefined,
@@ -114,13 +127,15 @@ export function withRows(
     isPartial,
     isOnlyStep = true,
   }: { readonly isPartial?: boolean | undefined; readonly isOnlyStep?: boolean } = {},
-): ShardValue {
+): Steps<ShardValue> {
   if (base === undefined || rules.version < TABLES_VERSION)
-    return ShardValue.merge(base, bytes, by, key, rules);
+    return yield* ShardValue.merging(base, bytes, by, key, rules);
+  if (rules.knowsTables) yield* base.decoding();
   const isDeclared = base.definition !== undefined;
   const keyColumn = by?.isRequired === true ? by.keyColumn : undefined;
   const rows = fitting(base, bytes, keyColumn, key, rules, { isPartial });
   const origin = rows === bytes || keyColumn === undefined ? undefined : originOf([bytes], rows);
+  yield;
   if (isDeclared && isOnlyStep) {
     const batch = aboutRows(() => changedRows(rows));
     if (batch.numRows > 0 && batch.numRows <= ROWS_BY_KEY_MAX) {
@@ -134,11 +149,12 @@ export function withRows(
       )!;
     }
   }
-  const value = ShardValue.merge(base, rows, by, key, rules, origin);
+  const value = yield* ShardValue.merging(base, rows, by, key, rules, origin);
   // Rows that an earlier feature version has voted for are not refused later (TX-40).
   const hasKey = base.keyColumn !== undefined && !isInferredKey(base.keyColumn);
   if (by === undefined && rules.isVote === true && !isDeclared && hasKey) {
-    aboutRows(() => tableBy(value.decode(), base.keyColumn!, key).assertUniqueKeys(key));
+    const table = aboutRows(() => tableBy(value.decode(), base.keyColumn!, key));
+    yield* stepsAboutRows(table.indexingKeys(key));
   }
   return value;
 }
@@ -225,19 +241,18 @@ function fitting(
   });
 }
 
-function redefined(
+function* redefined(
   base: ShardValue | undefined,
   encoded: { change: string; rows: Uint8Array },
   key: string,
-): ShardValue {
-  const before = base?.decode();
-  return aboutRows(() => {
-    const table: Rows = applyTableChange(before, decodeTableChange(encoded), key);
-    if (table === before) return base!;
-    table.verify(key);
-    // A value starts with rows, which define its columns.
-    if (base === undefined)
-      return ShardValue.declared(ShardValue.of(encodeBatches([emptyBatchOf(table.schema)])), table);
-    return ShardValue.declared(base, table, encoded);
-  });
+): Steps<ShardValue> {
+  const before = base && (yield* base.decoding());
+  const table = aboutRows(() => applyTableChange(before, decodeTableChange(encoded), key));
+  if (table === before) return base!;
+  yield* stepsAboutRows(table.verifying(key));
+  if (base !== undefined) return ShardValue.declared(base, table, encoded);
+  // A value starts with rows, which define its columns.
+  return aboutRows(() =>
+    ShardValue.declared(ShardValue.of(encodeBatches([emptyBatchOf(table.schema)])), table),
+  );
 }

@@ -3,6 +3,7 @@
  * (docs/internals/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
  */
 import { KhonsuError } from "@khonsu/core";
+import { finish, type Steps } from "@khonsu/core/tables";
 import {
   assertRowsFit,
   checkRows,
@@ -15,8 +16,8 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { Refusal } from "../refusal.ts";
-import { aboutRows, RowError } from "../shard-value.ts";
-import type { ShardTransaction, UploadReference } from "../transaction.ts";
+import { RowError, stepsAboutRows } from "../shard-value.ts";
+import type { ShardTransaction, UploadReference, Write } from "../transaction.ts";
 import { mapPayloads } from "./payloads.ts";
 
 /** One log entry of an upload. */
@@ -51,7 +52,7 @@ export function hashOfUpload(hashes: readonly number[]): number {
 export class Uploads {
   readonly #uploads = new Map<number, StoredUpload>();
   /** A transaction is certified and then locked, and its rows must be combined only once. */
-  readonly #resolved = new WeakMap<ShardTransaction, ShardTransaction>();
+  readonly #resolved = new WeakMap<ShardTransaction, ShardTransaction | Refusal>();
 
   constructor(pieces: readonly UploadPiece[] = []) {
     for (const piece of pieces) this.add(piece);
@@ -108,6 +109,11 @@ export class Uploads {
 
   /** UP-2: the transaction with the uploaded rows in its writes, or why it cannot commit. */
   resolve(transaction: ShardTransaction): ShardTransaction | Refusal {
+    return transaction.uploads === undefined ? transaction : finish(this.resolving(transaction));
+  }
+
+  /** Like `resolve`, in steps. */
+  *resolving(transaction: ShardTransaction): Steps<ShardTransaction | Refusal> {
     const { uploads } = transaction;
     if (uploads === undefined) return transaction;
     const known = this.#resolved.get(transaction);
@@ -123,30 +129,9 @@ export class Uploads {
       }
       if (at !== parts.length) return { kind: "upload-missing" };
     }
-    let current = "";
-    try {
-      const further = new Map<string, readonly Uint8Array[]>();
-      const filled = mapPayloads(transaction.writes, (payload, position, { key, onConflict, operation }) => {
-        current = key;
-        const parts = partsAt.get(position);
-        if (parts === undefined) return payload;
-        const isReplacing = operation.kind === "put" && onConflict !== "append";
-        const [first, ...others] = aboutRows(() => chunksOf(parts, key, isReplacing));
-        if (others.length > 0) further.set(key, others);
-        return first!;
-      });
-      const writes = filled.map((write) => {
-        const { key, operation } = write;
-        const isSplit = operation.kind === "put" && further.has(key);
-        return isSplit ? { ...write, operation: { ...operation, further: further.get(key)! } } : write;
-      });
-      const resolved = { ...transaction, writes };
-      this.#resolved.set(transaction, resolved);
-      return resolved;
-    } catch (error) {
-      if (error instanceof RowError) return { kind: "unmergeable", key: current, code: error.cause.code };
-      throw error;
-    }
+    const resolved = yield* withParts(transaction, partsAt);
+    this.#resolved.set(transaction, resolved);
+    return resolved;
   }
 
   #completeParts({ id, pieces: count, hash }: UploadReference): Uint8Array[] | undefined {
@@ -160,20 +145,66 @@ export class Uploads {
   }
 }
 
+function* withParts(
+  transaction: ShardTransaction,
+  partsAt: ReadonlyMap<number, readonly Uint8Array[]>,
+): Steps<ShardTransaction | Refusal> {
+  const owners: Write[] = [];
+  mapPayloads(transaction.writes, (payload, _, write) => {
+    owners.push(write);
+    return payload;
+  });
+  const firsts = new Map<number, Uint8Array>();
+  const further = new Map<string, readonly Uint8Array[]>();
+  for (const [position, { key, onConflict, operation }] of owners.entries()) {
+    const parts = partsAt.get(position);
+    if (parts === undefined) continue;
+    const isReplacing = operation.kind === "put" && onConflict !== "append";
+    try {
+      const [first, ...others] = yield* stepsAboutRows(chunksOf(parts, key, isReplacing));
+      firsts.set(position, first!);
+      if (others.length > 0) further.set(key, others);
+    } catch (error) {
+      if (error instanceof RowError) return { kind: "unmergeable", key, code: error.cause.code };
+      throw error;
+    }
+  }
+  const filled = mapPayloads(transaction.writes, (payload, position) => firsts.get(position) ?? payload);
+  const writes = filled.map((write) => {
+    const { key, operation } = write;
+    const isSplit = operation.kind === "put" && further.has(key);
+    return isSplit ? { ...write, operation: { ...operation, further: further.get(key)! } } : write;
+  });
+  return { ...transaction, writes };
+}
+
 /**
  * UP-7: the parts of a write become the chunks of its value, so that the log, the value and its decoded rows
  * share one copy. Rows that are merged, or whose dictionaries have to be unified, become one stream.
  */
-function chunksOf(parts: readonly Uint8Array[], key: string, isReplacing: boolean): readonly Uint8Array[] {
+function* chunksOf(
+  parts: readonly Uint8Array[],
+  key: string,
+  isReplacing: boolean,
+): Steps<readonly Uint8Array[]> {
   // Copied, so that a small value does not retain the whole log entry.
   if (parts.length === 1) return [new Uint8Array(parts[0]!)];
-  const batches = parts.flatMap((part) => decodeBatches(part));
+  const batches: RecordBatch[] = [];
+  for (const part of parts) {
+    batches.push(...decodeBatches(part));
+    yield;
+  }
   const { schema } = batches[0]!;
   for (const batch of batches) {
     assertRowsFit(schema, batch.schema, key);
     checkRows(batch);
+    yield;
   }
-  if (!isReplacing || hasDictionaries(schema)) return [encodeBatches([concatWidening(batches)])];
+  if (!isReplacing || hasDictionaries(schema)) {
+    const whole = concatWidening(batches);
+    yield;
+    return [encodeBatches([whole])];
+  }
   assertFitsOneBatch(batches, key);
   return parts;
 }

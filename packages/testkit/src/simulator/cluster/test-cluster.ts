@@ -374,6 +374,7 @@ export class TestCluster {
             if (group !== DIRECTORY_GROUP) this.#migrationChecks.applied((application as ShardLog).machine);
             return applied;
           }),
+        prepare: (command) => application.prepare?.(command),
         save: () => watch.save(),
         restore: (checkpointData) => this.observe(() => watch.restore(checkpointData)),
         restoreFrom: async (pieces) => {

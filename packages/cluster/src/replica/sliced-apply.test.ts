@@ -1,0 +1,150 @@
+/**
+ * Tests that a replica builds indexes in slices, with the outcomes of one that never pauses (TB-13, TX-41).
+ */
+import type { Runtime } from "@khonsu/core";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { encodeTableChange } from "@khonsu/core/tables";
+import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { expect, test, vi } from "vitest";
+import { change, merge, put, TableLog, verdictOf } from "../../test/table-log.ts";
+import { stateHash } from "../shard/state-hash.ts";
+import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
+import { ShardLog } from "./shard-log.ts";
+
+const ROWS = 80_000;
+
+/** Its clock ends a slice after every step. */
+class SteppingRuntime {
+  pauses = 0;
+  #now = 0;
+  now = (): number => (this.#now += 1000);
+  schedule = (_: number, run: () => void): (() => void) => {
+    this.pauses++;
+    queueMicrotask(run);
+    return () => {};
+  };
+}
+
+function seats(from: number, count: number, seatOf = (id: number): number => id): RecordBatch {
+  const id = Int32Array.from({ length: count }, (_, i) => from + i);
+  return tableFromArrays({ id, seat: id.map(seatOf) }).batches[0]!;
+}
+
+const DEFINE: Operation = {
+  kind: "merge",
+  steps: [
+    {
+      ...encodeTableChange({
+        kind: "define",
+        schema: seats(0, 1).schema,
+        key: ["id"],
+        indexes: [{ name: "bySeat", on: ["seat"], unique: true }],
+      }),
+      keyColumn: undefined,
+    },
+  ],
+};
+
+/** One replica that never pauses, and one that prepares each entry. */
+class Replicas {
+  readonly direct = new TableLog(LATEST_VERSION, { knowsTables: true });
+  readonly runtime = new SteppingRuntime();
+  sliced = this.#newLog();
+  #applied = 0;
+
+  #newLog(): ShardLog {
+    return new ShardLog(0, vi.fn(), vi.fn(), this.runtime as unknown as Runtime);
+  }
+
+  get table(): Rows {
+    return this.sliced.machine.versions.newest("table")!.value!.decode() as Rows;
+  }
+
+  /** @returns the verdict, and whether the replica paused several times and left no indexing to `apply` */
+  async commit(operation: Operation): Promise<[string | undefined, boolean]> {
+    this.direct.commit(operation);
+    const { machine, entries } = this.direct;
+    for (const entry of entries.slice(this.#applied, -1)) this.sliced.apply(++this.#applied, entry);
+    const [entry, hash] = [entries.at(-1)!, stateHash(this.sliced.machine)];
+    this.runtime.pauses = 0;
+    await this.sliced.prepare(entry);
+    expect(stateHash(this.sliced.machine)).toBe(hash);
+    const keyAt = vi.spyOn(ROWS_PROTOTYPE, "keyAt");
+    const { status } = this.sliced.apply(++this.#applied, entry);
+    const isSliced = this.runtime.pauses > 3 && keyAt.mock.calls.length === 0;
+    keyAt.mockRestore();
+    expect(stateHash(this.sliced.machine)).toBe(stateHash(machine));
+    return [verdictOf(status), isSliced];
+  }
+
+  async restart(): Promise<void> {
+    const pieces = [...this.sliced.save()];
+    this.sliced = this.#newLog();
+    await this.sliced.restoreFrom(
+      (async function* () {
+        yield* pieces;
+      })(),
+    );
+  }
+}
+
+const ROWS_PROTOTYPE: Rows = (() => {
+  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  log.commit(DEFINE);
+  return Object.getPrototypeOf(log.value.decode());
+})();
+
+const DONE = ["committed", true];
+const VIOLATED = ["KHONSU_CONSTRAINT_VIOLATED", true];
+
+test("an index, a write, an append and an upsert are computed before their entry is applied", async () => {
+  const replicas = new Replicas();
+  await replicas.commit(put(seats(0, 20_000)));
+  expect(await replicas.commit(DEFINE)).toEqual(DONE);
+  expect(await replicas.commit(put(seats(0, 20_000, (id) => id % 19_999)))).toEqual(VIOLATED);
+  expect(await replicas.commit(put(seats(0, 20_000, (id) => -id)))).toEqual(DONE);
+  expect(await replicas.commit(merge(seats(19_999, 20_000)))).toEqual(VIOLATED);
+  expect(await replicas.commit(merge(seats(20_000, 20_000)))).toEqual(DONE);
+  expect(await replicas.commit(merge(seats(0, 20_000), "id"))).toEqual(DONE);
+  expect(
+    Buffer.from(encodeBatches([toBatch(replicas.table)])).equals(encodeBatches([seats(0, 40_000)])),
+  ).toBe(true);
+});
+
+test("TB-7: an upsert is checked as a whole although it is applied in steps", () => {
+  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  log.commit(put(seats(0, ROWS)));
+  log.commit(DEFINE);
+  const twice = seats(0, 9000);
+  twice.data.children[0]!.values[8999] = 0;
+  expect([
+    log.commit(
+      merge(
+        seats(0, 9000, (id) => 8999 - id),
+        "id",
+      ),
+    ),
+    log.commit(
+      merge(
+        seats(0, 9000, (id) => id + 1),
+        "id",
+      ),
+    ),
+    log.commit(merge(twice, "id")),
+    log.commit(merge(seats(ROWS, 9000), "id")),
+  ]).toEqual(["committed", "KHONSU_CONSTRAINT_VIOLATED", "KHONSU_CONSTRAINT_VIOLATED", "committed"]);
+  expect([log.rows.numRows, log.rows.get(0)!.seat, log.rows.get(ROWS)!.seat]).toEqual([89_000, 8999, ROWS]);
+});
+
+test("the indexes of all retained versions are built before a checkpoint replaces the state", async () => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, 20_000)), DEFINE, change(seats(5, 1, () => -1))])
+    await replicas.commit(each);
+  replicas.runtime.pauses = 0;
+  await replicas.restart();
+  expect(replicas.runtime.pauses).toBeGreaterThan(3);
+  const { versions, clock } = replicas.sliced.machine;
+  const older = versions.at("table", (clock - 1) as CommitTimestamp)!.value!.decode() as Rows;
+  expect([older.indexes.isComplete, replicas.table.indexes.isComplete]).toEqual([true, true]);
+});

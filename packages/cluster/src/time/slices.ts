@@ -1,0 +1,17 @@
+/** Runs long work in slices, between which the event loop serves heartbeats and other shards. */
+import type { Runtime } from "@khonsu/core";
+import type { Steps } from "@khonsu/core/tables";
+import { pause } from "./pause.ts";
+
+const SLICE_MS = 20;
+
+/** The first step runs in a later turn of the event loop. */
+export async function inSlices(runtime: Runtime, steps: Steps<void>): Promise<void> {
+  for (;;) {
+    await pause(runtime, 0);
+    const sliceEnd = runtime.now() + SLICE_MS;
+    do {
+      if (steps.next().done === true) return;
+    } while (runtime.now() < sliceEnd);
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * Applies decided commands in order, and pauses before one that the application first has to prepare (PX-7).
+ * The replica keeps voting and sending heartbeats meanwhile. Effects that promise an applied state wait
+ * behind the command.
+ */
+import type { EffectOf } from "../effect.ts";
+import type { DecidedEntry } from "../log/entry.ts";
+import { type Slot, slotAfter } from "../log/slot.ts";
+import type { StateMachine } from "./interfaces.ts";
+
+export type OrderedEffect = EffectOf<
+  "decided" | "alreadyDecided" | "readReady" | "takeCheckpoint" | "restore"
+>;
+
+export interface ApplyQueueOptions {
+  readonly stateMachine: Pick<StateMachine, "prepare">;
+  apply(slot: Slot, entry: DecidedEntry): void;
+  carryOut(effect: Exclude<OrderedEffect, { kind: "decided" }>): void;
+  /** Runs the remaining work after a pause, unless the driver has stopped. */
+  resume(work: () => void): void;
+  fail(error: unknown): void;
+}
+
+export class ApplyQueue {
+  private readonly options: ApplyQueueOptions;
+  private waiting: OrderedEffect[] = [];
+  private appliedBeforePause: Slot | undefined = undefined;
+
+  constructor(options: ApplyQueueOptions) {
+    this.options = options;
+  }
+
+  /** The last slot that was applied; undefined unless the queue is paused. */
+  get pausedAt(): Slot | undefined {
+    return this.appliedBeforePause;
+  }
+
+  push(effect: OrderedEffect): void {
+    if (this.appliedBeforePause !== undefined) this.waiting.push(effect);
+    else if (effect.kind === "decided") this.applyFrom(effect, 0, false);
+    else this.options.carryOut(effect);
+  }
+
+  /** @param isPrepared whether the entry at `from` has had its pause */
+  private applyFrom(effect: EffectOf<"decided">, from: number, isPrepared: boolean): void {
+    const { options } = this;
+    for (let i = from; i < effect.entries.length; i++) {
+      const entry = effect.entries[i]!;
+      const slot = slotAfter(effect.first, i);
+      const isToPrepare = entry.kind === "command" && !(isPrepared && i === from);
+      const preparing = isToPrepare ? options.stateMachine.prepare?.(entry.command) : undefined;
+      if (preparing !== undefined) {
+        this.appliedBeforePause = (slot - 1) as Slot;
+        preparing.then(() => options.resume(() => this.continueAt(effect, i)), options.fail);
+        return;
+      }
+      options.apply(slot, entry);
+    }
+  }
+
+  private continueAt(effect: EffectOf<"decided">, from: number): void {
+    const { waiting } = this;
+    this.waiting = [];
+    this.appliedBeforePause = undefined;
+    this.applyFrom(effect, from, true);
+    for (const each of waiting) this.push(each);
+  }
+}
