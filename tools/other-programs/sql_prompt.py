@@ -49,7 +49,7 @@ with tempfile.TemporaryDirectory() as home:
         terminal.type("create table shop.items (\r", r"\.\.\.> ")
         terminal.type("sku text primary key, n int default 3);\r", r"0 rows changed\nkhonsu> ")
         terminal.type(".tables\r", r"\nshop\.items\n.*khonsu> ")
-        terminal.type(".describe Shop.Items\r", r"sku +VARCHAR +NO +.*items_pkey.*n +INTEGER.*khonsu> ")
+        terminal.type(".describe Shop.Items\r", r"sku\W+VARCHAR\W+NO\W.*items_pkey.*n\W+INTEGER.*khonsu> ")
         terminal.type(".describe shop.itms\r", r"there is shop\.items.*khonsu> ")
 
         # Blanks and empty lines in a string are kept.
@@ -64,7 +64,7 @@ with tempfile.TemporaryDirectory() as home:
         terminal.type("begin;\r", r"khonsu\*> ")
         terminal.type("insert into shop.items (sku) values ('lamp'); create table drafts (a int);\r", r"0 rows changed\nkhonsu\*> ")
         terminal.type(".tables\r", r"drafts\n.*khonsu\*> ")
-        terminal.type("select 7 * 111; select max(hash(range)) from range(1e15::bigint); rollback;\r", r"777")
+        terminal.type("select 7 * 111; select max(hash(range)) from range(1e15::bigint); rollback;\rcommit;\r", r"777")
         terminal.type(CTRL_C, r"cancelled.*khonsu\*> ")
         terminal.type("drop table drafts; commit;\r", r"committed\nkhonsu> ")
         terminal.type("begin; delete from shop.items; rollback;\r", r"undone\nkhonsu> ")

@@ -38,11 +38,19 @@ export async function runPrompt(
     removeHistoryDuplicates: true,
   });
   let typed = "";
+  // Pasted lines arrive before the loop below has run the earlier ones, so the history follows them separately.
+  let [received, cancelledUpTo, entered] = [0, 0, ""];
+  let entry: string | undefined;
+  lines.on("line", (line) => {
+    received++;
+    entered = entered === "" && line.trim().startsWith(".") ? "" : unfinished(shell, `${entered}${line}\n`);
+  });
   // A statement of several lines becomes one entry, so that one key recalls it.
   lines.on("history", (history: string[]) => {
     const [line, before] = history;
-    const canJoin = typed !== "" && before !== undefined && isOneLine(`${before}\n${line}`, typed);
-    if (canJoin) history.splice(0, 2, `${before} ${line!.trim()}`);
+    if (entered !== "" && before !== undefined && before === entry && canJoin(before, entered))
+      history.splice(0, 2, `${before} ${line!.trim()}`);
+    entry = history[0];
     writeHistory(file, history);
   });
   let running: AbortController | undefined;
@@ -57,8 +65,8 @@ export async function runPrompt(
     lines.prompt();
   };
   lines.on("SIGINT", () => {
+    [cancelledUpTo, typed, entered] = [received, "", ""];
     if (running !== undefined) return running.abort("Ctrl-C");
-    typed = "";
     for (const name of ["e", "u"]) lines.write(null, { ctrl: true, name });
     output.write("^C\n");
     ask();
@@ -78,7 +86,9 @@ export async function runPrompt(
   };
   output.write("Statements end with a semicolon; .help shows more.\n");
   ask();
+  let count = 0;
   for await (const line of lines) {
+    if (++count <= cancelledUpTo) continue;
     const word = typed === "" ? line.trim() : "";
     if (word === ".exit" || word === "exit" || word === "quit") break;
     if (/^\.tables;?$/.test(word)) await perform((signal) => shell.printTables(signal));
@@ -87,24 +97,25 @@ export async function runPrompt(
     else if (word.startsWith(".")) output.write(HELP);
     else {
       const all = `${typed}${line}\n`;
-      const { complete, rest } = shell.split(all);
-      // The blanks at the end may be part of a string.
-      typed = rest === "" ? "" : all.slice(all.lastIndexOf(rest));
-      for (const statement of complete) {
-        if (await perform((signal) => shell.run(statement, undefined, signal))) continue;
-        typed = "";
-        break;
-      }
+      typed = unfinished(shell, all);
+      for (const statement of shell.split(all).complete)
+        if (!(await perform((signal) => shell.run(statement, undefined, signal)))) break;
     }
     ask();
   }
   lines.close();
 }
 
-/** Whether a line break between two entries means no more than a space. */
-function isOneLine(entries: string, typed: string): boolean {
-  const isInQuotes = typed.replace(/'[^']*'|"[^"]*"/g, "").search(/['"]|\$\w*\$/) >= 0;
-  return !isInQuotes && !entries.includes("--");
+/** The statement that the text leaves open. The blanks at its end stay, since they may be part of a string. */
+function unfinished(shell: Shell, text: string): string {
+  const { rest } = shell.split(text);
+  return rest === "" ? "" : text.slice(text.lastIndexOf(rest));
+}
+
+/** Whether the line break after an entry means no more than a space. */
+function canJoin(entry: string, statement: string): boolean {
+  const isInQuotes = /['"]|\$\w*\$/.test(statement.replace(/'[^']*'|"[^"]*"/g, ""));
+  return !isInQuotes && !entry.includes("--");
 }
 
 function readHistory(file: string): string[] {

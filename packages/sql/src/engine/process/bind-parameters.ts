@@ -5,7 +5,10 @@ import {
   type Date_ as DateType,
   DateUnit,
   type Decimal,
+  type Duration,
+  type Field,
   type Int,
+  type Interval,
   type RecordBatch,
   type Time,
   type Timestamp,
@@ -15,6 +18,7 @@ import {
 } from "apache-arrow";
 import { scalarAt } from "../../values/scalar-column.ts";
 import { EngineFault } from "./fault.ts";
+import { intervalAt } from "./fixed-values.ts";
 import { microsOf } from "./micros.ts";
 
 const DAY_MS = 86_400_000;
@@ -77,6 +81,18 @@ function boundValue(data: Data, value: unknown, row: number): Value {
       const micros = rawMicros(data, unit, row);
       return timezone ? duckdb.create_timestamp_tz({ micros }) : duckdb.create_timestamp({ micros });
     }
+    case Type.Duration:
+      return duckdb.create_interval({
+        months: 0,
+        days: 0,
+        micros: rawMicros(data, (type as Duration).unit, row),
+      });
+    case Type.Interval: {
+      const [months, days, micros] = intervalAt(data.values, (type as Interval).unit, row);
+      return duckdb.create_interval({ months, days, micros });
+    }
+    case Type.Struct:
+      return structValue(data, row);
     case Type.List:
     case Type.LargeList:
     case Type.FixedSizeList:
@@ -84,6 +100,16 @@ function boundValue(data: Data, value: unknown, row: number): Value {
     default:
       throw invalid(`A parameter cannot have the type ${type}`);
   }
+}
+
+function structValue({ type, children }: Data, row: number): Value {
+  const members = children.map((data) => {
+    const value = valueAt(data, row);
+    return value === null ? duckdb.create_null_value() : boundValue(data, value, row);
+  });
+  const types = members.map((member) => duckdb.get_value_type(member));
+  const names = type.children.map(({ name }: Field) => name);
+  return duckdb.create_struct_value(duckdb.create_struct_type(types, names), members);
 }
 
 function listValue(list: Vector): Value {

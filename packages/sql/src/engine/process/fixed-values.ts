@@ -124,7 +124,11 @@ function intervals(data: Data, start: number, length: number): Uint8Array {
   return new Uint8Array(target.buffer);
 }
 
-function intervalAt(source: Int32Array, unit: IntervalUnit, row: number): readonly [number, number, bigint] {
+export function intervalAt(
+  source: Int32Array,
+  unit: IntervalUnit,
+  row: number,
+): readonly [number, number, bigint] {
   if (unit === IntervalUnit.YEAR_MONTH) return [source[row]!, 0, 0n];
   if (unit === IntervalUnit.DAY_TIME) return [0, source[row * 2]!, BigInt(source[row * 2 + 1]!) * 1000n];
   const view = new DataView(source.buffer, source.byteOffset + row * WIDTH_MAX, WIDTH_MAX);
