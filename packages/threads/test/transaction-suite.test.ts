@@ -31,7 +31,7 @@ describe("two replicas, while another thread owns the storage and competes for a
       const handle = await owner.run("open", { maxThreads: 3, logBytes: 4096 }, "memory");
       const [first, second] = [await SharedKhonsu.join(handle), await SharedKhonsu.join(handle)];
       await owner.run("contend");
-      return storesOf(first, second, () => owner.run("close"));
+      return { ...storesOf(first, second, () => owner.run("close")), repeatsResolvers: true };
     },
   });
 });

@@ -210,13 +210,14 @@ test("a node of another cluster is skipped", async () => {
   const mine = await openCluster({ nodes: 1, clusterId: "mine" });
   const other = await openCluster({ nodes: 1, clusterId: "other" });
   const proxy = closing(await CutProxy.open(mine.addresses[0]!));
+  // The first node to answer decides the cluster, so the other one is reachable only afterwards.
+  const otherProxy = closing(await CutProxy.open(other.addresses[0]!));
+  otherProxy.refuse(true);
   const client = closing(
-    await connectCluster({
-      addresses: [proxy.address, other.addresses[0]!, mine.addresses[0]!],
-      connectMs: 200,
-    }),
+    await connectCluster({ addresses: [proxy.address, otherProxy.address, mine.addresses[0]!] }),
   );
   await client.transact((tx) => tx.write("k", one(1)));
+  otherProxy.refuse(false);
   proxy.refuse(true);
   expect(valuesOf(await client.transact((tx) => tx.read("k")))).toEqual([1]);
   expect(client.clusterId).toBe("mine");

@@ -23,6 +23,8 @@ export interface SuiteStore {
 export interface SuiteStores {
   readonly first: SuiteStore;
   readonly second: SuiteStore;
+  /** Whether a commit may call its conflict resolver again after it has lost a race. Default: false. */
+  readonly repeatsResolvers?: boolean;
   /** Waits for a promise. A store under virtual time advances time meanwhile. */
   settle<T>(promise: Promise<T>): Promise<T>;
   close(): Promise<void>;
