@@ -47,7 +47,7 @@ export class World {
   /** The minimum time that each entry takes, in milliseconds. */
   readonly #entryMs: number;
 
-  constructor(seed: number, entryMs = 1, snapshotMs = 2000) {
+  constructor(seed: number, entryMs = 1) {
     this.#entryMs = entryMs;
     this.random = sequence(seed);
     this.runtime = {
@@ -62,7 +62,7 @@ export class World {
       openConsensus: async (_, application) => this.#openLog(application),
       runtime: this.runtime,
       wallClock: () => 1_000_000 + this.time.now(),
-      retention: { snapshotMs, outcomeMs: 2000, everyMs: 100 },
+      retention: { snapshotMs: 2000, outcomeMs: 2000, everyMs: 100 },
     });
   }
 

@@ -33,7 +33,7 @@ export {
 } from "./table-index/index-range.ts";
 export type { SortValue } from "./table-index/sort-value.ts";
 export { decodeTableChange, type EncodedChange, encodeTableChange } from "./table-rules/change-codec.ts";
-export { hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
+export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
 export { isOwnStep } from "./table-rules/conform.ts";
 export { finish, mergeInSteps, type Steps } from "./table-rules/merge-in-steps.ts";
 export type { DefiningType } from "./table-rules/table-change.ts";

@@ -70,6 +70,20 @@ const mutants: readonly Mutant[] = [
     replace: "affects(older.value)",
   },
   {
+    name: "tb-8-range-not-locked",
+    description: "A prepared transaction does not lock the range that it has read.",
+    file: cluster("shard/lock-table.ts"),
+    search: "read.key === key && affects!(read)",
+    replace: "read.key !== key",
+  },
+  {
+    name: "tb-8-prepared-row-enters",
+    description: "A range is certified although a prepared row enters it.",
+    file: cluster("shard/lock-table.ts"),
+    search: "held.affects!(read)",
+    replace: "held === undefined",
+  },
+  {
     name: "tb-9-no-cursor",
     description: "A full page has no cursor.",
     file: core("row-api/range-reads.ts"),
@@ -104,6 +118,20 @@ const mutants: readonly Mutant[] = [
     search: "if (place < this.table.places) this.changed?.add(place);",
     replace: "if (place < 0) this.changed?.add(place);",
   },
+  {
+    name: "tb-13-built-at-apply",
+    description: "A shard builds an index again when it applies the entry.",
+    file: cluster("shard/tables/precomputed.ts"),
+    search: "known.base !== base",
+    replace: "known.base === base",
+  },
+  {
+    name: "tb-13-duplicate-across-steps",
+    description: "A large upsert may name a key twice, in different steps.",
+    file: core("table-rules/merge-in-steps.ts"),
+    search: "if (isUpsert) yield* checkingDistinct(table, rows, key);",
+    replace: "",
+  },
 ];
 
 export const tablesMutants: MutantSuite = {
@@ -111,7 +139,7 @@ export const tablesMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "core", args: "declared-tables" },
-    { root: "cluster", args: "unique-locks" },
+    { root: "cluster", args: "unique-locks sliced-apply" },
     { root: "testkit", args: "src/transaction-suite declared-tables" },
   ),
   mutants,

@@ -91,6 +91,20 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "up-8-merge",
+    description: "A merged shard is removed with its pieces.",
+    file: cluster("migration/growth/shard-removal.ts"),
+    search: "if (machine.uploads.ids().length > 0) return;",
+    replace: "",
+  },
+  {
+    name: "up-8-empty-shard",
+    description: "A shard without keys begins an upload.",
+    file: cluster("replica/uploads/upload-service.ts"),
+    search: "!shifting.hasKeys && uploads.countOf(upload) === 0",
+    replace: "false",
+  },
+  {
     name: "up-9-lease",
     description: "An upload does not renew the snapshot.",
     file: cluster("session/uploads/commit-uploads.ts"),

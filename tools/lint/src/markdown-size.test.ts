@@ -13,7 +13,9 @@ const pages = execFileSync("git", ["ls-files", "*.md"], { cwd: ROOT, encoding: "
   .split("\n")
   .map((name) => ({ name, text: readFileSync(join(ROOT, name), "utf8") }));
 
-/** The numbers of the lines that are too wide. Code blocks, tables and single long links cannot be wrapped. */
+/**
+ * The numbers of the lines that are too wide. Code blocks, tables and single long links cannot be wrapped.
+ */
 function wideProse(text: string): number[] {
   let isCode = false;
   return text.split("\n").flatMap((line, index) => {

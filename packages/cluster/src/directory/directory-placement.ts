@@ -4,6 +4,7 @@
  * does.
  */
 import type { KeyRange } from "@khonsu/core/isolation";
+import { ClusterError } from "../errors.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isNewer } from "../placement/live-key-map.ts";
 import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
@@ -64,11 +65,14 @@ export class DirectoryPlacement implements Placement {
     return this.#directory.state?.shifts?.removed.find((each) => each.shard === shard);
   }
 
+  /** @throws ClusterError `KHONSU_UNAVAILABLE` until the node knows the directory */
   get keys(): KeyMap {
     const { state } = this.#directory;
     if (state === undefined && this.#keys !== undefined) return this.#keys;
-    if (state === undefined)
-      throw new Error("Invariant PL-1: keys are placed only once the cluster is known");
+    if (state === undefined) {
+      const message = "This node has not joined its cluster yet";
+      throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
+    }
     if (this.#keys !== undefined && this.#learned === state.shifts) return this.#keys;
     this.#learned = state.shifts;
     const shifts = migrationsOf(state).done;

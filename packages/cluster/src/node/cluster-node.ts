@@ -69,6 +69,9 @@ interface Hosted {
 const LOOK_TICKS = 10;
 const IDLE_LOOK_TICKS = 25;
 
+/** Limits the requests of an idle watch if old versions are retained very briefly, in milliseconds. */
+const POSITION_MIN_MS = 250;
+
 export class ClusterNode {
   /** @internal */
   readonly router: Router;
@@ -218,6 +221,7 @@ export class ClusterNode {
       askHome: (id, request) => this.router.askHome(id, request),
       commonVersion: () => this.#commonVersion(shard),
       patience: { ...DEFAULT_TIMEOUTS, ...patience },
+      positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;

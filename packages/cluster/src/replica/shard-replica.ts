@@ -49,6 +49,8 @@ export interface ShardReplicaOptions {
   /** Whether all nodes support row-level transactions. It is used only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
   readonly patience: SessionTimeouts;
+  /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
+  readonly positionMs?: number;
   readonly uploads?: Partial<UploadLimits> | undefined;
 }
 
@@ -488,7 +490,15 @@ export class ShardReplica {
       }
       return result.kind !== "changes" || result.commits.length > 0;
     };
-    await log.until(isTelling, runtime, patience.changeMs);
+    // A position that does not advance falls below the GC threshold. A watch that has just resumed gets a
+    // new one at once, because it may resume again before this request ends.
+    const isResumed = toldFrom === after;
+    const isDone = () => isTelling() || (isResumed && checked > after);
+    const { positionMs = patience.changeMs } = this.#options;
+    for (let leftMs = patience.changeMs; leftMs > 0; leftMs -= positionMs) {
+      await log.until(isDone, runtime, Math.min(leftMs, positionMs));
+      if (isTelling() || checked > after) break;
+    }
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");
     if (result.kind !== "moved") return result;
     // SH-17: the next request gets `moved`, and the watch continues at the new owner from `upTo`.

@@ -150,9 +150,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
     const { value } = await this.committed(key);
     // The definition decides how the rows are merged.
-    if (value !== undefined && (await this.takesRows(key)) && this.knowsTables(key))
-      await this.tables.head(key);
-    return applyIntent(intent, this.#tables?.declared(key, value) ?? value, key);
+    const mayBeDeclared = value !== undefined && (await this.takesRows(key)) && this.knowsTables(key);
+    return applyIntent(intent, mayBeDeclared ? await this.tables.declared(key, value) : value, key);
   }
 
   /** The committed value of `key` as of the snapshot. */

@@ -407,8 +407,9 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     state.checkUsable(this.#scope);
     checkKey(key);
     const describe = async () => {
-      const head = await ownHead(state, key);
+      // Under read committed the count brings the newest head.
       const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
+      const head = await ownHead(state, key);
       const rowCount = counted ?? (await state.value(key))?.numRows;
       return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
     };

@@ -8,6 +8,7 @@ import { isKhonsuError } from "@khonsu/core";
 import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
+import { affectsRange } from "./tables/range-locks.ts";
 import { uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
@@ -26,7 +27,21 @@ export interface Footprint {
   readonly ranges: readonly KeyRange[];
   readonly rowReads: readonly RowFootprint[];
   readonly rowWrites: readonly RowFootprint[];
+  /** The index ranges that were read in declared tables. Each of these tables is also in `rowReads`. */
+  readonly indexReads?: readonly IndexRead[];
+  /** Whether the changed rows affect a range. It is only called for tables in `rowWrites`. */
+  readonly affects?: (read: IndexRead) => boolean;
 }
+
+/** @internal */
+export interface IndexRead {
+  readonly key: string;
+  /** A result of `encodeQuery`. */
+  readonly query: string;
+}
+
+/** A change of more rows and unique values affects every range, so that a test of a range stays cheap. */
+const TESTED_NAMES_MAX = 4096;
 
 type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
 
@@ -45,7 +60,21 @@ export function footprintOf(
     rowWrites.push({ key, name: undefined });
     for (const name of names) rowWrites.push({ key, name });
   }
-  return { ...readFootprint(read, versions), writes, rowWrites };
+  const affects = ({ key, query }: IndexRead): boolean => {
+    if (rowWrites.length > TESTED_NAMES_MAX) return true;
+    const { operation } = written.find((write) => write.key === key)!;
+    return affectsRange(versions.newest(key)!.value!, key, operation as RowsOperation, query);
+  };
+  const indexReads: IndexRead[] = [];
+  const rows = read.rows?.map((each): RowsRead => {
+    const { key, query = "" } = each;
+    const table = versions.newest(key)?.value;
+    if (query === "" || table?.definition === undefined) return each;
+    indexReads.push({ key, query });
+    // The range depends on the definition.
+    return { ...each, keyColumn: table.keyColumn!, query: "" };
+  });
+  return { ...readFootprint({ ...read, rows }, versions), writes, rowWrites, indexReads, affects };
 }
 
 /** The conflict keys of the rows and of their unique values. Undefined: the whole table is locked. */
@@ -67,7 +96,7 @@ export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Ver
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {
-    // An index range is locked as the whole table. The definition is locked as a row that no write names.
+    // A read of a range waits for all writers of the table. The definition is a row that no write names.
     if ((read.query ?? "") !== "" || !hasNames(versions, read.key, read.keyColumn)) whole.push(read.key);
     else if (read.rows.length === 0) rowReads.push({ key: read.key, name: anyRowOf(read.key) });
     else for (const name of namesIn(read)) rowReads.push(name);

@@ -1,7 +1,7 @@
 /**
  * The locks of prepared transactions (TX-7): the keys that they write, and the keys and ranges that they
  * read. Transactions that use individual rows of a table lock those rows, and share the table with each other
- * but not with a transaction that uses it as a whole.
+ * but not with a transaction that uses it as a whole. An index range excludes the row changes that affect it.
  *
  * A transaction never waits for a lock. It is told which transaction holds it. If several do, the one with
  * the lowest id is named, because a replica that started from a checkpoint does not know the order in which
@@ -81,7 +81,8 @@ export class LockTable {
    * The transaction that holds a lock which another one needs. Writes exclude writes, reads and scans; reads
    * and scans share.
    */
-  obstacleTo({ ranges, reads, rowReads, rowWrites, writes }: Footprint): Obstacle | undefined {
+  obstacleTo(footprint: Footprint): Obstacle | undefined {
+    const { ranges, reads, rowReads, rowWrites, writes } = footprint;
     for (const key of writes) {
       const holder = this.#userOf(key) ?? least(this.#rowUsersOf(key));
       if (holder !== undefined) return { key, holder };
@@ -101,6 +102,28 @@ export class LockTable {
     for (const range of ranges) {
       const holder = least(this.writersIn(range));
       if (holder !== undefined) return { key: range, holder };
+    }
+    return this.#obstacleInIndex(footprint);
+  }
+
+  /**
+   * TB-8: a transaction that changes a row in a range of this one, or has read a range that this one changes.
+   */
+  #obstacleInIndex({ affects, indexReads = [], rowWrites }: Footprint): Obstacle | undefined {
+    const holderIn = (key: string, kind: "rowWriters" | "rowReaders", test: (held: Footprint) => boolean) =>
+      least(
+        [...(this.#locks.get(key)?.[kind]?.values() ?? [])].filter((id) => test(this.#footprints.get(id)!)),
+      );
+    for (const read of indexReads) {
+      const holder = holderIn(read.key, "rowWriters", (held) => held.affects!(read));
+      if (holder !== undefined) return { key: read.key, holder };
+    }
+    for (const { key, name } of rowWrites) {
+      if (name !== undefined) continue;
+      const isAffected = ({ indexReads: held = [] }: Footprint) =>
+        held.some((read) => read.key === key && affects!(read));
+      const holder = holderIn(key, "rowReaders", isAffected);
+      if (holder !== undefined) return { key, holder };
     }
     return undefined;
   }

@@ -120,6 +120,11 @@ export class ShardMigration {
     return epoch > this.#epoch || layout === undefined ? { kind: "early" } : { kind: "moved", layout };
   }
 
+  /** False after a merge has moved all keys away. */
+  get hasKeys(): boolean {
+    return this.#hasKeys;
+  }
+
   /** SH-1, SH-3, SH-15: whether a transaction may be certified here. */
   serves(transaction: ShardTransaction): boolean {
     if (!this.#hasKeys) return false;

@@ -11,12 +11,8 @@ const Account = rowType({ id: new Int32(), balance: new Float64() }, { key: "id"
 const UPPER_HALF = [{ from: 2 ** 31, to: 2 ** 32 }];
 const amount = (value: number) => tableFromArrays({ amount: [value] });
 
-function inWorld(
-  steps: (world: World, session: ClusterSession) => Promise<void>,
-  seed = 1,
-  snapshotMs?: number,
-): Promise<void> {
-  const world = new World(seed, 1, snapshotMs);
+function inWorld(steps: (world: World, session: ClusterSession) => Promise<void>, seed = 1): Promise<void> {
+  const world = new World(seed);
   world.restores = 0;
   return world.until(async () => {
     await world.open();
@@ -148,62 +144,75 @@ test("a watch of one key resumes after its shard was merged into another", () =>
 test.each(Array.from({ length: howMany(3, 60) }, (_, index) => index + 1))(
   "a watch that pauses and resumes agrees with the writer while keys move, seed %i",
   (seed) =>
-    inWorld(
-      async (world, session) => {
-        world.restores = 0.02;
-        const keys = ["a", "b", "c", "d", "e", "f"];
-        /** The rows of each table after each commit that changed it, as text. */
-        const written = new Map(keys.map((key) => [key, [] as string[]]));
-        const reported = new Map(keys.map((key) => [key, [] as string[]]));
-        const textOf = (rows: readonly object[]) => JSON.stringify(rows);
-        let isOver = false;
-        let watch = session.watch();
-        await watch.started;
-        const reading = (async () => {
-          for (;;) {
-            const { changes } = (await watch.next()).value!;
-            for (const { batch, key } of changes) {
-              if (key === "end") continue;
-              reported.get(key)!.push(batch === undefined ? "deleted" : textOf(Account.rows(batch)));
-            }
-            if (isOver && keys.every((key) => reported.get(key)!.length >= written.get(key)!.length)) return;
-            if (world.random() < 0.1) await world.pause(100 * world.random());
-            if (world.random() < 0.05) watch = session.watch({ resume: watch.position });
+    inWorld(async (world, session) => {
+      world.restores = 0.02;
+      const keys = ["a", "b", "c", "d", "e", "f"];
+      /** The rows of each table after each commit that changed it, as text. */
+      const written = new Map(keys.map((key) => [key, [] as string[]]));
+      const reported = new Map(keys.map((key) => [key, [] as string[]]));
+      const textOf = (rows: readonly object[]) => JSON.stringify(rows);
+      let isOver = false;
+      let watch = session.watch();
+      await watch.started;
+      const reading = (async () => {
+        for (;;) {
+          const { changes } = (await watch.next()).value!;
+          for (const { batch, key } of changes) {
+            if (key === "end") continue;
+            reported.get(key)!.push(batch === undefined ? "deleted" : textOf(Account.rows(batch)));
           }
-        })();
-        reading.catch(() => {});
-        let isMoving = true;
-        const moving = (async () => {
-          for (let count = 0; count < 4; count++) await world.shift();
-          isMoving = false;
-        })();
-        for (let n = 0; isMoving; n++) {
-          const key = world.pick(keys);
-          const operation = world.pick(["upsert", "upsert", "upsert", "append", "write", "ensure", "delete"]);
-          const text = await session.transact(async (tx) => {
-            const row = { id: operation === "upsert" ? n % 5 : 5 + n, balance: n };
-            if (operation === "ensure") return void (await tx.ensure(key));
-            if (operation === "delete") {
-              if (!(await tx.has(key))) return undefined;
-              tx.delete(key);
-              return "deleted";
-            }
-            if (operation === "upsert") tx.table(key, Account).upsert(row);
-            else tx[operation as "append" | "write"](key, Account.toBatch([row]));
-            return textOf(Account.rows((await tx.read(key))!));
-          });
-          if (text !== undefined) written.get(key)!.push(text);
-          await world.pause(20 * world.random());
+          if (isOver && keys.every((key) => reported.get(key)!.length >= written.get(key)!.length)) return;
+          if (world.random() < 0.1) await world.pause(100 * world.random());
+          if (world.random() < 0.05) watch = session.watch({ resume: watch.position });
         }
-        await moving;
-        isOver = true;
-        await session.transact((tx) => tx.write("end", amount(0)));
-        await reading;
-        expect(reported).toEqual(written);
-        // The position of an idle shard moves only when a poll ends, so a resume needs a retention time
-        // longer than a poll.
-      },
-      seed,
-      60_000,
-    ),
+      })();
+      reading.catch(() => {});
+      let isMoving = true;
+      const moving = (async () => {
+        for (let count = 0; count < 4; count++) await world.shift();
+        isMoving = false;
+      })();
+      for (let n = 0; isMoving; n++) {
+        const key = world.pick(keys);
+        const operation = world.pick(["upsert", "upsert", "upsert", "append", "write", "ensure", "delete"]);
+        const text = await session.transact(async (tx) => {
+          const row = { id: operation === "upsert" ? n % 5 : 5 + n, balance: n };
+          if (operation === "ensure") return void (await tx.ensure(key));
+          if (operation === "delete") {
+            if (!(await tx.has(key))) return undefined;
+            tx.delete(key);
+            return "deleted";
+          }
+          if (operation === "upsert") tx.table(key, Account).upsert(row);
+          else tx[operation as "append" | "write"](key, Account.toBatch([row]));
+          return textOf(Account.rows((await tx.read(key))!));
+        });
+        if (text !== undefined) written.get(key)!.push(text);
+        await world.pause(20 * world.random());
+      }
+      await moving;
+      isOver = true;
+      await session.transact((tx) => tx.write("end", amount(0)));
+      await reading;
+      expect(reported).toEqual(written);
+    }, seed),
+);
+
+test.each([100, 3000])(
+  "a watch without events can resume every %i ms, for longer than versions are retained",
+  (everyMs) =>
+    inWorld(async (world, session) => {
+      let watch = session.watch({ prefix: "watched" });
+      await watch.started;
+      for (let round = 0; round * everyMs < 6000; round++) {
+        const next = watch.next();
+        for (let ms = 0; ms < everyMs; ms += 100) {
+          await session.transact((tx) => tx.write("other", amount(ms)));
+          await Promise.race([next, world.pause(100)]);
+        }
+        watch = session.watch({ prefix: "watched", resume: watch.position });
+      }
+      await session.transact((tx) => tx.write("watched", amount(1)));
+      expect((await take(watch, 1))[0]!.changes.map(({ key }) => key)).toEqual(["watched"]);
+    }),
 );

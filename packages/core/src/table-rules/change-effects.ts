@@ -27,6 +27,30 @@ export function hasRowInRange(
 }
 
 /**
+ * Like `hasRowInRange`, for rows that are not in the table yet.
+ *
+ * @internal
+ * @param added rows with the columns of the table
+ */
+export function hasAddedRowInRange(
+  table: Rows,
+  added: RecordBatch,
+  range: IndexRange,
+  name: string,
+): boolean {
+  const { indexes } = table;
+  const columns = indexes.plans[indexes.numberOf(range.index, name)]!.columns.map(
+    (column) => added.data.children[added.schema.fields.findIndex((field) => field.name === column.name)]!,
+  );
+  const readers = columns.map(({ type }) => sortReader(type));
+  for (let row = 0; row < added.numRows; row++) {
+    const entry = readers.map((read, i) => read(columns[i]!, row));
+    if (isInRange(entry, range)) return true;
+  }
+  return false;
+}
+
+/**
  * Names for the unique values that a change removes and adds (TB-6).
  *
  * @internal

@@ -38,7 +38,8 @@ export async function runPrompt(
     removeHistoryDuplicates: true,
   });
   let typed = "";
-  // Pasted lines arrive before the loop below has run the earlier ones, so the history follows them separately.
+  // Pasted lines arrive before the loop below has run the earlier ones, so the history follows them
+  // separately.
   let [received, cancelledUpTo, entered] = [0, 0, ""];
   let entry: string | undefined;
   lines.on("line", (line) => {
@@ -106,7 +107,9 @@ export async function runPrompt(
   lines.close();
 }
 
-/** The statement that the text leaves open. The blanks at its end stay, since they may be part of a string. */
+/**
+ * The statement that the text leaves open. The blanks at its end stay, since they may be part of a string.
+ */
 function unfinished(shell: Shell, text: string): string {
   const { rest } = shell.split(text);
   return rest === "" ? "" : text.slice(text.lastIndexOf(rest));

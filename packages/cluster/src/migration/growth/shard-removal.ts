@@ -79,6 +79,8 @@ export class ShardRemoval {
     if (machine.shifting.edition !== edition) return;
     // A participant that has not applied a commit would abort it once its home responds `expired`.
     if (!machine.unfinished().next().done) return;
+    // UP-8: clients copy their pieces from here when they commit.
+    if (machine.uploads.ids().length > 0) return;
     await change({ kind: "removeShard", shard, edition, idFloor: machine.lastCommittedBirth() });
   }
 }

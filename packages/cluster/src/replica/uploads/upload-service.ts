@@ -58,6 +58,11 @@ export class UploadService {
     if (step === "fetch" || log.machine.rules < UPLOADS_VERSION) await consensus.readBarrier();
     // UP-6: nodes of earlier releases stop at an entry that they do not know.
     if (log.machine.rules < UPLOADS_VERSION) throw new Error("Not all nodes are known to support uploads");
+    if (this.#isNewInEmptyShard(upload)) {
+      await consensus.readBarrier();
+      if (this.#isNewInEmptyShard(upload))
+        return { kind: "moved", layout: log.machine.shifting.state.layout! };
+    }
     this.#renewedAt.set(upload, runtime.now());
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
     const held = log.machine.uploads.bytesOf(upload);
@@ -80,6 +85,12 @@ export class UploadService {
       parts: fetched,
       refusal,
     };
+  }
+
+  /** UP-8: a shard without keys is removed once it has no uploads, so it must not begin another. */
+  #isNewInEmptyShard(upload: number): boolean {
+    const { shifting, uploads } = this.#options.log.machine;
+    return !shifting.hasKeys && uploads.countOf(upload) === 0;
   }
 
   /** UP-4: called regularly on every replica. */

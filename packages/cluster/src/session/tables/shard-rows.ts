@@ -149,6 +149,7 @@ export class ShardRows implements TableAccess {
     const limit = query.limit + (own?.effective().length ?? 0);
     const found = await state.tables.range(name, keyColumn, { ...query, limit }, false);
     if (found === undefined) return undefined;
+    if (found.head !== head) return this.#selectAtShard(query);
     const committed = withDefinition(found.rows, head.definition!, name);
     const all = Array.from({ length: committed.numRows }, (_, place) => place);
     const kept =
@@ -185,7 +186,8 @@ export class ShardRows implements TableAccess {
     } else {
       value = await this.readAll();
       if (written?.intent.kind === "put") value = ownValue(state, name, value!);
-      else if (definitionOf(value) === undefined) value = state.tables.declared(name, value);
+      else if (definitionOf(value) === undefined && state.tables.known(name)?.definition !== undefined)
+        value = await state.tables.declared(name, value);
     }
     return value && (definitionOf(value) === undefined ? tableBy(value, keyColumn, name) : (value as Rows));
   }

@@ -3,6 +3,8 @@
 import type { IsolationLevel } from "@khonsu/core";
 import {
   decodeDefinition,
+  doRowsFit,
+  encodeDefinition,
   encodeQuery,
   FIRST,
   type IndexQuery,
@@ -25,6 +27,8 @@ export interface FoundRange {
   readonly rows: RecordBatch;
   readonly count: number;
   readonly version: VersionIdentity;
+  /** Under read committed it may be newer than the head that the query was made for. */
+  readonly head: TableHead;
 }
 
 /** The part of a transaction's state that table reads use. */
@@ -40,6 +44,9 @@ interface ReadingState {
 const ALL: IndexQuery = { index: "", low: FIRST, high: LAST, isReverse: false, limit: 0 };
 
 type OwnerQuery = Parameters<typeof versionOfOwner>;
+
+/** How often a table is read while other transactions keep changing its columns. */
+const ATTEMPTS_MAX = 8;
 
 export class TableReads {
   readonly #state: ReadingState;
@@ -74,6 +81,11 @@ export class TableReads {
   note({ key, definition, keyColumn }: FoundRows, { schema }: RecordBatch): TableHead {
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
+    const isSame =
+      known?.definition !== undefined &&
+      encodeDefinition(known.definition) === definition &&
+      doRowsFit(known.schema, schema);
+    if (isSame) return known;
     const head = {
       schema,
       definition: definition === undefined ? undefined : decodeDefinition(definition),
@@ -83,8 +95,20 @@ export class TableReads {
     return head;
   }
 
-  /** The committed value with its definition, if an earlier read has shown one. */
-  declared(key: string, value: StoredValue | undefined): StoredValue | undefined {
+  /** A committed value with its definition, in a shard that may have declared tables. */
+  async declared(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
+    let value = read;
+    for (let attempt = 1; value !== undefined; attempt++) {
+      const head = await this.head(key);
+      // Under read committed the rows and the head may come from different versions.
+      const isChanged =
+        this.#state.isolation === "read-committed" &&
+        head?.definition !== undefined &&
+        namesOf(head) !== namesOf(value);
+      if (!isChanged || attempt === ATTEMPTS_MAX) break;
+      this.#heads.delete(key);
+      ({ value } = await this.#state.committed(key));
+    }
     const definition = this.#heads.get(key)?.definition;
     if (value === undefined || definition === undefined) return value;
     let table = declaredValues.get(value);
@@ -112,8 +136,11 @@ export class TableReads {
       query: encodeQuery(query),
       isCountOnly: isCountOnly || undefined,
     };
-    const { found, count = 0, version } = await this.#ask(read);
-    return found && { rows: toBatch(decodeRows(found)), count, version };
+    const response = await this.#ask(read);
+    const { found, count = 0, version } = response;
+    if (found === undefined) return undefined;
+    const rows = toBatch(decodeRows(found));
+    return { rows, count, version, head: this.note(response, rows) };
   }
 
   /** The number of rows, as a read of the whole table that fetches none. */
@@ -170,3 +197,7 @@ export class TableReads {
 
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */
 const declaredValues = new WeakMap<StoredValue, StoredValue>();
+
+function namesOf({ schema }: Pick<TableHead, "schema">): string {
+  return JSON.stringify(schema.fields.map(({ name }) => name));
+}

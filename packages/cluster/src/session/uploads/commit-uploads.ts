@@ -120,7 +120,7 @@ export class CommitUploads {
     }
     if (payloads.length > 0) {
       const known = this.#own.find((each) => areSame(each.payloads, payloads));
-      const { uploader, parts } = known ?? (await this.#upload(shard, payloads));
+      const { uploader, parts } = known ?? (await this.#upload(payloads));
       const placed = payloads.map(({ position }, i) => ({ position, parts: parts[i]! }));
       uploads.push(await uploader.referenceIn(shard, placed));
     }
@@ -132,9 +132,9 @@ export class CommitUploads {
     return { ...request, writes, uploads, knowsTables: true };
   }
 
-  async #upload(shard: number, payloads: readonly Payload[]): Promise<Uploaded> {
+  async #upload(payloads: readonly Payload[]): Promise<Uploaded> {
     const total = payloads.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    const uploader = await Uploader.begin(this.#host, shard, total, () => this.#tx.keepSnapshot());
+    const uploader = await Uploader.begin(this.#host, payloads[0]!.key, total, () => this.#tx.keepSnapshot());
     const uploaded: Uploaded = { uploader, payloads, parts: [] };
     this.#own.push(uploaded);
     for (const { key, bytes } of payloads) {

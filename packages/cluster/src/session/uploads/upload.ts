@@ -86,7 +86,7 @@ export async function uploadRows(
         // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit reports
         // that.
         mayUpload = await takesUploads(host, key);
-        if (mayUpload) uploader = await Uploader.begin(host, ownerOf(host, key), 0);
+        if (mayUpload) uploader = await Uploader.begin(host, key, 0);
       }
       if (uploader === undefined) continue;
       for (const each of waiting.splice(0)) {
@@ -115,8 +115,4 @@ const BATCH_BYTES = 1024;
 export async function takesUploads({ runtime, shards }: UploadHost, key: string): Promise<boolean> {
   const request = { wanted: UPLOADS_VERSION, mayAsk: true, isExact: true };
   return ((await versionOfOwner(shards, runtime, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
-}
-
-function ownerOf({ shards: { placement } }: UploadHost, key: string): number {
-  return (placement.keys ?? placement).shardOf(key);
 }

@@ -10,6 +10,7 @@ import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { UploadReference } from "../../shard/transaction.ts";
 import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
+import { jittered, pause } from "../../time/pause.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
@@ -30,10 +31,13 @@ const PART_OVERHEAD_BYTES = 8;
 const REQUEST_TIMEOUT_MS = 10_000;
 /** A complete upload that is neither committed nor dropped is renewed for this time, in milliseconds. */
 const IDLE_MS = 600_000;
+/** The maximum delay before a request goes to the new owner of the key, in milliseconds. */
+const MOVING_MS = 20;
 
 export class Uploader {
   readonly #host: UploadHost;
   readonly #id: number;
+  readonly #key: string;
   readonly #onPiece: () => void;
   readonly #hashes: number[] = [];
   readonly #sending: Promise<void>[] = [];
@@ -47,26 +51,28 @@ export class Uploader {
   #cancelRenewal: (() => void) | undefined;
   #isEnded = false;
 
-  private constructor(host: UploadHost, shard: number, onPiece: () => void) {
+  private constructor(host: UploadHost, key: string, onPiece: () => void) {
     this.#onPiece = onPiece;
     this.#host = host;
     this.#id = host.randomId();
-    this.#shard = shard;
+    this.#key = key;
+    this.#shard = this.#owner();
   }
 
   /**
+   * @param key one of the keys that the rows are for
    * @param expectedBytes 0 if the size is not known
    * @param onPiece is called before each piece, and ends the upload by throwing
    * @throws ClusterError `KHONSU_STORAGE_FULL`, `KHONSU_UNAVAILABLE`, `KHONSU_UPLOAD_LOST`
    */
   static async begin(
     host: UploadHost,
-    shard: number,
+    key: string,
     expectedBytes: number,
     onPiece: () => void = () => {},
   ): Promise<Uploader> {
-    const uploader = new Uploader(host, shard, onPiece);
-    const { pieceBytesMax, timeoutMs } = await uploader.#ask(shard, "renew", { expectedBytes });
+    const uploader = new Uploader(host, key, onPiece);
+    const { pieceBytesMax, timeoutMs } = await uploader.#askOwner("renew", { expectedBytes });
     uploader.#pieceBytesMax = pieceBytesMax;
     uploader.#renewEvery(Math.min(timeoutMs / 4, 5000));
     return uploader;
@@ -153,6 +159,8 @@ export class Uploader {
     [this.#parts, this.#partsBytes] = [[], 0];
     if (this.#sending.length >= PIECES_IN_FLIGHT) await this.#sending.shift();
     const sent = this.#send(this.#hashes.push(hashOfPiece(parts)) - 1, parts);
+    // The first piece determines the shard of the others.
+    if (this.#hashes.length === 1) return sent;
     // The error is reported when the piece is awaited.
     sent.catch(() => {});
     this.#sending.push(sent);
@@ -160,7 +168,9 @@ export class Uploader {
 
   async #send(piece: number, parts: readonly Uint8Array[]): Promise<void> {
     const before = this.#acknowledged;
-    const { pieces } = await this.#ask(this.#shard, "add", { piece, parts });
+    const { pieces } = await (piece === 0
+      ? this.#askOwner("add", { piece, parts })
+      : this.#ask(this.#shard, "add", { piece, parts }));
     if (pieces <= before) throw uploadLost(true);
     this.#acknowledged++;
   }
@@ -170,7 +180,8 @@ export class Uploader {
     for (let piece = 0; piece < this.#hashes.length; piece++) {
       const { parts } = await this.#ask(source, "fetch", { piece });
       if (parts.length === 0) throw uploadLost(true);
-      await this.#ask(target, "add", { piece, parts });
+      // The keys have moved again. The commit is refused for that reason, and its next round continues here.
+      if ((await this.#tryAsk(target, "add", { piece, parts })) === undefined) return;
     }
     this.#shard = target;
     await this.#ask(source, "drop").catch(() => {});
@@ -187,16 +198,44 @@ export class Uploader {
     });
   }
 
+  #owner(): number {
+    const { placement } = this.#host.shards;
+    return (placement.keys ?? placement).shardOf(this.#key);
+  }
+
+  /** UP-8: until a shard has a piece, the upload follows its key out of a shard that was merged. */
+  async #askOwner(step: UploadRequest["step"], fields: Partial<UploadRequest>): Promise<UploadResponse> {
+    const { runtime } = this.#host;
+    for (const deadline = runtime.now() + REQUEST_TIMEOUT_MS; runtime.now() < deadline; ) {
+      const response = await this.#tryAsk(this.#shard, step, fields);
+      if (response !== undefined) return response;
+      await pause(runtime, jittered(runtime, MOVING_MS));
+      this.#shard = this.#owner();
+    }
+    throw uploadLost(true);
+  }
+
   async #ask(
     shard: number,
     step: UploadRequest["step"],
-    { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},
+    fields?: Partial<UploadRequest>,
   ): Promise<UploadResponse> {
+    const response = await this.#tryAsk(shard, step, fields);
+    if (response === undefined) throw uploadLost(true);
+    return response;
+  }
+
+  /** Undefined: the shard has neither keys nor pieces of this upload. */
+  async #tryAsk(
+    shard: number,
+    step: UploadRequest["step"],
+    { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},
+  ): Promise<UploadResponse | undefined> {
     const { shards } = this.#host;
     const request = { kind: "upload", upload: this.#id, step, piece, parts, expectedBytes } as const;
     const response = await shards.ask(shard, request, REQUEST_TIMEOUT_MS);
     if (response.kind === "moved") shards.placement.learn?.(response.layout);
-    if (response.kind !== "upload") throw uploadLost(true);
+    if (response.kind !== "upload") return undefined;
     if (response.refusal !== undefined) throw new ClusterError("KHONSU_STORAGE_FULL", response.refusal);
     return response;
   }

@@ -1,10 +1,10 @@
 /** Tests the votes on a declared table while other transactions are prepared (TB-6, TX-40). */
-import { encodeTableChange } from "@khonsu/core/tables";
+import { encodeQuery, encodeTableChange } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
-import { LATEST_VERSION, type Operation } from "../transaction.ts";
+import { LATEST_VERSION, type Operation, type ShardTransaction } from "../transaction.ts";
 
 /** Rows of integers, in columns that are not nullable. */
 function rows(columns: Record<string, number[]>): RecordBatch {
@@ -109,5 +109,47 @@ describe("next to a prepared transaction", () => {
       "committed",
       "committed",
     ]);
+  });
+});
+
+describe.each([false, true])("TB-8: range locks (restart: %s)", (isRestarted) => {
+  const elsewhere = change(TICKETS);
+  const seat = (id: number, number: number) => change(rows({ id: [id], seat: [number], price: [5] }));
+
+  /** A transaction that has read a range of seats, and writes another key. */
+  function reading(low: number, high: number): Partial<ShardTransaction> {
+    const bounds = { low: { values: [low], isAfter: false }, high: { values: [high], isAfter: true } };
+    const query = encodeQuery({ index: "bySeat", ...bounds, isReverse: false, limit: 10 });
+    return {
+      rows: [{ key: "table", keyColumn: "id", rows: [], query }],
+      writes: [writeOf(elsewhere, "other")],
+    };
+  }
+
+  test("a prepared reader excludes the writes that affect its range, and no others", () => {
+    const log = tickets();
+    const { id } = log.prepare(elsewhere, reading(5, 15));
+    if (isRestarted) log.machine = restored(log.machine);
+    const affecting = [
+      seat(3, 12),
+      seat(2, 12),
+      seat(1, 30),
+      change(undefined, [1]),
+      change(rows({ id: [1], price: [6] })),
+      { kind: "delete" } as const,
+      define(new Schema([new Field("gate", new Int32(), true)])),
+    ];
+    expect(affecting.map((each) => log.commit(each))).toEqual(affecting.map(() => "busy"));
+    const others = [seat(3, 16), seat(3, 4), change(rows({ id: [2], price: [6] })), change(undefined, [2])];
+    expect(others.map((each) => log.commit(each))).toEqual(others.map(() => "committed"));
+    expect([log.decide(id), log.commit(seat(3, 12))]).toEqual(["committed", "committed"]);
+  });
+
+  test("a prepared writer excludes the readers of the ranges that its row leaves and enters", () => {
+    const log = tickets();
+    log.prepare(seat(1, 30));
+    if (isRestarted) log.machine = restored(log.machine);
+    const read = (low: number, high: number) => log.commit(elsewhere, reading(low, high));
+    expect([read(10, 10), read(25, 35), read(11, 29)]).toEqual(["busy", "busy", "committed"]);
   });
 });

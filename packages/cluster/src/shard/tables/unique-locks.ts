@@ -5,9 +5,11 @@
 import { indexNamesOf } from "@khonsu/core/isolation";
 import { conformRows, uniqueValuesOf } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { changedRows, keysOfChange } from "../rows-change.ts";
 import type { ShardValue } from "../shard-value.ts";
+import type { RowsStep } from "../transaction.ts";
 
 /** @throws KhonsuError if rows do not match the table */
 export function uniqueLocks(value: ShardValue, key: string, { keyColumn, steps }: RowsOperation): string[] {
@@ -15,8 +17,7 @@ export function uniqueLocks(value: ShardValue, key: string, { keyColumn, steps }
   const table = value.decode() as Rows;
   if (!table.declaration!.indexes.some(({ unique }) => unique)) return [];
   return steps.flatMap((step) => {
-    const rows =
-      step.put && conformRows(table, changedRows(step.put), keyColumn, key, true, () => step.isNew === true);
+    const rows = completedRows(table, key, keyColumn, step);
     const values = uniqueValuesOf(
       table,
       keysOfChange({ ...step, keyColumn }),
@@ -25,4 +26,14 @@ export function uniqueLocks(value: ShardValue, key: string, { keyColumn, steps }
     );
     return values.map((name) => indexNamesOf(key) + name);
   });
+}
+
+/** The rows that a step puts, with all columns of the table. @throws KhonsuError if they do not match it */
+export function completedRows(
+  table: Rows,
+  key: string,
+  keyColumn: string,
+  { isNew, put }: RowsStep,
+): RecordBatch | undefined {
+  return put && conformRows(table, changedRows(put), keyColumn, key, true, () => isNew === true);
 }

@@ -1,13 +1,13 @@
 // Tests transactions that are larger than a message, rule by rule (docs/internals/spec/uploads.md).
 
-import { ClusterSession, KeyMap, type ShardAccess, type ShardStateMachine } from "@khonsu/cluster";
+import { ClusterSession, KeyMap, type ShardAccess, type ShardStateMachine, shardsOf } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { transferOf } from "@khonsu/core/tables";
 import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { COLUMN_KINDS, TableGenerator } from "../../../values/index.ts";
-import { EVEN, inCluster, migration, ODD } from "../in-cluster.ts";
+import { EVEN, inCluster, migration, ODD, outsideSession } from "../in-cluster.ts";
 import type { TestCluster, TestClusterOptions } from "../test-cluster.ts";
 import { withinLimit } from "./message-limit.ts";
 
@@ -359,4 +359,41 @@ test("a duplicate in an uploaded table is refused, and the table stays as it was
     const twice = session.transact((tx) => tx.write("t", Note.toBatch([...ROWS, { id: 7, text: "again" }])));
     await expect(cluster.runtime.settle(twice)).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
     expect([await read(cluster, "t"), await heldBytes(cluster)]).toEqual([[], 0]);
+  }));
+
+test.each([
+  ["after its first piece", 2000],
+  ["before its first piece", 1],
+  ["before it begins", 0],
+])("UP-8: an upload survives a merge of its shard %s", (_, rowsBefore) =>
+  withUploads({ retention: { outcomeMs: 1000 }, restores: 0 }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = outsideSession(cluster);
+    await runtime.settle(session.transact((tx) => tx.defineTable(ODD, Note)));
+    const merged = Promise.withResolvers<void>();
+    async function* batches(): AsyncGenerator<RecordBatch> {
+      if (rowsBefore > 0) yield BATCH.slice(0, rowsBefore);
+      await merged.promise;
+      yield BATCH.slice(rowsBefore);
+    }
+    const uploading = session.upload(ODD, batches(), SENT);
+    await runtime.elapse(500);
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+    await runtime.elapse(4000);
+    merged.resolve();
+    const upload = await runtime.settle(uploading);
+    await runtime.settle(session.transact((tx) => tx.load(upload), { maxRetries: 0 }));
+    expect([await read(cluster, ODD), await heldBytes(cluster)]).toEqual([ROWS, 0]);
+    await cluster.until(() => shardsOf(cluster.directory.state!).length === 1);
+  }),
+);
+
+test("UP-8: a shard without keys begins no upload, because its removal may have begun", () =>
+  withUploads({}, async (cluster) => {
+    const session = outsideSession(cluster);
+    await cluster.runtime.settle(session.transact((tx) => tx.defineTable(ODD, Note)));
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+    await cluster.runtime.settle(session.upload(ODD, [BATCH], SENT));
+    const holders = machines(cluster).filter(({ uploads }) => uploads.byteLength > 0);
+    expect(new Set(holders.map(({ shard }) => shard))).toEqual(new Set([0]));
   }));
