@@ -132,7 +132,7 @@ test("scan reports keys with different columns", async () => {
   const { status, stderr } = await khonsu("scan", "--prefix", "mixed/");
   expect([status, stderr]).toEqual([
     1,
-    expect.stringContaining("Cannot write rows of two schemas into one file"),
+    expect.stringContaining("Cannot write rows with different schemas to one file"),
   ]);
 });
 

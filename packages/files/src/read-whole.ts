@@ -39,7 +39,7 @@ export type BatchesInput = (into?: Schema, isPartial?: boolean) => AsyncIterable
 export interface BatchesOptions extends WholeOptions, Pick<FilesOptions, "rowsPerBatch"> {
   /** Whether standard input and pipes are read only once, and get the types of their first rows. */
   readonly isReadOnce?: boolean | undefined;
-  /** Gets the bytes that were read of all files, and their total size if it is known. */
+  /** Receives the bytes read so far from all files, and their total size if it is known. */
   readonly onProgress?: ((bytes: number, total: number | undefined) => void) | undefined;
 }
 
@@ -89,7 +89,7 @@ export function batchesInput(paths: readonly string[], options: BatchesOptions =
         read.set(path, bytes);
         onProgress?.(bytesRead, total);
       },
-      // Text is converted directly to the key's types. A conversion by way of another type might lose the
+      // Text is converted directly to the key's types. A conversion through another type might lose the
       // original form.
       ...(named !== undefined || into === undefined
         ? { schema: named }

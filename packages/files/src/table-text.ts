@@ -15,7 +15,7 @@ import { typeText } from "./values/type-text.ts";
 export { printable };
 
 export interface TableOptions {
-  /** The width of the terminal in columns; 0 if it does not know. Default: no limit. */
+  /** The width of the terminal in columns; 0 if unknown. Default: no limit. */
   readonly width?: number | undefined;
   /** The maximum number of rows to show. Default: all. */
   readonly rowsMax?: number | undefined;

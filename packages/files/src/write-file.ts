@@ -45,7 +45,8 @@ export async function createReplacement(path: string, replaced: string): Promise
       () => true,
       () => false,
     );
-  // Only root may change the owner. The rights of a group that cannot be kept must not pass to another one.
+  // Only root may change the owner. If the group cannot be kept, its permissions must not pass to another
+  // group.
   const hasGroup =
     (await succeeds(file.chown(model.uid, model.gid))) || (await succeeds(file.chown(-1, model.gid)));
   // Some file systems have no modes.

@@ -79,7 +79,7 @@ export async function writeBatches(
   if (!COMPRESSIONS[format].includes(compression))
     throw new FileError(
       "KHONSU_FILE_INVALID",
-      `Cannot write ${format} compressed with ${compression}, but with ${COMPRESSIONS[format].join(", ")}`,
+      `Cannot write ${format} compressed with ${compression}: use one of ${COMPRESSIONS[format].join(", ")}`,
     );
   const isStream = path === STANDARD || /\.arrows(\.\w+)?$/.test(path);
   const encoded = encode(oneSchema(batches), format, {
@@ -129,7 +129,7 @@ async function* encode(
     isFirst = false;
   }
   if (tabled.length > 0) {
-    // What measures the width of text takes long to load, and few outputs are tables.
+    // The library that measures text width is slow to load, and few outputs are tables.
     const { tableText } = await import("./table-text.ts");
     const limits = terminal.isTTY ? { width: terminal.columns, rowsMax: TERMINAL_ROWS } : {};
     yield tableText(concatWidening(tabled), limits);
@@ -146,7 +146,7 @@ async function* oneSchema(
     if (schema !== first)
       throw new FileError(
         "KHONSU_FILE_INVALID",
-        `Cannot write rows of two schemas into one file: ${first}; ${schema}`,
+        `Cannot write rows with different schemas to one file: ${first}; ${schema}`,
       );
     yield batch;
   }

@@ -33,7 +33,7 @@ const WRITTEN: readonly (readonly [what: string, rows: readonly unknown[], bytes
     "eNr7/////woGBgYBBhDgYuBhYGNgZeAAsoCAkQXIZwDyOIAkC5QECgOxCFiPCFCMjYEdrEoAagYjE4iWgaplgKrPA5vDA8TsYHNAwg5AAmj9/wVQ80CAh0EC6gIesKkMzCxgs04wMsABD4Mc0C4WuJoAIFYBYgkgfsXMgATYwPaxQe1jQpKRgtIKUHo5kvmMSObAhOugtMZW/b8Kdb5Ay/7/Z2JksGCNgIgHyCPkEwLk1vIwdNWKsLUqMDDGM4Cg5yQVGiKmoW38f5oa3/wigolB6ML+dMYNHOD0BoonADSOows=",
   ],
   [
-    "a stream whose dictionary grows, and then is another",
+    "a stream whose dictionary grows and is then replaced",
     ["a", "b", "c", "a", "z"],
     "eNrNkssNwjAMQO00bSMUoRwq1AOjcGAAlgCObMAEHBmDIwOwW7Cd9Ku2tBJIuHLc+JM8W/He+zsAOGBZgYUMUjD0R4IaNJkX5bBF0kJyS8rIIKdsR55QiynH9qRbUg1BuOZCauhjL69W9pY0lz2nhaiu6+hK/4j3gdQUkcxKPSgtsTLGA3E4v+qlpEwdI4foV9BIAuNio3XRtuuwtx/yH09NH7dOH5tuH4mWHkx9Spd7N8CtJrg/cmLD9ZziUoHLtbjWwpmHt0EnTc0ZZ87Z9Cz2UHFkzmf4z/mqhe/XLXy/v57r9ctzxZlzncNXcbF9A3zOM3U=",
   ],
@@ -85,7 +85,7 @@ test.each(WRITTEN)("%s", async (_, expected, bytes) => {
 });
 
 test.each(["lz4", "zstd"] as const)(
-  "%s is written as it is read, in a file and in a stream",
+  "%s round-trips through the file and stream formats",
   async (compression) => {
     for (const kind of ["file", "stream"] as const) {
       const bytes = await written([table, table], kind, compression);
@@ -95,7 +95,7 @@ test.each(["lz4", "zstd"] as const)(
   },
 );
 
-test("an LZ4 frame gives back its bytes, however much they repeat, and one that was changed no others than it says", () => {
+test("an LZ4 frame round-trips any bytes, and a corrupted frame never returns an undeclared length", () => {
   let state = 1;
   const random = (below: number) => {
     state = (state * 48_271) % 2_147_483_647;
@@ -116,7 +116,7 @@ test("an LZ4 frame gives back its bytes, however much they repeat, and one that 
   }
 });
 
-test("a stream may end without a marker, which is told, but not within a message", async () => {
+test("a stream without an end marker is read with a notice, and a truncated message is rejected", async () => {
   const whole = RecordBatchStreamWriter.writeAll([table, table]).toUint8Array(true);
   const notes: string[] = [];
   expect(await rowsIn(whole.subarray(0, -8), notes)).toEqual([...rows, ...rows]);
@@ -139,18 +139,18 @@ test("batches whose dictionaries together overflow their indices are read as one
   expect(await rowsIn(await written(batches, "file"))).toEqual(values.flat());
 });
 
-test("a file that is cut short is refused", async () => {
+test("a truncated file is rejected", async () => {
   const whole = RecordBatchFileWriter.writeAll([table]).toUint8Array(true);
   for (let length = 0; length < whole.length; length += 331) {
     await expect(rowsIn(whole.subarray(0, length))).rejects.toMatchObject({ code: "KHONSU_FILE_INVALID" });
   }
 });
 
-test("what a store has sealed is read, and what follows behind the end is not passed over", async () => {
+test("a sealed value is read, and data after the end marker is rejected", async () => {
   const whole = RecordBatchStreamWriter.writeAll([table]).toUint8Array(true);
   const seal = Buffer.concat([Buffer.from("KHSTREAM"), Buffer.alloc(8, 7)]);
   expect(await rowsIn(Buffer.concat([whole, seal]))).toEqual(rows);
-  await expect(rowsIn(Buffer.concat([whole, whole]))).rejects.toThrow("more follows behind its end");
+  await expect(rowsIn(Buffer.concat([whole, whole]))).rejects.toThrow("data after the end marker");
 });
 
 test("a file without rows has its columns", async () => {
@@ -162,7 +162,7 @@ test("a file without rows has its columns", async () => {
   expect(batches.map(({ numRows, schema }) => [numRows, schema.fields.length])).toEqual([[0, 1]]);
 });
 
-test("forms that are not read are named", async () => {
+test("the error names an unsupported format", async () => {
   await expect(rowsIn(unpacked(V4))).rejects.toThrow("V4");
   await expect(
     (async () => {

@@ -69,7 +69,7 @@ function exactly(text: string): readonly [string, number] | undefined {
   return [sign + significant, Number(exponent) - fraction.length + all.length - significant.length];
 }
 
-test("a cell is a number only if its digits come out again, and it is written as numbers are", async () => {
+test("a cell is a number only if it has a usual number format and its digits round-trip", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.oneof(numbers, digits), { minLength: 1, maxLength: 3 }), async (column) => {
       const { schema, rows } = await csv(`c,d\n${column.map((cell) => `"${cell}",x\n`).join("")}`);
@@ -89,7 +89,7 @@ test("a cell is a number only if its digits come out again, and it is written as
   );
 });
 
-test("text of any kind is either a value of its type or the text that it was", async () => {
+test("arbitrary text becomes a value of the inferred type or stays unchanged", async () => {
   await fc.assert(
     fc.asyncProperty(cells, async (cell) => {
       const { schema, rows } = await csv(`c,d\n"${cell}",x\n`);
@@ -107,7 +107,7 @@ test("text of any kind is either a value of its type or the text that it was", a
   );
 });
 
-test("the quick look at the bytes of a cell says what the slow one says", () => {
+test("the fast and slow paths infer the same types for a cell", () => {
   fc.assert(
     fc.property(cells, (cell) => {
       const bytes = Buffer.from(`  ${cell}  `);
@@ -123,7 +123,7 @@ const TYPES =
     " ",
   );
 
-test("the quick way into a column gives the value that the slow one gives, or refuses it as well", () => {
+test("the fast and slow paths convert a cell to the same value, or both reject it", () => {
   fc.assert(
     fc.property(cells, fc.constantFrom(...TYPES), (cell, type) => {
       const [field] = parseSchema(`c: ${type}`).fields;

@@ -1,4 +1,4 @@
-/** What a CSV file leaves open is decided from all its cells, or stays text with a note. */
+/** Ambiguous CSV conventions are decided from all cells; otherwise the column stays text, with a notice. */
 import { describe, expect, test } from "vitest";
 import { csvHeader, csvRows } from "../src/csv/csv-write.ts";
 import { batchOfRows } from "../src/values/build-batch.ts";
@@ -35,7 +35,7 @@ describe("the decimal mark", () => {
 
   test("is not guessed for a given type, and is taken from a late row", async () => {
     const schema = parseSchema("a: float64, b: utf8");
-    await expect(csv("a;b\n12.000;x\n", { schema })).rejects.toThrow("say which with --decimal");
+    await expect(csv("a;b\n12.000;x\n", { schema })).rejects.toThrow("specify which with --decimal");
     const { rows } = await csv(`a;b\n12.000;${"x".repeat(600_000)}\n1.300,50;y\n`.replace("\n", "\n1;z\n"), {
       schema,
     });
@@ -115,6 +115,6 @@ test.each([
   expect((await csv(`day\n${cell}\n`)).rows).toEqual([[cell]]);
 });
 
-test("a year of two digits in a column of dates asks for --dates", async () => {
+test("the error for a two-digit year in a date column suggests --dates", async () => {
   await expect(csv("day\n3/14/26\n", { schema: parseSchema("day: date32") })).rejects.toThrow("--dates mdy");
 });

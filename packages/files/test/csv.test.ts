@@ -46,14 +46,14 @@ describe("types are inferred", () => {
     expect(schema).toBe(`c: ${type}`);
   });
 
-  test("from the first rows where the bytes come once, and later ones must fit", async () => {
+  test("from the first rows of a non-seekable input, and later rows must fit", async () => {
     const note = "x".repeat(1000);
     const text = `c,note\n${`1,${note}\n`.repeat(600)}x,\n`;
     const options = { inferRows: 8, rowsPerBatch: 400 };
     await expect(read(text, options)).rejects.toMatchObject({
       code: "KHONSU_FILE_INVALID",
       message: expect.stringMatching(
-        /^Cannot read f.csv, line 602: column "c": "x" is no whole number \(.*--schema\)$/,
+        /^Cannot read f.csv, line 602: column "c": "x" is not an integer \(.*--schema\)$/,
       ),
     });
     const { schema, sizes } = await read(text, options, true);
@@ -61,7 +61,7 @@ describe("types are inferred", () => {
   });
 });
 
-test("empty cells are null, quoted empty ones are text, and quotes, line ends and marks of order are understood", async () => {
+test("empty cells are null, quoted empty cells are text, and quotes, line endings and byte order marks are handled", async () => {
   const { rows } = await read('\uFEFFa,b\r\n,""\r\n"x ""y""\nz",é\r\n\r\n');
   expect(rows).toEqual([
     { a: null, b: "" },
@@ -83,28 +83,28 @@ test("a schema orders and types the columns", async () => {
 
 test.each([
   ["", {}, "Cannot read f.csv: it has no header line"],
-  ["a,b\n1,2\n1\n", {}, "line 3: it has 1 cells and the header 2"],
-  ['a,b\n"1\n2",2\n1,2,3\n', {}, "line 4: it has 3 cells and the header 2"],
-  ['a\n"1\n', {}, "line 2: a quotation mark begins a cell and none ends it"],
+  ["a,b\n1,2\n1\n", {}, "line 3: it has 1 cells but the header has 2"],
+  ['a,b\n"1\n2",2\n1,2,3\n', {}, "line 4: it has 3 cells but the header has 2"],
+  ['a\n"1\n', {}, "line 2: a quoted cell has no closing quotation mark"],
   ["a\n1\n", { schema: parseSchema("b: int8") }, 'there is no column "b", which the schema has'],
   ["a,b\n1,2\n", { schema: parseSchema("b: int8") }, 'the schema has no column "a", which the file has'],
-  ["a\n128\n", { schema: parseSchema("a: int8") }, 'line 2: column "a": "128" is not from -128 to 127'],
+  ["a\n128\n", { schema: parseSchema("a: int8") }, 'line 2: column "a": "128" is not between -128 and 127'],
   ["a\n1\n\n", { schema: parseSchema("a: int8 not null") }, 'line 3: column "a" may not be null'],
   [
     "a\n1.234\n",
     { schema: parseSchema("a: decimal(5, 2)") },
-    '"1.234" has more than 2 digits behind the point',
+    '"1.234" has more than 2 digits after the decimal point',
   ],
   ["a\nmaybe\n", { schema: parseSchema("a: bool") }, '"maybe" is neither true nor false'],
   ["a\n[1\n", { schema: parseSchema("a: list<int8>") }, '"[1" is not JSON'],
   [
     'a\n"[1,300]"\n',
     { schema: parseSchema("a: list<uint8>") },
-    'line 2: an item of column "a": 300 is not from 0 to 255',
+    'line 2: an item of column "a": 300 is not between 0 and 255',
   ],
-  ["a\n2026-13-01\n", { schema: parseSchema("a: date") }, "is no date such as 2026-11-22"],
+  ["a\n2026-13-01\n", { schema: parseSchema("a: date") }, "is not a date such as 2026-11-22"],
   ["a\nabc\n", { schema: parseSchema("a: binary") }, '"abc" is not bytes in base64'],
-])("%j is refused with its line", async (text, options, reason) => {
+])("%j is rejected with its line number", async (text, options, reason) => {
   await expect(read(text, options)).rejects.toMatchObject({
     code: "KHONSU_FILE_INVALID",
     message: expect.stringContaining(reason),
@@ -121,13 +121,13 @@ test.each([
   ["", "expected the name of a column, found the end"],
   ['a: int8, "b', "is not understood"],
   ["a: constructor", 'expected a type, found "constructor"'],
-])("the schema %j is refused", (text, reason) => {
+])("the schema %j is rejected", (text, reason) => {
   expect(() => parseSchema(text)).toThrow(
     expect.objectContaining({ code: "KHONSU_SCHEMA_INVALID", message: expect.stringContaining(reason) }),
   );
 });
 
-test("what is written is read again without a schema where the types are those inferred", async () => {
+test("written CSV round-trips without a schema if its types are the inferred ones", async () => {
   const text = 'id,name,at\n1,,2026-11-22\n2,"",\n';
   const { schema } = await read(text);
   const batch = await firstBatch(text);

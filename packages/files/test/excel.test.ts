@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parseSchema } from "../src/values/type-text.ts";
 import { file, table, zip } from "./folder.ts";
 
-/** Text, a number, a truth value, or the attributes and the value of another cell. */
+/** Text, a number, a boolean, or the attributes and the value of another cell. */
 type Cell = string | number | boolean | null | readonly [attributes: string, value: string | number];
 
 const date = (serial: number): Cell => ['s="1"', serial];
@@ -67,7 +67,7 @@ test("a sheet with titles and a margin gives its table, and text stays text", as
 test.each([
   ["", 46_085],
   ['date1904="1"', 46_085 - 1462],
-])("dates, times and durations are right in the date system %j", async (properties, day) => {
+])("dates, times and durations are correct in the date system %j", async (properties, day) => {
   const rows = Array.from({ length: 60 }, (_, second) => [
     date(day + second / 86_400),
     date(0.5),
@@ -115,10 +115,10 @@ test("cells with errors are null, with a note", async () => {
   });
 });
 
-test("workbooks beyond the limits, and other documents, are refused before they are read", async () => {
+test("workbooks beyond the limits, and other documents, are rejected before they are read", async () => {
   const sparse = workbook({ Sheet: '<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>' });
   await expect(table(sparse)).rejects.toThrow("more than 20,000,000 cells");
-  // Bytes that do not shrink keep the archive within its own limit.
+  // Incompressible bytes keep the archive within its own limit.
   const filler = createHash("shake128", { outputLength: 2_000_000 }).digest();
   await expect(table(file("a.xlsx", zip({ "xl/workbook.xml": filler }, 2 ** 28 + 1)))).rejects.toThrow(
     "more than 256 MiB",

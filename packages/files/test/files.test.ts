@@ -1,4 +1,4 @@
-/** Files of each format are written and read again. Damaged, truncated and missing files are refused. */
+/** Files of each format are written and read again. Damaged, truncated and missing files are rejected. */
 import {
   chmodSync,
   existsSync,
@@ -59,7 +59,7 @@ test.each([
   "a.parquet.gz",
   "a.csv.gz",
   "a.jsonl.zst",
-])("%s holds what was written", async (name) => {
+])("%s round-trips", async (name) => {
   await writeBatches(place(name), each(pages));
   expect(existsSync(`${place(name)}.partial`)).toBe(false);
   expect(await rowsIn(readBatches(place(name), { schema }))).toEqual(rows);
@@ -69,7 +69,7 @@ test.each([
   expect(await rowsIn(readBatches("-", options, stdin))).toEqual(rows);
 });
 
-test("how far a file has been read is told", async () => {
+test("read progress is reported", async () => {
   await writeBatches(place("b.csv"), each(pages));
   let last = 0;
   await rowsIn(
@@ -93,7 +93,7 @@ test.each([
   });
 });
 
-test("rows of two schemas are not written into one file, and no part of it stays", async () => {
+test("writing rows with different schemas fails and leaves no partial file", async () => {
   const other = batchOfRows([{ x: 1 }]);
   await expect(writeBatches(place("d.csv"), each([pages[0]!, other]))).rejects.toMatchObject({
     code: "KHONSU_FILE_INVALID",
@@ -101,7 +101,7 @@ test("rows of two schemas are not written into one file, and no part of it stays
   expect([existsSync(place("d.csv")), existsSync(place("d.csv.partial"))]).toEqual([false, false]);
 });
 
-test("a directory that is not there is named", async () => {
+test("the error names a missing directory", async () => {
   await expect(writeBatches(place("no/d.csv"), each(pages))).rejects.toMatchObject({
     code: "KHONSU_FILE_FAILED",
     message: expect.stringContaining("no such file or directory"),
@@ -138,6 +138,6 @@ test("a replaced file keeps its permissions, also while it is written and throug
 test("a message escapes the control characters of a cell", async () => {
   writeFileSync(place("colours.csv"), 'n\n"\x1b[31m\x9b1m\u202ered"\n');
   await expect(rowsIn(readBatches(place("colours.csv"), { schema: parseSchema("n: int8") }))).rejects.toThrow(
-    String.raw`"\u001b[31m\u{9b}1m\u{202e}red" is no whole number`,
+    String.raw`"\u001b[31m\u{9b}1m\u{202e}red" is not an integer`,
   );
 });

@@ -1,4 +1,4 @@
-/** A temporary folder for the input files of a test, and what is read from them. */
+/** A temporary folder for the input files of a test, and helpers that read them. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

@@ -44,7 +44,7 @@ test.each<[string[], string, unknown[]]>([
   expect(rows.map(([value]) => value)).toEqual(found);
 });
 
-test("objects come a line each, in a list, or laid out over lines; a name may come late or be missing", async () => {
+test("objects are read one per line, from a list or across lines, and a name may appear late or be missing", async () => {
   const expected = {
     schema: "a: int64, b: utf8",
     rows: [
@@ -64,7 +64,7 @@ test("objects come a line each, in a list, or laid out over lines; a name may co
 test.each([
   ['{"a":1}\n{"a":}\n', "line 2: it is not JSON: expected a value"],
   ['{"a":1}\n{"a":1', "line 2: it ends within an object"],
-  ['{"a":1}\n[2]\n', "line 2: it is no JSON object"],
+  ['{"a":1}\n[2]\n', "line 2: it is not a JSON object"],
   ['[{"a":1}', 'it is cut short: the list has no "]" at its end'],
   ['{"a":01}\n', "line 1: it is not JSON"],
   ['{"a":"x\ny"}\n', "line 1: there is a control character, such as a line end, within text"],
@@ -84,9 +84,9 @@ test("decimals keep each digit, also within lists", async () => {
   expect(rows).toEqual([["123456789012345678.91", ["123456789012345678.91", "100.00"]]]);
 });
 
-test("objects whose names are data are refused before they fill the memory", async () => {
+test("objects that use data as names are rejected before they exhaust memory", async () => {
   const text = Array.from({ length: 100_000 }, (_, i) => `{"${i}":1}\n`).join("");
-  await expect(json(text)).rejects.toThrow("different names and few of them each");
+  await expect(json(text)).rejects.toThrow("different names, and each uses only a few");
 });
 
 test("a block may end anywhere in a row", async () => {

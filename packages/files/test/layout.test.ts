@@ -30,10 +30,10 @@ describe("the same rows come from", () => {
     ["tabs", text.replaceAll(",", "\t")],
     ["bars", text.replaceAll(",", "|")],
     ["a line that names the separator", `sep=;\r\n${text.replaceAll(",", ";")}`],
-    ["ends of lines as on Windows", text.replaceAll("\n", "\r\n")],
-    ["ends of lines as on old Macs", text.replaceAll("\n", "\r")],
-    ["ends of lines of two kinds", text.replace("\n", "\r\n")],
-    ["no end of the last line", text.trimEnd()],
+    ["Windows line endings", text.replaceAll("\n", "\r\n")],
+    ["classic Mac line endings", text.replaceAll("\n", "\r")],
+    ["mixed line endings", text.replace("\n", "\r\n")],
+    ["no final line ending", text.trimEnd()],
     ["quotation marks everywhere", text.replace(/[^,\n]+/g, '"$&"')],
     ["blanks behind the separators", text.replaceAll(",", ", ")],
     ["blanks before quotation marks", text.replace(/,([^,\n]+)/g, ', "$1"')],
@@ -64,7 +64,7 @@ test.each<[string, string]>([
   expect((await csv(content)).schema).toBe(schema);
 });
 
-test("the header is where its line is said to be, or nowhere", async () => {
+test("headerLine selects the header line, or none", async () => {
   expect(await csv("x,y\na,b\n1,2\n", { headerLine: 2 })).toMatchObject({
     schema: "a: int64, b: int64",
     rows: [[1, 2]],
@@ -86,7 +86,7 @@ test("quotation marks within a cell belong to it", async () => {
     ["1", ' "a" and "b"'],
   ]);
   await expect(csv('a,b\n1,"x" y\n')).rejects.toThrow(
-    "line 2: there is text behind the quotation mark that ends a cell",
+    "line 2: there is text after the closing quotation mark of a cell",
   );
 });
 
@@ -94,7 +94,7 @@ describe("text that is not UTF-8", () => {
   const latin = (content: string) => Buffer.from(content, "latin1");
 
   test("is Windows-1252 if it reads as a western language in it, and a note says so", async () => {
-    const note = "it is not UTF-8 and was read as windows-1252: --encoding names another";
+    const note = "it is not UTF-8 and was read as windows-1252: use --encoding to override";
     expect(await csv(latin("dish\nBœuf à l’été\n".replace("œ", "\x9c").replace("’", "\x92")))).toEqual({
       schema: "dish: utf8",
       rows: [["Bœuf à l’été"]],
@@ -106,15 +106,15 @@ describe("text that is not UTF-8", () => {
     });
   });
 
-  test("is read as it is said to be", async () => {
+  test("is read in the specified encoding", async () => {
     const russian = Buffer.from([0xcc, 0xee, 0xf1, 0xea, 0xe2, 0xe0]);
     const file = Buffer.concat([Buffer.from("town\n"), russian, Buffer.from("\n")]);
-    await expect(csv(file)).rejects.toThrow("line 2: it is not UTF-8: say what it is with --encoding");
+    await expect(csv(file)).rejects.toThrow("line 2: it is not UTF-8: specify the encoding with --encoding");
     expect((await csv(file, { encoding: "windows-1251" })).rows).toEqual([["Москва"]]);
-    await expect(csv(file, { encoding: "klingon" })).rejects.toThrow('There is no encoding "klingon"');
+    await expect(csv(file, { encoding: "klingon" })).rejects.toThrow('Unknown encoding "klingon"');
   });
 
-  test("is refused where the rest is UTF-8", async () => {
+  test("is rejected if the rest is UTF-8", async () => {
     const file = Buffer.concat([Buffer.from("town\nKöln\n"), latin("Mörs\n")]);
     await expect(csv(file)).rejects.toThrow("line 3: some of it is UTF-8 and some is not");
   });

@@ -84,7 +84,7 @@ describe("typed files that differ harmlessly get a common type", () => {
     expect([schema, rows.at(-1)]).toEqual(["t: timestamp[us]", ["9999-12-31T00:00:00"]]);
   });
 
-  test("other differences, and values that would change, are refused", async () => {
+  test("other differences, and values that would change, are rejected", async () => {
     const whole = await parquet("v: int64", { v: 2n ** 53n + 1n });
     await expect(table([whole, await parquet("v: utf8", { v: "x" })])).rejects.toThrow(
       'column "v" is utf8, and int64',
@@ -94,7 +94,7 @@ describe("typed files that differ harmlessly get a common type", () => {
 });
 
 describe("a folder", () => {
-  test("has the columns in the names of its folders, and its parts in natural order", async () => {
+  test("has partition columns from its folder names, and its parts in natural order", async () => {
     const path = folder({
       "month=10/city=New%20York/part-0.csv": "n\n3\n",
       "month=2/city=__HIVE_DEFAULT_PARTITION__/part-0.csv": "n\n1\n2\n",
@@ -161,7 +161,7 @@ describe("a ZIP archive", () => {
     ["checksum", changed],
     ["the limit is 64 GiB or 200 times its size", zip({ "a.csv": "n\n1\n" }, 2 ** 31)],
     ["too many bytes", zip({ "a.csv": "n\n1\n2\n" }, 4)],
-    ["an archive in an archive", zip({ "a.zip": whole })],
+    ["a nested archive", zip({ "a.zip": whole })],
   ])("is refused: %s", async (reason, bytes) => {
     const refusal = { code: "KHONSU_FILE_INVALID", message: expect.stringContaining(reason) };
     await expect(table(file("t.zip", bytes))).rejects.toMatchObject(refusal);
@@ -187,7 +187,7 @@ describe("Zstandard", () => {
     expect(length).toBe(400_004);
   });
 
-  test("is refused if its last frame is cut short or followed by other data", async () => {
+  test("is rejected if its last frame is truncated or followed by other data", async () => {
     for (const bytes of [frames.subarray(0, -2), Buffer.concat([frames, Buffer.from("3\n4\n")])])
       await expect(readWhole(file("a.csv.zst", bytes))).rejects.toThrow("damaged or cut short");
   });
@@ -215,7 +215,7 @@ describe("rows for a key", () => {
     expect(await fitted(await parquet(bytes, asBytes), parseSchema(text))).toEqual([asText]);
     expect(await fitted(await parquet(text, asText), parseSchema(bytes))).toEqual([asBytes]);
     const refused = fitted(await parquet("v: binary", { v: "/w==" }), parseSchema("v: utf8"));
-    await expect(refused).rejects.toThrow('row 1, column "v": its bytes are not text in UTF-8');
+    await expect(refused).rejects.toThrow('row 1, column "v": its bytes are not valid UTF-8');
   });
 
   test("come from CSV into views", async () => {

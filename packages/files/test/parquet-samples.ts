@@ -15,11 +15,11 @@ export const INT96_NEAR = unpacked(
 export const CHECKSUMS = unpacked(
   "eNoLcAwyFGUQ1QHC3r2LGtllRFmAXDZRNhkGBgYmIGZhdP8iwAACfS8UwbQoi6SOKYMEW3FyRmpuoigTUECVSYIxj0GMRVJGUkaNAWiGpCobgyRQTBQoKBYnFqfG4SkDNJcBqNpGk01SjYEFaBBQgkWNQyyOQUOhILGosDS1RDe5oEA3sagov1yhLLWoODM/T8HITM9Az1BSBuSeKiAOADoYANRXHqI=",
 );
-/** `paid` has true and false, and is noted as a dictionary. */
+/** `paid` has true and false, and is recorded as a dictionary. */
 export const BOOL_CATEGORY = unpacked(
   "eNpVUUFLwzAY/VpC2EF2S2kgh15WELbppPMgevgyWy0i1l6GN0Mt6Q662jn7J/1RJm1AfCH5Xt738gJJgeWKAZuy6ZwRQyijAgB8M4nnMcLnawjpoWrqd8V8YDDzQ9Kq3RsEhAsuYhAM+IwCH2Vm9CAJkniSm4YZPlyfUh4DMYmmQeJJkAAX4QmW5dP2akwOf7wzizVaPOOIB8QepcYMUeNGD5qUiKklx8L4+8Eq7ZI5doeYI76g7PHR7rO/PCkbS+VwPv93lQu5l43ajtrGWaSrt4OqbTX7yvYdUu18qcu7gTBqVfd5rL8WVdsuVNft++i77g67/Ud0cbk8X664sM/86gEU5gd+AbK9Vo4=",
 );
-/** `c` has a0 to a69 and b0 to b69 in one row group, and is noted with indices of 8 bits. */
+/** `c` has a0 to a69 and b0 to b69 in one row group, and is recorded with 8-bit indices. */
 export const NARROW_DICTIONARY = unpacked(
   "eNpd1L9PE2Ecx/GnlbQMxKDmSC9pDAuNGkB6vwCDxqdogQgKXdTFyAcRJAoVFFw0DA4MDAwONXFg1Lg46oYxxsW4+yeof4Gbd8+7hujl8nyPu6fvC/BKZ22j6nV4B8X0nPZ2c545bkzeGDM/5NaqWwO3hm6N3Bq7NXHrsFtH3Dp6xH1qiFFlBIyQETFiRsIYZowwqARUAioBlYBKQCWgElAJqARUAiohlZBKSCWkElIJqYRUQiohlZBKRCWiElGJqERUIioRlYhKRCWiElOJqcRUYioxlZhKTCWmElOJqSRUEioJlYRKQiWhklBJqCRUklHPeHu59OzP/uHdXsErlNMH2cPdXK54Ynv79sVTpaM7z/VxeeTk3s6d2psbg63du59+PLmwv7d86czLq69frHxe+XDrXet+/e331fevVr/8+v3sYL852Z83af1bMT1d3fxXz5DI0ZKjJUdLjpYcLTlacrTkaMnRkvvlBS1BS9AStAQtQUvQErQELUFL0BK0BC1BS9AStAQtQUvQErQELUFL0BK0BC1BS9AStAQtQUvQErQELUFL0BK0BC1BS9AStAQtQUvQErQELUFL0BK0BC1BS9AStAQtQUvQErQELUFL0FJKq8Pvj02psLGwvPhg3ks1dPXlS7mFPjOdKehp5f2yX66Ystflx6bQ7afPvOx2T+tYelZ+Fiudp8fSbyTjOUnt0Z2OsZ79gl/wK6aVd6V0f77SmU7jl0tdttG4dv0cry19zZ3Njthmx5zluGLtlq0t2bq1S3Z8yd2r1ay9nF1szqb7t9zWWrbU21cT1k5Ze9PWtuxM9nP9sFerNeb+breT/7yqfTkxk11NZe+z7j1uupvjbi5l3anDz/zdN9euuuO8KfU259cfPl58NLDQbA7Mr6+vbfVuLq5v3Ftb7Q2SwaHBql/O/rpPc8bMpl/ofwAhXu3A",
 );

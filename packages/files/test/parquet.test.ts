@@ -86,7 +86,7 @@ test.each<[string, Buffer, string, unknown[]]>([
   ["a category of booleans", BOOL_CATEGORY, "paid: bool", [true, false]],
   ["pages with checksums", CHECKSUMS, "n: int64", [1_111_111, 2_222_222]],
   [
-    "more categories than the noted indices allow",
+    "more categories than the recorded indices allow",
     NARROW_DICTIONARY,
     "c: dictionary<utf8>",
     ["a", "b"].flatMap((letter) => Array.from({ length: 70 }, (_, i) => letter + i)),
@@ -97,7 +97,7 @@ test.each<[string, Buffer, string, unknown[]]>([
   expect(await read(await bytesOf(await readWhole(file("a.parquet", bytes))))).toMatchObject(expected);
 });
 
-test("a changed page and a file that is cut short are refused", async () => {
+test("a corrupted page and a truncated file are rejected", async () => {
   const changed = Buffer.from(CHECKSUMS);
   changed[changed.indexOf(Buffer.from(BigInt64Array.of(2_222_222n).buffer))]! ^= 1;
   await expect(read(changed)).rejects.toThrow('column "n" is damaged: a page does not match its checksum');
@@ -140,19 +140,19 @@ test("a repeated field without a list annotation gives all rows, though the foot
   ]);
 });
 
-test("a schema is applied, or refused with the value that does not fit", async () => {
+test("a schema is applied, or rejected with the value that does not fit", async () => {
   expect((await read(CHECKSUMS, { schema: parseSchema("n: decimal(9, 2)") })).rows[0]).toEqual([
     "1111111.00",
   ]);
   await expect(read(CHECKSUMS, { schema: parseSchema("n: int8") })).rejects.toThrow(
-    "is not from -128 to 127",
+    "is not between -128 and 127",
   );
   await expect(read(CHECKSUMS, { schema: parseSchema("m: int8") })).rejects.toThrow(
     '--schema has no column "n"',
   );
 });
 
-test("the metadata of the schema and of its fields comes back", async () => {
+test("schema and field metadata round-trip", async () => {
   const field = new Field("id", new Int32(), true, new Map([["ARROW:extension:name", "shop.id"]]));
   const bytes = await bytesOf(batchOfRows([{ id: 1 }], new Schema([field], new Map([["pandas", "{}"]]))));
   const { schema } = await readWhole(file("a.parquet", bytes));

@@ -38,7 +38,7 @@ export function foundIn(batches: readonly RecordBatch[], notes: readonly string[
   return { schema: schemaText(batches[0]!.schema), rows, notes };
 }
 
-/** Shortens whole numbers for tests: a bigint is kept only if a double is not exact. */
+/** Shortens integers for tests: a bigint is kept only if a double is not exact. */
 function short(value: Plain): Plain {
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (value === null || typeof value !== "object") return value;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 
-test("the example of the README runs as it stands, and prints what it says", async () => {
+test("the README example runs unchanged and prints the documented output", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const example = /```ts\n(.*?)```/s.exec(readme)![1]!;
   const directory = mkdtempSync(join(tmpdir(), "khonsu-readme-"));

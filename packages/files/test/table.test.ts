@@ -1,4 +1,4 @@
-/** Tables fit the terminal, say what they omit, and contain no stored control characters. */
+/** Tables fit the terminal, indicate omissions, and contain no stored control characters. */
 
 import stringWidth from "string-width";
 import { expect, test } from "vitest";
@@ -35,18 +35,18 @@ test.each([30, 40, 60, 80, 200])("no line is wider than %i columns", (width) => 
   for (const line of text.split("\n")) expect(stringWidth(line)).toBeLessThanOrEqual(width);
 });
 
-test("a terminal that does not know its width gets all columns", () => {
+test("a terminal of unknown width gets all columns", () => {
   expect(tableText(batch, { width: 0 })).toBe(tableText(batch));
 });
 
-test("the first and the last rows are shown, and how many there are", () => {
+test("the first and last rows are shown, with the row count", () => {
   const text = tableText(batch, { rowsMax: 6 });
   const ids = [...text.matchAll(/^│ +(\d+|…) │/gm)].map(([, id]) => id);
   expect(ids).toEqual(["0", "1", "2", "3", "…", "98", "99"]);
   expect(text).toContain("100 rows, 6 shown; 4 columns");
 });
 
-test("columns in the middle are left out where there are too many", () => {
+test("middle columns are omitted if there are too many", () => {
   const wide = batchOfRows([
     Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`column ${i}`, `value ${i}`])),
   ]);
@@ -56,12 +56,12 @@ test("columns in the middle are left out where there are too many", () => {
   expect(text).toMatch(/30 columns, \d+ not shown/);
 });
 
-test("control characters are spelled out", () => {
+test("control characters are escaped", () => {
   const text = tableText(batchOfRows([{ evil: "\u001b[2J\u0007\n\u202e\u009b" }]));
   expect(text).toContain("\\u001b[2J\\u0007\\n\\u{202e}\\u{9b}");
 });
 
-test("wide characters keep the lines straight", () => {
+test("wide characters keep the columns aligned", () => {
   const lines = tableText(batchOfRows([{ a: "日本語" }, { a: "x" }]))
     .split("\n")
     .slice(0, -2);

@@ -47,18 +47,18 @@ test.each<[string[], string, unknown[]]>([
   });
 });
 
-test("what can be read in two ways stays text, and a note names the option that decides", async () => {
+test("ambiguous values stay text, and a notice names the option that resolves them", async () => {
   expect(await csv(column("01/02/2026", "03/04/2026"))).toMatchObject({
     schema: "c: utf8, d: utf8",
     notes: [
-      'column "c" stays text: "01/02/2026" can have the day or the month first: say which with --dates dmy or --dates mdy',
+      'column "c" stays text: "01/02/2026" may have the day or the month first: specify --dates dmy or --dates mdy',
     ],
   });
   expect((await csv(column("01/02/2026"), { dates: "mdy" })).rows[0]).toEqual(["2026-01-02", "x"]);
   expect(await csv(column("1,234"))).toMatchObject({
     schema: "c: utf8, d: utf8",
     notes: [
-      'column "c" stays text: "1,234" can have its thousands or its fraction behind the mark: say which with --decimal',
+      'column "c" stays text: "1,234" may have a thousands separator or a decimal mark: specify which with --decimal',
     ],
   });
   expect((await csv(column("1,234"), { decimal: "," })).rows[0]).toEqual([1.234, "x"]);
@@ -90,37 +90,35 @@ test.each<[string, string, unknown]>([
 });
 
 test.each([
-  ["date32", "1994", "is no date"],
-  ["date32", "45382", "is no date"],
-  ["date32", "01/02/2026", "say which with --dates dmy or --dates mdy"],
-  ["date32", "2025-12-31 10:00", "is no date"],
-  ["timestamp[s]", "2025-12-31 09:30 or later", "is no time"],
+  ["date32", "1994", "is not a date"],
+  ["date32", "45382", "is not a date"],
+  ["date32", "01/02/2026", "specify --dates dmy or --dates mdy"],
+  ["date32", "2025-12-31 10:00", "is not a date"],
+  ["timestamp[s]", "2025-12-31 09:30 or later", "is not a time"],
   ["timestamp[s]", "2025-12-31 09:30:00.5", "is finer than the unit"],
-  ["time[s]", "1994", "is no time of day"],
-  ["int64", "1,234", "say which with --decimal"],
-  ["int64", "4.5", "is no whole number"],
+  ["time[s]", "1994", "is not a time of day"],
+  ["int64", "1,234", "specify which with --decimal"],
+  ["int64", "4.5", "is not an integer"],
   ["float64", "1e999", "is too large for a float"],
-])("as %s, %j is refused with its line: %s", async (type, cell, reason) => {
+])("as %s, %j is rejected with its line number: %s", async (type, cell, reason) => {
   const reading = csv(`c,d\n,\n"${cell}",x\n`, { schema: parseSchema(`c: ${type}, d: utf8`) });
-  await expect(reading).rejects.toThrow(
-    `line 3: column "c": "${cell}" ${reason}`.replace(/" (say|is)/, '" $1').split(" say")[0]!,
-  );
+  await expect(reading).rejects.toThrow(`line 3: column "c": "${cell}" ${reason}`.split(" specify")[0]!);
   await expect(reading).rejects.toThrow(reason);
 });
 
-test("a schema that is nested too deeply is refused with a reason", () => {
+test("a schema that is nested too deeply is rejected with a reason", () => {
   const nested = (levels: number) => `c: ${"list<".repeat(levels)}int8${">".repeat(levels)}`;
   expect(parseSchema(nested(200)).fields).toHaveLength(1);
   expect(() => parseSchema(nested(201))).toThrow("nested deeper than 200 levels");
   expect(() => parseSchema(nested(100_000))).toThrow("nested deeper than 200 levels");
 });
 
-test("types that a key has from earlier rows do not bend a value", async () => {
+test("types that a key has from earlier rows never alter a value", async () => {
   const read = (type: string, cell: string) =>
     csv(`c\n${cell}\n`, { schema: parseSchema(`c: ${type}`), schemaOf: "key" });
-  await expect(read("int64", "01067")).rejects.toThrow("would lose its first characters as a number");
+  await expect(read("int64", "01067")).rejects.toThrow("would lose its leading characters as a number");
   await expect(read("float32", "0.123456789")).rejects.toThrow(
-    "has more digits than the floats of the column",
+    "has more digits than the column's float type can hold",
   );
   expect((await read("utf8", "False")).rows).toEqual([["False"]]);
   expect((await read("float32", "0.1")).rows).toEqual([[0.1]]);

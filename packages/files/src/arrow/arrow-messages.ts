@@ -21,10 +21,10 @@ const FILE_END_BYTES = 4 + FILE_MAGIC_BYTES;
 const SEAL_BYTES = 16;
 const SEAL = "KHSTREAM";
 
-/** Gets a note about possible damage that cannot be proved. */
+/** Receives a notice about damage that is possible but cannot be confirmed. */
 type Note = ((note: string) => void) | undefined;
 
-/** @throws Error that says what is wrong */
+/** @throws Error that describes the problem */
 export async function* messagesOfStream(
   reader: ByteReader,
   onNote: Note,
@@ -33,7 +33,7 @@ export async function* messagesOfStream(
     const length = await metadataLength(reader);
     if (length === undefined) {
       if (isFirst) throw new Error("it has no schema");
-      onNote?.("it has no end marker: should it have been cut short, its last rows are missing");
+      onNote?.("it has no end marker: if it was truncated, its last rows are missing");
       return;
     }
     if (length === 0) break;
@@ -65,12 +65,14 @@ async function checkEnd(reader: ByteReader): Promise<void> {
   const end = await reader.take(SEAL_BYTES + 1);
   if (end.length === SEAL_BYTES && Buffer.from(end).toString("latin1", 0, SEAL.length) === SEAL) return;
   if (end.some((byte) => byte !== 0))
-    throw new Error("more follows behind its end, such as another stream: put each into a file of its own");
+    throw new Error(
+      "it has data after the end marker, such as another stream: put each stream in a separate file",
+    );
 }
 
 /**
- * The messages at the places that the footer lists.
- * @throws Error that says what is wrong
+ * The messages at the offsets that the footer lists.
+ * @throws Error that describes the problem
  */
 export async function* messagesOfFile(
   file: PlainFile,
@@ -80,7 +82,7 @@ export async function* messagesOfFile(
   const ending = end < 0 ? undefined : await file.read(end, FILE_END_BYTES);
   const isWhole = ending !== undefined && Buffer.from(ending).toString("latin1", 4) === "ARROW1";
   const length = isWhole ? uint32(ending) : 0;
-  if (length === 0 || length > end) throw new Error("it has no end: it is cut short");
+  if (length === 0 || length > end) throw new Error("it has no footer: it is cut short");
   const { schema, messages } = readFooter(await file.read(end - length, length));
   yield opened(schema, new Uint8Array(0), true);
   for (const at of messages) {
@@ -98,6 +100,6 @@ function opened(metadata: Uint8Array, body: Uint8Array, isFirst: boolean): Strea
   const message = openMessage(metadata, body, (codec, bytes, length) =>
     codec === "lz4" ? decompressLz4(bytes, length) : decompressZstd(bytes, length),
   );
-  if (message.isSchema !== isFirst) throw new Error("its schema does not come first");
+  if (message.isSchema !== isFirst) throw new Error("it does not begin with a schema");
   return message;
 }

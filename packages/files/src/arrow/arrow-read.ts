@@ -9,7 +9,7 @@ import type { RecordBatch } from "apache-arrow";
  * Converts checked messages to batches.
  *
  * @returns at least one batch; it is empty if there are no rows
- * @throws KhonsuError for data that core cannot hold; Error that says what is wrong
+ * @throws KhonsuError for data that core cannot hold; Error that describes the problem
  */
 export async function* batchesOf(
   messages: AsyncIterable<StreamMessage>,

@@ -23,8 +23,8 @@ export type ArrowCompression = "lz4" | "zstd";
 const NOT_COMPRESSED = -1n;
 
 /**
- * The bytes of the batches, which must have the same schema. A file can hold only one dictionary a column, so
- * batches with dictionaries are combined first.
+ * The bytes of the batches, which must have the same schema. A file can hold only one dictionary per column,
+ * so batches with dictionaries are combined first.
  */
 export async function* arrowBytes(
   batches: AsyncIterable<RecordBatch>,
@@ -48,7 +48,7 @@ export async function* arrowBytes(
   for (let made = await next; !made.done; made = await output.next()) yield made.value;
 }
 
-/** A writer of apache-arrow 21 with corrections for two of its faults. */
+/** An apache-arrow 21 writer with workarounds for two of its bugs. */
 export function arrowWriter(kind: ArrowKind, compression?: ArrowCompression): RecordBatchWriter {
   const compressionType =
     compression === undefined

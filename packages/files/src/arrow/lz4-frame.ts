@@ -1,8 +1,8 @@
 /**
  * Reads and writes LZ4 frames, the default compression of Arrow's buffers. The reader supports all features
- * of a frame except dictionaries. The writer makes independent blocks. The existing libraries need native
- * code, have had no maintenance for years, or can only read. Sources: the descriptions of the LZ4 frame
- * format and of the LZ4 block format.
+ * of a frame except dictionaries. The writer produces independent blocks. The existing libraries need native
+ * code, have been unmaintained for years, or can only read. Sources: the descriptions of the LZ4 frame format
+ * and of the LZ4 block format.
  */
 import { xxHash32 } from "@khonsu/core/values";
 
@@ -24,13 +24,13 @@ const HASH_BITS = 14;
 /**
  * Decompresses the `length` bytes of a frame.
  *
- * @throws RangeError if the frame is damaged or has another length
+ * @throws RangeError if the frame is damaged or has a different length
  */
 export function decompressLz4(frame: Uint8Array, length: number): Uint8Array {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
-  if (frame.length < 7 || view.getUint32(0, true) !== MAGIC) throw new RangeError("it is no LZ4 frame");
+  if (frame.length < 7 || view.getUint32(0, true) !== MAGIC) throw new RangeError("it is not an LZ4 frame");
   const flags = frame[4]!;
-  if (flags >>> 6 !== 1 || (flags & 1) !== 0) throw new RangeError("its kind of LZ4 frame is not supported");
+  if (flags >>> 6 !== 1 || (flags & 1) !== 0) throw new RangeError("its LZ4 frame type is not supported");
   const blockEnd = (flags & 0x10) === 0 ? 0 : 4;
   const output = new Uint8Array(length);
   let at = 7 + ((flags & 8) === 0 ? 0 : 8);
@@ -45,13 +45,13 @@ export function decompressLz4(frame: Uint8Array, length: number): Uint8Array {
     const block = frame.subarray(at, at + size);
     if (head < STORED) written = decompressBlock(block, output, written);
     else {
-      if (written + size > length) throw new RangeError("an LZ4 frame is longer than it says");
+      if (written + size > length) throw new RangeError("an LZ4 frame is longer than its declared length");
       output.set(block, written);
       written += size;
     }
     at += size + blockEnd;
   }
-  if (written !== length) throw new RangeError("an LZ4 frame is shorter than it says");
+  if (written !== length) throw new RangeError("an LZ4 frame is shorter than its declared length");
   return output;
 }
 
@@ -142,7 +142,7 @@ function compressBlock(block: Uint8Array, output: Uint8Array): number | undefine
     const before = seen[hash]! - 1;
     seen[hash] = at + 1;
     if (before < 0 || at - before > DISTANCE_MAX || view.getUint32(before, true) !== word) {
-      // The longer no repetition is found, the larger the steps become.
+      // The step grows with the number of positions that had no match.
       at += 1 + (missed++ >>> 6);
       continue;
     }

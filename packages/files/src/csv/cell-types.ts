@@ -7,7 +7,7 @@ import { momentOf, ordersOf, splitMoment } from "../values/moment-text.ts";
 import { keepsDigits, type NumberParts, numberParts, toDouble, wholeOf } from "../values/number-text.ts";
 
 export const BOOL = 1;
-/** A whole number of 64 bits, in a column whose decimal mark is a point or a comma. */
+/** A 64-bit integer, in a column whose decimal mark is a point or a comma. */
 export const WHOLE_POINT = 2;
 export const WHOLE_COMMA = 4;
 export const FLOAT_POINT = 8;
@@ -23,7 +23,7 @@ export const ANY = 255;
 export const SEEN_VALUE = 256;
 /** A number that is neither infinite nor NaN. */
 export const SEEN_NUMBER = 512;
-/** nan or inf in another spelling than the one that `get` prints. */
+/** nan or inf, spelled differently from the output of `get`. */
 export const SEEN_FOREIGN_SPECIAL = 1024;
 export const SEEN_POINT = 2048;
 export const SEEN_COMMA = 4096;
@@ -43,10 +43,10 @@ export const TIMES = TIME_YMD | TIME_DMY | TIME_MDY;
 
 const BY_ORDER = { ymd: TIME_YMD, dmy: TIME_DMY, mdy: TIME_MDY };
 const INT64_MAX = 2n ** 63n - 1n;
-/** No number, date or truth value is longer than this. */
+/** No number, date or boolean is longer than this. */
 const LENGTH_MAX = 120;
 
-/** Words that stand for a missing value in a column of another type than text. */
+/** Words that represent a missing value in a non-text column. */
 const MISSING_WORDS = new Set(["NA", "N/A", "n/a", "#N/A", "NULL", "null", "None", "\\N", "<NA>"]);
 
 export function isMissingWord(text: string): boolean {

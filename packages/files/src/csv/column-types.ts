@@ -40,7 +40,7 @@ const ADDRESS = /^(?:(?:[01]?\d?\d|2[0-4]\d|25[0-5])\.){3}(?!000)(?:[01]?\d?\d|2
 export class ColumnTypes {
   /** The types that fit all cells, as bits of `cell-types`. */
   fits = ANY;
-  /** The facts that at least one cell has shown. */
+  /** Properties observed in at least one cell. */
   seen = 0;
   /** The first value of the column, for messages. */
   example = "";
@@ -54,7 +54,7 @@ export class ColumnTypes {
   #hasBareValue = false;
   readonly #dates: DateOrder | undefined;
 
-  /** @param dates the order that the user has given, which allows years of two digits */
+  /** @param dates the order that the user has given, which allows two-digit years */
   constructor(dates?: DateOrder) {
     this.#dates = dates;
   }
@@ -64,7 +64,7 @@ export class ColumnTypes {
     return this.#arePairs && !this.#haveCents;
   }
 
-  /** Adds what the same column of another file has shown. */
+  /** Merges the observations for the same column of another file. */
   merge(other: ColumnTypes): void {
     this.fits &= other.fits;
     this.seen |= other.seen;

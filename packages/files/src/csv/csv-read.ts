@@ -33,8 +33,8 @@ export function csvLayout(options: CsvOptions, isQuotingGiven = options.quoting 
 }
 
 const QUOTING_NOTES: Partial<Record<Quoting, string>> = {
-  backslash: "a backslash was read as the escape of quotation marks: --quoting chooses another way",
-  none: "quotation marks were read as text, since they do not enclose cells: --quoting chooses another way",
+  backslash: "a backslash was read as the escape character for quotation marks: use --quoting to override",
+  none: "quotation marks were read as text, since they do not enclose cells: use --quoting to override",
 };
 
 class CsvLayout implements Layout {
@@ -88,7 +88,7 @@ class CsvLayout implements Layout {
       const text = JSON.stringify(cells.textAt(first[row]!).slice(0, 40));
       throw new RowFault(
         cells.lineOf(row),
-        `it has ${filled} cells and the header ${width}; the first one is ${text}`,
+        `it has ${filled} cells but the header has ${width}; the first one is ${text}`,
       );
     }
   }

@@ -72,7 +72,7 @@ export class CsvScanner implements Scanner {
     const width = this.#delimiter.length;
     cells.reset(bytes, line);
     this.line = line;
-    // This byte stops the loops, so that they need not check for the end of the block.
+    // A sentinel byte, so that the loops need not check for the end of the block.
     bytes[to] = LF;
     let { start, end, kind } = cells;
     let count = 0;
@@ -156,7 +156,7 @@ export class CsvScanner implements Scanner {
           close++;
         }
       if (close + 1 >= to && !isLast) return UNFINISHED;
-      if (close >= to) throw this.#fault(open, "a quotation mark begins a cell and none ends it");
+      if (close >= to) throw this.#fault(open, "a quoted cell has no closing quotation mark");
       if (bytes[close + 1] !== QUOTE) break;
       if (kind === QUOTED) kind = QUOTED_TWICE;
     }
@@ -167,7 +167,7 @@ export class CsvScanner implements Scanner {
       const text = bytes.toString("utf8", open, Math.min(to, end + 10));
       throw this.#fault(
         open,
-        `there is text behind the quotation mark that ends a cell: ${JSON.stringify(text)}`,
+        `there is text after the closing quotation mark of a cell: ${JSON.stringify(text)}`,
       );
     }
     if (close - open > 1) this.#linesInCells += countLines(bytes, open, close);

@@ -21,16 +21,16 @@ export interface CsvStyle {
 
 const ROWS_A_TIME = 1024;
 /**
- * Spreadsheets treat a cell with such a beginning as a formula. Some of them also accept the wide forms of
- * the signs.
+ * Spreadsheets treat a cell that starts with one of these characters as a formula. Some of them also accept
+ * the full-width forms.
  */
 const FORMULA = /^[=+\-@\t\r＝＋－＠]/;
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 export function csvHeader({ fields }: Schema, style: CsvStyle = {}): string {
   const cell = cellWriter(style);
-  // Names that contain another common separator are quoted, so that a reader does not take it for this file's
-  // separator. So are names that it would take for the values of a first row.
+  // Names that contain another common separator are quoted, so that a reader does not mistake it for this
+  // file's separator. So are names that it would mistake for a row of data.
   const quoted = (name: string) =>
     /^[^"]*[,;\t|]/.test(cell(name)) || (isTyped(name) && !isYear(name) && !isMissingWord(name))
       ? cell(name).replace(/^[^"].*$/s, '"$&"')
@@ -58,12 +58,14 @@ export function* csvRows(batch: RecordBatch, style: CsvStyle = {}): Generator<st
   }
 }
 
-/** Numbers and truth values need no quotation marks with any delimiter. JSON does. */
+/** Numbers and booleans need no quotation marks with any delimiter. JSON does. */
 function plain(text: string, cell: (text: string) => string): string {
   return /^[\w.+-]*$/.test(text) ? text : cell(text);
 }
 
-/** Quotes a text that would otherwise be read differently, for example because of blanks at its ends. */
+/**
+ * Quotes text that would otherwise be read differently, for example because of leading or trailing blanks.
+ */
 function cellWriter({ delimiter = ",", escapesFormulas = false }: CsvStyle): (text: string) => string {
   const special = new RegExp(
     `^$|^\\s|\\s$|["\\r\\n]|${delimiter.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}`,

@@ -62,7 +62,7 @@ export function hasMarks({ seen }: ColumnTypes): boolean {
   return (seen & (SEEN_POINT | SEEN_COMMA)) !== 0;
 }
 
-/** 192.168.100.200 also has the form of a number with separators of thousands. */
+/** 192.168.100.200 also looks like a number with thousands separators. */
 export function isAddress(column: ColumnTypes): boolean {
   return column.areAddresses && hasMarks(column);
 }

@@ -1,6 +1,6 @@
 /**
- * Detects the form of a CSV file from its beginning: the separator, the line with the column names, and the
- * first row of data.
+ * Detects the dialect of a CSV file from its beginning: the separator, the line with the column names, and
+ * the first row of data.
  */
 import { type Cells, countLines, MISSING, RAW } from "../text/cells.ts";
 import { type Beginning, RowFault } from "../text/scanner.ts";
@@ -16,8 +16,8 @@ const SEPARATOR_LINE = /^"?sep=(.)"?\r?(?:\n|$)/i;
 const NOTES = {
   header: undefined,
   labels:
-    "its first line has numbers and was read as the header: give --header-line 0 if it is a row of data",
-  data: "its first line was read as a row of data: give --header-line 1 if it is the header",
+    "its first line has numbers and was read as the header: pass --header-line 0 if it is a row of data",
+  data: "its first line was read as a row of data: pass --header-line 1 if it is the header",
 };
 
 export interface CsvOptions extends Omit<TextOptions, "quoting"> {
@@ -26,7 +26,7 @@ export interface CsvOptions extends Omit<TextOptions, "quoting"> {
 
 export interface Dialect extends Beginning {
   readonly form: CsvForm;
-  /** The names of the columns, all of them different. */
+  /** The column names, which are unique. */
   readonly names: readonly string[];
   /** The line that contains the names; 0 if there is none. */
   readonly headerLine: number;
@@ -37,7 +37,7 @@ export interface Dialect extends Beginning {
 interface Sample {
   readonly form: CsvForm;
   readonly rows: readonly SampleRow[];
-  /** The number of all rows in the bytes, of which `rows` has the first ones. */
+  /** The total number of rows in the bytes; `rows` holds the first ones. */
   readonly count: number;
   /** The index of the row that names the columns. */
   readonly header: number;
@@ -128,14 +128,14 @@ function tried<T>(find: () => T): T | undefined {
   }
 }
 
-/** The ways of quoting that a file with this separator may have, the most common one first. */
+/** The quoting styles that a file with this separator may use, most common first. */
 export function quotingsOf(delimiter: string): readonly Quoting[] {
   return delimiter === "\t" ? ["double", "backslash", "none"] : ["double", "backslash"];
 }
 
 /**
- * Reads the sample with the first way of quoting that gives the most regular rows.
- * @throws RowFault of the first way if none fits
+ * Reads the sample with the first quoting style that gives the most regular rows.
+ * @throws RowFault of the first style if none fits
  */
 function sampleOf(
   text: Buffer,
@@ -182,7 +182,7 @@ function quotedSample(
   const given = options.headerLine || undefined;
   const header =
     given === undefined ? findHeader(rows, width) : rows.findIndex((_, row) => cells.lineOf(row) >= given);
-  if (header < 0) throw new RowFault(given!, "there is no line to name the columns");
+  if (header < 0) throw new RowFault(given!, "there is no header line");
   const regular = rows.slice(header).filter((row) => row.cells.length === usual).length;
   return {
     count: cells.rows,
@@ -200,11 +200,11 @@ function rowOf(cells: Cells, row: number): SampleRow {
   const { bytes, kind, start } = cells;
   const first = cells.first[row]!;
   const places = Array.from({ length: cells.widthOf(row) }, (_, i) => first + i);
-  const behind = places.slice(1).filter((at) => kind[at] === RAW);
+  const following = places.slice(1).filter((at) => kind[at] === RAW);
   const isSpaced = (at: number) => bytes[start[at]!] === SPACE;
   return {
     cells: places.map((at) => textOf(cells, at)),
-    isSpaced: behind.length === 0 ? undefined : behind.every(isSpaced),
+    isSpaced: following.length === 0 ? undefined : following.every(isSpaced),
     isAfterGap: row > 0 && cells.rowStart[row]! > endOf(cells, row - 1),
     quoted: places.map((at) => kind[at]! > RAW),
   };
@@ -240,7 +240,7 @@ function hasSpaces(rows: readonly SampleRow[]): boolean {
 }
 
 /**
- * Completes the column names. A column without a name is called by its position, and a repeated name gets a
+ * Completes the column names. A column without a name is named after its position, and a repeated name gets a
  * number.
  */
 function namesOf(cells: readonly string[], unnamed: number, known: readonly string[]): readonly string[] {

@@ -43,7 +43,7 @@ function isHeaderBelowTitles(rows: readonly SampleRow[], at: number, width: numb
   return values.length === 0 ? names > 0 : areLabels(rows, at, values);
 }
 
-/** What the first row is. With "labels" it is a header of numbers, which could also be a row of data. */
+/** Classifies the first row. "labels" means a numeric header, which could also be a row of data. */
 export function kindOfFirst(rows: readonly SampleRow[]): "header" | "labels" | "data" {
   const { names, values } = compare(rows, 0);
   if (values.length === 0) return "header";
@@ -52,7 +52,7 @@ export function kindOfFirst(rows: readonly SampleRow[]): "header" | "labels" | "
 }
 
 /**
- * Compares a row with the numbers, dates and truth values below it.
+ * Compares a row with the numbers, dates and booleans below it.
  *
  * @returns how many of its cells differ from their column, and the columns in which they do not
  */
@@ -96,7 +96,7 @@ export function isYear(cell: string): boolean {
   return /^\s*(?:1[89]|2[01])\d\d\s*$/.test(cell);
 }
 
-/** Which of numbers, times and truth values a cell can be, as bits. Codes such as 007 count as numbers. */
+/** Whether a cell can be a number, a time or a boolean, as bits. Codes such as 007 count as numbers. */
 function kindsOf(cell: string): number {
   const types = /^\d+$/.test(cell) ? POINTS : typesOf(cell.trim());
   return (types & (POINTS | COMMAS) ? POINTS : 0) | (types & TIMES ? TIMES : 0) | (types & BOOL);
@@ -125,7 +125,7 @@ function isTitleOfWords(rows: readonly SampleRow[], width: number): boolean {
   );
 }
 
-/** Whether a column has a name in this row, but numbers, dates or truth values in the rows below. */
+/** Whether a column has a name in this row, but numbers, dates or booleans in the rows below. */
 function differsBelow(rows: readonly SampleRow[], at: number): boolean {
   const below = rows.slice(at + 1);
   return rows[at]!.cells.some((name, i) => {

@@ -28,7 +28,7 @@ import { type Decimal, findConvention, hasMarks, isAddress, markFor, ownMarkOf }
 
 type Given = Pick<TextOptions, "decimal" | "dates" | "onNote">;
 
-/** @returns the judgement of each column, by its name */
+/** @returns the inferred type of each column, by name */
 export function settleTypes(
   columns: ReadonlyMap<string, ColumnTypes>,
   delimiter: string,
@@ -38,7 +38,7 @@ export function settleTypes(
   const order = dates ?? only([...columns.values()].map(orderOf));
   const judge = (name: string, column: ColumnTypes): Judgement => {
     const { fits, seen, isText, example } = column;
-    // This format also serves a type that the user or the key has given to a column.
+    // This format also applies if the column's type comes from the user or the key.
     const mark = decimal ?? ownMarkOf(column) ?? markFor(column, convention);
     const isPointOpen = mark === undefined && convention.ofPoints === undefined;
     const format = { decimal: mark, isPointOpen, dates: order, hasShortYears: dates !== undefined };
@@ -52,14 +52,14 @@ export function settleTypes(
     if (fits & (POINTS | COMMAS)) {
       if (!hasMarks(column)) return { ...text, type: numberType(column, ".") };
       if (mark === undefined)
-        return open("can have its thousands or its fraction behind the mark: say which with --decimal");
+        return open("may have a thousands separator or a decimal mark: specify which with --decimal");
       if (mark === convention.mark || ownMarkOf(column) === undefined)
         return { ...text, type: numberType(column, mark) };
       return open(`is a number only with --decimal ${mark}`);
     }
     const found = (fits & TIMES) === TIMES ? (order ?? "ymd") : (orderOf(column) ?? order);
     if (found === undefined)
-      return open("can have the day or the month first: say which with --dates dmy or --dates mdy");
+      return open("may have the day or the month first: specify --dates dmy or --dates mdy");
     const isRefused = dates !== undefined && found !== dates && (fits & TIMES) !== TIMES;
     const hasBoth = (seen & SEEN_ZONE) !== 0 && (seen & SEEN_NO_ZONE) !== 0;
     if (isRefused || hasBoth || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;

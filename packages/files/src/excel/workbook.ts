@@ -13,7 +13,7 @@ export interface SheetOptions {
   readonly onNote?: ((note: string) => void) | undefined;
 }
 
-/** A number keeps its digits, since a double may not. */
+/** A number is kept as its digits, since a double may lose some. */
 type Cell = string | boolean | Date | { readonly digits: string } | null;
 
 interface Sheet {
@@ -87,7 +87,10 @@ export async function* sheetText(
   }
 }
 
-/** Checks the limits and checksums before the library reads anything, and finds what it does not report. */
+/**
+ * Checks the limits and checksums before the library reads anything, and detects conditions that it does not
+ * report.
+ */
 async function inspect(files: readonly ArchivedFile[], name: string): Promise<Facts> {
   const parts = files.filter((file) => /\.(?:xml|rels)$/.test(file.name));
   if (unpackedSize(parts) > BYTES_MAX)
@@ -137,7 +140,7 @@ function chosen(sheets: readonly Sheet[], wanted: string | undefined, name: stri
     sheets.find(({ sheet }) => sheet.toLowerCase() === wanted.toLowerCase()) ??
     (/^\d+$/.test(wanted) ? sheets[Number(wanted) - 1] : undefined);
   if (found !== undefined) return found;
-  throw invalid(name, `it has no sheet ${JSON.stringify(wanted)}: give --sheet one of ${listed(sheets)}`);
+  throw invalid(name, `it has no sheet ${JSON.stringify(wanted)}: set --sheet to one of ${listed(sheets)}`);
 }
 
 function cellText(cell: Cell, facts: Facts): string {

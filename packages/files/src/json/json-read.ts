@@ -1,4 +1,4 @@
-/** Reads JSON as RecordBatches. The file has one object a line or a list of objects. */
+/** Reads JSON as RecordBatches. The file has one object per line or a list of objects. */
 import type { RecordBatch } from "apache-arrow";
 import type { Cells } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
@@ -29,7 +29,7 @@ export function jsonLayout(options: TextOptions): FindLayout {
 /**
  * Converts JSON rows in memory to one batch.
  *
- * @throws FileError `KHONSU_FILE_INVALID`, whose cause says what is wrong without the place
+ * @throws FileError `KHONSU_FILE_INVALID`, whose cause describes the problem without its location
  */
 export async function jsonRows(text: string, options: TextOptions = {}): Promise<RecordBatch> {
   async function* bytes(): AsyncGenerator<Uint8Array> {
@@ -79,7 +79,7 @@ class JsonLayout implements Layout {
     throw new RowFault(
       cells.lineOf(row),
       this.#options.schema === undefined
-        ? `there is a column ${name} that the rows before do not have: name the columns with --schema`
+        ? `column ${name} does not appear in the earlier rows: list the columns with --schema`
         : `there is a column ${name} that the ${this.#options.schemaOf === "key" ? "key" : "schema"} does not have`,
     );
   }

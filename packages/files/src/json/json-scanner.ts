@@ -1,6 +1,6 @@
 /**
- * Finds the objects in JSON text and the values of their names. The text has one object a line, or a list of
- * objects in any layout. The columns are the names, in the order of their first appearance.
+ * Finds the objects in JSON text and the values of their names. The text has one object per line, or a list
+ * of objects in any layout. The columns are the names, in the order of their first appearance.
  */
 import {
   Cells,
@@ -30,7 +30,7 @@ const CLOSE_OBJECT = 125;
 const SHORT_ESCAPES = [...Buffer.from('"\\/bfnrt')];
 const HEX = /^[\da-f]{4}$/i;
 /**
- * Each row has a cell for every name. Objects that use data as names would need the square of their number.
+ * Each row has a cell for every name. Objects that use data as names would need a quadratic number of cells.
  */
 const BLOCK_CELLS_MAX = 2 ** 24;
 const WORDS = ["null", "true", "false", "NaN", "Infinity", "-Infinity"].map((word) => Buffer.from(word));
@@ -50,7 +50,7 @@ export class JsonScanner implements Scanner {
   #isClosed = false;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** The line at the position `#at`. Strings of JSON contain no line ends. */
+  /** The line at the position `#at`. JSON strings contain no line breaks. */
   #lines = 1;
   #to = 0;
 
@@ -65,7 +65,7 @@ export class JsonScanner implements Scanner {
   scan(bytes: Buffer, to: number, line: number, isLast: boolean): number {
     const { cells } = this;
     cells.reset(bytes, line);
-    // This zero stops all loops over the bytes.
+    // A zero sentinel, which stops all loops over the bytes.
     bytes[to] = 0;
     [this.#bytes, this.#at, this.#to] = [bytes, 0, to];
     this.#lines = line;
@@ -110,11 +110,11 @@ export class JsonScanner implements Scanner {
   #object(base: number): number {
     const { cells } = this;
     if (this.#bytes[this.#at] !== OPEN_OBJECT || this.#isClosed)
-      throw new SyntaxError("it is no JSON object");
+      throw new SyntaxError("it is not a JSON object");
     let width = this.names.length;
     if (base > BLOCK_CELLS_MAX)
       throw new SyntaxError(
-        `its objects have ${width} different names and few of them each: it is not a table`,
+        `its objects have ${width} different names, and each uses only a few: it is not a table`,
       );
     cells.reserve(base + width + 1);
     for (let at = base; at < base + width; at++) cells.kind[at] = MISSING;

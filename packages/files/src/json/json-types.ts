@@ -18,7 +18,7 @@ class Digits {
 const INT64 = 1;
 const UINT64 = 2;
 const FLOAT = 4;
-/** `get` writes whole numbers beyond 2^53 as text, and also the floats that JSON cannot represent. */
+/** `get` writes integers beyond 2^53 as text, and also the floats that JSON cannot represent. */
 const OWN_LARGE = /^-?\d{16,19}$/;
 const OWN_SPECIAL = /^(?:NaN|-?Infinity)$/;
 
@@ -55,7 +55,7 @@ export class JsonTypes {
     }
   }
 
-  /** Adds what the same column of another file has shown. */
+  /** Merges the observations for the same column of another file. */
   merge(other: JsonTypes): void {
     this.#numbers &= other.#numbers;
     this.#hasNumber ||= other.#hasNumber;

@@ -1,4 +1,4 @@
-/** Writes rows as JSON objects, one a line. */
+/** Writes rows as JSON objects, one per line. */
 import type { RecordBatch } from "apache-arrow";
 import { toJson } from "../values/plain.ts";
 import { rowsOf } from "../values/rows.ts";

@@ -103,7 +103,7 @@ class JsonParser<N> {
       return found[1]!;
     }
     const escaped = this.#match(ESCAPED);
-    if (escaped === undefined) throw new SyntaxError(`text is not ended at character ${this.#at + 1}`);
+    if (escaped === undefined) throw new SyntaxError(`unterminated string at character ${this.#at + 1}`);
     return JSON.parse(escaped) as string;
   }
 

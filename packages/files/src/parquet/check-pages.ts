@@ -6,7 +6,7 @@ import { ThriftReader } from "./thrift.ts";
 /** Each kind of page header begins with the number of its values. */
 const VALUES = 1;
 
-/** @throws Error that says what is wrong */
+/** @throws Error that describes the problem */
 export function checkPages({ column, bytes }: Chunk, name: string): void {
   const fault = (why: string): Error => new Error(`column ${JSON.stringify(name)} is damaged: ${why}`);
   const expected = countOf(column, COLUMN.values);

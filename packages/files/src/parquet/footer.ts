@@ -1,4 +1,4 @@
-/** The footer of a Parquet file: its schema, its row groups and the places of their column chunks. */
+/** The footer of a Parquet file: its schema, its row groups and the offsets of their column chunks. */
 import { encodeStruct, ThriftReader, ThriftStruct, thrift } from "./thrift.ts";
 
 // The ids of fields, from parquet.thrift of the format's specification.
@@ -56,7 +56,7 @@ export interface TopColumn {
   readonly leaves: readonly { readonly element: ThriftStruct; readonly index: number }[];
 }
 
-/** @throws Error that says what is wrong */
+/** @throws Error that describes the problem */
 export async function readFooter(file: RandomAccess): Promise<ThriftStruct> {
   const end = file.size - END_BYTES;
   const ending = Buffer.from(end < MAGIC.length ? [] : await file.read(end, END_BYTES));
@@ -64,7 +64,7 @@ export async function readFooter(file: RandomAccess): Promise<ThriftStruct> {
     throw new Error("it has no footer: it is cut short, or it is not a Parquet file");
   const length = ending.readUInt32LE(0);
   if (length > end) throw new Error("its footer is damaged");
-  if (length > FOOTER_BYTES_MAX) throw new Error("its footer has more than 128 MiB");
+  if (length > FOOTER_BYTES_MAX) throw new Error("its footer is larger than 128 MiB");
   const footer = new ThriftReader(await file.read(end - length, length)).struct();
   if (footer.fields[FILE.encryption] !== undefined)
     throw new Error("its columns are encrypted: save it without encryption");
@@ -110,7 +110,7 @@ export function topColumns(footer: ThriftStruct): readonly TopColumn[] {
 }
 
 /**
- * The `ColumnMetaData` of a chunk, and the chunk's place in the file.
+ * The `ColumnMetaData` of a chunk, and the chunk's offset in the file.
  * @throws Error if the file does not contain the chunk
  */
 export function chunkAt(
@@ -121,9 +121,11 @@ export function chunkAt(
   const chunk = group.struct(GROUP.chunks, index);
   const column = chunk?.struct(CHUNK.column);
   if (column === undefined) throw new Error("its metadata is damaged");
-  if (chunk!.text(CHUNK.path)) throw new Error("it only describes rows that are in other files: name those");
+  if (chunk!.text(CHUNK.path))
+    throw new Error("it only describes rows that are stored in other files: specify those files instead");
   const [start, length] = [startOf(column), countOf(column, COLUMN.bytes)];
-  if (start + length > fileSize) throw new Error("it points beyond its end: it is damaged or cut short");
+  if (start + length > fileSize)
+    throw new Error("it refers to data beyond its end: it is damaged or cut short");
   return { column, start, length };
 }
 

@@ -33,7 +33,7 @@ export class GroupReader {
 
   /**
    * @returns bytes that are valid until the next call
-   * @throws Error that says what is wrong
+   * @throws Error that describes the problem
    */
   async read(group: ThriftStruct): Promise<Uint8Array> {
     const rows = countOf(group, GROUP.rows);
@@ -45,7 +45,7 @@ export class GroupReader {
         const isFlat = below.length === 0 && top!.number(ELEMENT.repetition) !== REPEATED;
         if (isFlat && column.number(COLUMN.values) !== rows)
           throw new Error(
-            `column ${JSON.stringify(name)} is damaged: it has another number of rows than its row group`,
+            `column ${JSON.stringify(name)} is damaged: its row count differs from that of its row group`,
           );
         const changes = {
           [COLUMN.type]: asBytes(element).fields[ELEMENT.type],

@@ -1,7 +1,6 @@
 /**
- * Converts Parquet's two types of twelve bytes, which parquet-wasm decodes with loss and therefore gets as
- * plain bytes. INT96 has the nanoseconds of a day and a Julian day. INTERVAL has months, days and
- * milliseconds.
+ * Converts Parquet's two 12-byte types, which parquet-wasm decodes with loss and therefore receives as plain
+ * bytes. INT96 has the nanoseconds of a day and a Julian day. INTERVAL has months, days and milliseconds.
  */
 import {
   Data,
@@ -103,7 +102,9 @@ export function toInterval(data: Data): Data {
     const ms = Number(nanoseconds / NANOSECONDS_A_MILLISECOND);
     const parts = [view.getInt32(16 * row, true), view.getInt32(16 * row + 4, true), ms];
     if (nanoseconds % NANOSECONDS_A_MILLISECOND !== 0n || parts.some((part) => part < 0 || part >= 2 ** 31))
-      throw new RangeError("its intervals have no negative parts, and at most 24 days of whole milliseconds");
+      throw new RangeError(
+        "its intervals allow no negative parts, and at most 24 days of whole milliseconds",
+      );
     words.set(parts, 3 * row);
   }
   return withValues(data, new FixedSizeBinary(WIDTH), new Uint8Array(words.buffer));

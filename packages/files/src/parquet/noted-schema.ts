@@ -1,4 +1,4 @@
-/** The Arrow schema that writers note in the metadata of a Parquet file, as an IPC message in base64. */
+/** The Arrow schema that writers record in the metadata of a Parquet file, as an IPC message in base64. */
 import { nameFields, openMessage } from "@khonsu/core/values";
 import { RecordBatchReader, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
@@ -19,7 +19,7 @@ export function encodeNote(schema: Schema): string {
   return Buffer.from(writer.toUint8Array(true)).toString("base64");
 }
 
-/** @returns undefined for a note that cannot be used. The columns have types without it. */
+/** @returns undefined if the recorded schema is unusable. The columns still have their Parquet types. */
 export function decodeNote(text: string | undefined): Schema | undefined {
   if (text === undefined) return undefined;
   try {
@@ -41,7 +41,7 @@ export function schemaOf(stream: Uint8Array): Schema {
   return schema;
 }
 
-/** The metadata without the notes of types. */
+/** The metadata without the recorded schemas. */
 export function withoutNotes(metadata: Iterable<readonly [string, string]>): Map<string, string> {
   return new Map([...metadata].filter(([key]) => key !== ARROW_SCHEMA && key !== OWN_SCHEMA));
 }

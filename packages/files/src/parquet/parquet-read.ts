@@ -1,6 +1,6 @@
 /**
  * Reads Parquet as RecordBatches. This module reads the footer and checks the pages. parquet-wasm then
- * decodes each row group as a small file of its own, whose footer avoids the library's known faults.
+ * decodes each row group as a small file of its own, whose footer avoids the library's known bugs.
  */
 import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/values";
 import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
@@ -36,7 +36,7 @@ import { ThriftStruct, thrift } from "./thrift.ts";
 export interface ParquetReadOptions {
   /** The maximum number of rows in a batch. With 0 only the schema is read. Default: 65,536. */
   readonly rowsPerBatch?: number | undefined;
-  /** Gets the number of bytes that have been read. */
+  /** Receives the number of bytes that have been read. */
   readonly onRead?: ((bytes: number) => void) | undefined;
 }
 
@@ -47,7 +47,7 @@ const STEP_BYTES = 2 ** 26;
 
 /**
  * @returns at least one batch; it is empty if there are no rows
- * @throws Error that says what is wrong
+ * @throws Error that describes the problem
  */
 export async function* parquetBatches(
   file: PlainFile,
@@ -138,11 +138,11 @@ async function* decode(
     new ThriftStruct({ [FILE.version]: thrift.i32(1), [FILE.schema]: schema }),
     new Map(hint === undefined ? [] : [[ARROW_SCHEMA, hint]]),
   );
-  // The row groups decide. Some writers leave the number of rows of the whole file at zero.
+  // The row groups are authoritative: some writers leave the file's total row count at zero.
   const groups = footer.structs(FILE.groups).filter((group) => countOf(group, GROUP.rows) > 0);
   const total = groups.reduce((sum, group) => sum + countOf(group, GROUP.rows), 0);
   if (total < countOf(footer, FILE.rows))
-    throw new Error("its row groups have fewer rows than its footer says");
+    throw new Error("its row groups have fewer rows than its footer declares");
   if (total === 0 || batchSize === 0) {
     const empty = Buffer.concat([MAGIC, encodeGroupFooter(head, 0, [])]);
     yield emptyBatch(schemaOf(withLibrary(({ readSchema }) => readSchema(empty).intoIPCStream())));

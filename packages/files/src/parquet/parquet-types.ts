@@ -73,8 +73,8 @@ export function toStored(batch: RecordBatch): RecordBatch {
 }
 
 /**
- * The noted types as the library can decode them. It fails on some dictionaries, and on narrow indices if a
- * row group has more values than they can number.
+ * The recorded types in a form in which the library can decode them. It fails on some dictionaries, and on
+ * narrow indices if a row group has more values than they can address.
  */
 export function decodableSchema({ fields }: Schema): Schema {
   const decodable = (type: DataType): DataType => {
@@ -87,7 +87,7 @@ export function decodableSchema({ fields }: Schema): Schema {
 }
 
 /**
- * Converts the rows of a file back to the types that its writer noted.
+ * Converts the rows of a file back to the types that its writer recorded.
  *
  * @param isOwn whether this module chose the types in the file. If not, times keep their units, as in
  *   pyarrow.
@@ -163,7 +163,7 @@ function convertValues(data: Data, target: DataType): ArrayLike<number | bigint>
     const ticks = BigInt(data.values[row]) * to;
     const value = ticks / from;
     if (value * from !== ticks || BigInt.asIntN(isLong ? 64 : 32, value) !== value)
-      throw new RangeError(`the value of a row, ${data.values[row]}, is none of ${typeText(target)}`);
+      throw new RangeError(`the value of a row, ${data.values[row]}, does not fit ${typeText(target)}`);
     converted[row] = isLong ? value : Number(value);
   }
   return converted;

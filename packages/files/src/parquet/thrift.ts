@@ -1,6 +1,6 @@
 /**
  * Reads and writes Thrift's compact protocol, in which Parquet stores its footer and its page headers. Fields
- * keep their wire types, so a struct can be changed and written again without knowledge of its other fields.
+ * keep their wire types, so a struct can be changed and rewritten without knowing its other fields.
  */
 
 const [TRUE, FALSE, BYTE, I16, I32, I64, DOUBLE, BINARY, LIST, SET, STRUCT] = [
@@ -11,7 +11,7 @@ const DEPTH_MAX = 32;
 
 export interface ThriftValue {
   readonly type: number;
-  /** Bytes and doubles stay encoded. A truth value is its type. */
+  /** Bytes and doubles stay encoded. A boolean is encoded in its type. */
   readonly value: number | bigint | Uint8Array | ThriftList | ThriftStruct;
 }
 

@@ -16,7 +16,7 @@ export interface ArchivedFile {
 
 const FILES_MAX = 50_000;
 const BYTES_MAX = 64 * 2 ** 30;
-/** Real data rarely shrinks to a hundredth. Up to `SMALL_BYTES` any ratio is harmless. */
+/** Real data rarely compresses by a factor of 100. Up to `SMALL_BYTES`, any ratio is harmless. */
 const RATIO_MAX = 200;
 const SMALL_BYTES = 2 ** 28;
 const [STORED, DEFLATED] = [0, 8];
@@ -36,7 +36,7 @@ export async function listArchive(path: string, name: string): Promise<readonly 
     for await (const entry of zip.eachEntry()) {
       if (entry.isEncrypted()) throw invalid("it is encrypted: unpack it first");
       if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATED)
-        throw invalid("it has another compression than Deflate: unpack it first");
+        throw invalid("it uses a compression method other than Deflate: unpack it first");
       files.push({
         name: entry.fileName,
         size: entry.uncompressedSize,

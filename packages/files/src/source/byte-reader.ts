@@ -1,7 +1,7 @@
-/** Reads pieces of a requested size from a stream of pieces of any size. */
+/** Reads chunks of a requested size from a stream of arbitrarily sized chunks. */
 export class ByteReader {
   readonly #source: AsyncIterator<Uint8Array>;
-  /** The current piece, which is used from `#at` on. */
+  /** The current chunk, which is used from `#at` on. */
   #piece: Uint8Array = new Uint8Array(0);
   #at = 0;
   #taken = 0;
@@ -10,7 +10,7 @@ export class ByteReader {
     this.#source = source[Symbol.asyncIterator]();
   }
 
-  /** How many bytes have been taken. */
+  /** The number of bytes consumed. */
   get taken(): number {
     return this.#taken;
   }
@@ -38,7 +38,7 @@ export class ByteReader {
     return bytes.subarray(0, filled);
   }
 
-  /** The remaining bytes, piece by piece. */
+  /** The remaining bytes, chunk by chunk. */
   async *rest(): AsyncGenerator<Uint8Array, void, undefined> {
     while (await this.#fill()) {
       const piece = this.#piece.subarray(this.#at);

@@ -78,7 +78,7 @@ export function commonSchema(heads: readonly Head[], finest: TimeUnit): Schema {
   return new Schema(fields, new Map(all.length === 0 ? [] : all.reduce(commonMetadata)));
 }
 
-/** The schema without metadata that describes other columns than it has. */
+/** The schema without metadata that describes a different set of columns. */
 export function withoutStaleCopies(schema: Schema, { columns }: Head): Schema {
   const { fields } = schema;
   const isSame = schemaText(new Schema(fields)) === schemaText(new Schema(columns.map(({ field }) => field)));
@@ -107,7 +107,7 @@ function merged(a: Column, b: Column, finest: TimeUnit): Column | undefined {
   if (a.isEmpty || b.isEmpty) return withField(b.isEmpty ? a.field : b.field);
   const common = commonField(a.field, b.field, finest);
   if (a.isInferred !== b.isInferred) {
-    // Text is read as the type that the other file declares, unless that has no room for its fractions.
+    // Text is read as the type that the other file declares, unless that cannot hold its fractions.
     const [text, typed] = a.isInferred ? [a.field, b.field] : [b.field, a.field];
     return withField(Types.isFloat(text.type) && Types.isInt(typed.type) ? common! : typed);
   }

@@ -1,6 +1,4 @@
-/**
- * Detects the format of a file from its first bytes or, if these do not show it, from the end of its name.
- */
+/** Detects the format of a file from its first bytes or, if these do not show it, from its extension. */
 import { FileError } from "../file-error.ts";
 import { isZstd } from "./zstd.ts";
 
@@ -41,11 +39,11 @@ const NOT_READ: readonly (readonly [start: string, what: string])[] = [
     "it is an old or encrypted Excel workbook: save it as .xlsx without a password, or as CSV",
   ],
   ["SQLite format 3\0", "it is an SQLite database: export the table as CSV"],
-  ["BZh", "it is compressed with bzip2: unpack it, or take gzip or Zstandard"],
-  ["\xfd7zXZ\0", "it is compressed with xz: unpack it, or take gzip or Zstandard"],
-  ["\x04\x22\x4d\x18", "it is compressed with LZ4 as a whole: unpack it, or take gzip or Zstandard"],
-  ["RDX", "it is a file of R data: save the table as CSV or Parquet"],
-  ["X\n\0\0", "it is a file of R data: save the table as CSV or Parquet"],
+  ["BZh", "it is compressed with bzip2: unpack it, or use gzip or Zstandard"],
+  ["\xfd7zXZ\0", "it is compressed with xz: unpack it, or use gzip or Zstandard"],
+  ["\x04\x22\x4d\x18", "it is compressed with LZ4 as a whole: unpack it, or use gzip or Zstandard"],
+  ["RDX", "it is an R data file: save the table as CSV or Parquet"],
+  ["X\n\0\0", "it is an R data file: save the table as CSV or Parquet"],
   ["\x89HDF", "it is an HDF5 file: save the table as CSV or Parquet"],
   ["Obj\x01", "it is an Avro file: save the table as Parquet"],
   ["ORC", "it is an ORC file: save the table as Parquet"],
@@ -66,7 +64,7 @@ export function hasDataEnding(path: string): boolean {
   return formatOfName(path) !== undefined || /\.(?:xlsx|xlsm|zip)$/i.test(path);
 }
 
-/** The compression of the whole file that its name asks for. */
+/** The whole-file compression that the file name implies. */
 export function wrappingOfName(path: string): Wrapping | undefined {
   const ending = endingOf(path);
   return Object.hasOwn(WRAPPINGS, ending) ? WRAPPINGS[ending] : undefined;
@@ -106,7 +104,7 @@ export function formatOf(path: string): InputFormat {
   if (format !== undefined) return format;
   throw new FileError(
     "KHONSU_FILE_FAILED",
-    `Cannot tell the format of ${path} by its name: give one of arrow, csv, json, parquet`,
+    `Cannot determine the format of ${path} from its name: specify arrow, csv, json or parquet`,
   );
 }
 

@@ -24,7 +24,7 @@ export interface Input {
   readonly size?: number;
 }
 
-/** @param reading how many times the bytes were read from the beginning before */
+/** @param reading the number of earlier passes over the bytes */
 export type OnRead = ((bytes: number, reading: number) => void) | undefined;
 
 /** A file that is compressed twice is rare. More levels may be an attack on the reader's memory. */
@@ -85,7 +85,7 @@ export async function openStream(
  * Passes the input to `read` as a file, for formats that are read from their end. If there is no such file,
  * it makes a temporary one.
  *
- * @throws FileError `KHONSU_FILE_FAILED` if there is no room for it; the errors of `read`
+ * @throws FileError `KHONSU_FILE_FAILED` if there is no disk space for it; the errors of `read`
  */
 export async function* asFile<T>(
   input: Input,
@@ -103,7 +103,7 @@ export class TemporaryCopy implements AsyncDisposable {
     this.path = path;
   }
 
-  /** @throws FileError `KHONSU_FILE_FAILED` if there is no room for it; the errors of the input */
+  /** @throws FileError `KHONSU_FILE_FAILED` if there is no disk space for it; the errors of the input */
   static async of({ name, bytes }: Input): Promise<TemporaryCopy> {
     let copy: TemporaryCopy | undefined;
     try {

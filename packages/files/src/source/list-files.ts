@@ -92,7 +92,7 @@ export function dataFiles<T extends Entry>(
   if (log !== undefined)
     throw invalid(`it is a table of ${log}, whose files may have deleted rows: export it as plain Parquet`);
   const visible = entries.filter(({ name, size }) => size > 0 && !isHidden(name));
-  // Hive and Hadoop give their parts a number and no ending.
+  // Hive and Hadoop give their parts a number and no extension.
   const isData = ({ name }: Entry): boolean =>
     hasDataEnding(name) || /(?:^|\/)[^./]*\d[^./]*(?:\.gz|\.zst)?$/.test(name);
   const data = visible.some(isData) ? visible.filter(isData) : visible;
@@ -105,7 +105,10 @@ export function dataFiles<T extends Entry>(
   return data.toSorted((a, b) => NATURAL.compare(a.name, b.name) || (a.name < b.name ? -1 : 1));
 }
 
-/** Writers hide their own files behind a point or an underscore. Excel's lock files begin with ~$. */
+/**
+ * Writers start the names of their auxiliary files with a dot or an underscore. Excel's lock files begin with
+ * ~$.
+ */
 function isHidden(name: string): boolean {
   return name.split("/").some((part) => /^(?:\.|~\$|_[^=]*$)/.test(part));
 }

@@ -23,9 +23,9 @@ export interface SourceOptions extends Omit<TextOptions, "onNote"> {
 }
 
 export interface FilesOptions extends SourceOptions {
-  /** Gets the number of bytes that have been read of a file. */
+  /** Receives the number of bytes read from a file. */
   readonly onRead?: ((bytes: number, path: string) => void) | undefined;
-  /** Gets each note once, with the first file that it applies to. */
+  /** Receives each note once, with the first file that it applies to. */
   readonly onNote?: ((note: string, path: string) => void) | undefined;
 }
 
@@ -38,7 +38,7 @@ export interface PartitionSource extends TableSource {
   readonly partition: Partition;
 }
 
-/** Where an input comes from, and who follows its progress. */
+/** The origin of an input, and its progress callback. */
 interface Origin {
   readonly path: string;
   readonly partition: Partition;
@@ -141,7 +141,7 @@ export class Sources implements AsyncDisposable {
     if (origin.isArchived)
       throw new FileError(
         "KHONSU_FILE_INVALID",
-        `Cannot read ${name}: it is an archive in an archive: unpack it first`,
+        `Cannot read ${name}: it is a nested archive: unpack it first`,
       );
     const parts = dataFiles(files, name, onNote);
     if (parts.length > 1) this.#pool ??= new Pool();

@@ -53,7 +53,7 @@ export async function partitionRows(
   const form = { delimiter: ",", quoting: "double", headerLine: 1, decimal: ".", encoding: "utf-8" } as const;
   const options = { ...types, ...form, rowsPerBatch: Number.MAX_SAFE_INTEGER };
   const batches: RecordBatch[] = [];
-  for await (const batch of readTable(bytes, "the names of the folders", options, csvLayout(options)))
+  for await (const batch of readTable(bytes, "the folder names", options, csvLayout(options)))
     batches.push(batch);
   return concatBatches(batches);
 }

@@ -23,7 +23,7 @@ export class PlainFile implements AsyncDisposable {
   /** @throws Error if the file ends before that */
   async read(position: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
     if (!(position >= 0 && length >= 0 && position + length <= this.size))
-      throw new Error("it points beyond its end: it is damaged or cut short");
+      throw new Error("it refers to data beyond its end: it is damaged or cut short");
     const bytes = new Uint8Array(length);
     await this.readInto(bytes, position);
     return bytes;

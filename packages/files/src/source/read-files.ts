@@ -15,8 +15,8 @@ import type { Target } from "./table-source.ts";
 export type { FilesOptions };
 
 /**
- * The rows of all files, with the columns that the names of their folders give them. If there is a `schema`,
- * they are converted to it.
+ * The rows of all files, with partition columns from their folder names. If there is a `schema`, they are
+ * converted to it.
  *
  * @param paths at least one file, ZIP archive or folder
  * @returns at least one batch, all with the same schema
@@ -92,7 +92,7 @@ function folderColumns(
 ): readonly (readonly string[])[] {
   const isWanted = (name: string, source: PartitionSource): boolean => {
     if (schema === undefined || schema.fields.some((field) => field.name === name)) return true;
-    const column = `column ${JSON.stringify(name)}, which the names of the folders have`;
+    const column = `column ${JSON.stringify(name)}, which comes from the folder names`;
     if (source.partition.get(name) !== sources[0]!.partition.get(name))
       throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${source.name}: the schema has no ${column}`);
     onNote(`the schema has no ${column}: it was left out`);

@@ -10,8 +10,8 @@ export { delimiterOf, formatOf, type InputFormat, STANDARD, STDIN_NAME } from ".
 
 export interface InputOptions extends TextOptions, SourceOptions {
   /**
-   * Gets the number of bytes of the file that have been read; at the end this is the whole size. Text is read
-   * twice, and each time counts half.
+   * Receives the number of bytes read from the file; the last value is the file size. Text is read twice, and
+   * each pass counts half.
    */
   readonly onRead?: ((bytes: number) => void) | undefined;
 }

@@ -111,6 +111,6 @@ async function* decompressed(source: AsyncIterable<Uint8Array>): AsyncGenerator<
 function missing(): FileError {
   return new FileError(
     "KHONSU_FILE_FAILED",
-    "Cannot write Zstandard with this version of Node: take 22.15 or a later one, or another compression",
+    "Cannot write Zstandard with this version of Node: use 22.15 or later, or another compression",
   );
 }

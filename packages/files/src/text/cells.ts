@@ -13,9 +13,9 @@ export const QUOTED_TWICE = 3;
 export const JSON_NUMBER = 4;
 /** true, false, or a word for a float that JSON cannot represent. */
 export const JSON_WORD = 5;
-/** A string of JSON, without its quotation marks. */
+/** A JSON string, without its quotation marks. */
 export const JSON_TEXT = 6;
-/** A string of JSON that contains escapes. */
+/** A JSON string that contains escapes. */
 export const JSON_ESCAPED = 7;
 /** An array or an object, as it is written. */
 export const JSON_NESTED = 8;

@@ -23,7 +23,7 @@ export abstract class ColumnBuilder {
   }
 
   /**
-   * Adds the column's cells of the rows `from` to `to`, without `to`.
+   * Adds the column's cells of the rows `from` to `to`, excluding `to`.
    * @throws RowFault
    */
   add(cells: Cells, from: number, to: number): void {
@@ -45,7 +45,7 @@ export abstract class ColumnBuilder {
    */
   protected abstract take(cells: Cells, at: number, row: number): boolean;
 
-  /** Writes what the buffers need for a null. */
+  /** Writes the buffer contents for a null. */
   protected skip(): void {}
 
   protected get nulls(): { readonly nullCount?: number; readonly nullBitmap?: Uint8Array } {

@@ -15,7 +15,7 @@ export interface ColumnPlan {
   readonly format: CellFormat;
 }
 
-/** What the cells of a file's column have shown. */
+/** The type and format inferred from the cells of a column. */
 export interface Judgement {
   readonly type: Field["type"];
   /** Whether all cells are missing values, so that the column fits any type. */

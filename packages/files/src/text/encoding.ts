@@ -1,6 +1,6 @@
 /**
  * Converts text of any encoding to UTF-8. A byte-order mark or the zeros of UTF-16 show the encoding. Text
- * that is not UTF-8 is read as Windows-1252 if the result looks like a western language, and is refused
+ * that is not UTF-8 is read as Windows-1252 if the result looks like a western language, and is rejected
  * otherwise.
  */
 import { FileError } from "../file-error.ts";
@@ -16,7 +16,7 @@ export function checkEncoding(label: string): string {
   try {
     return new TextDecoder(label).encoding;
   } catch (error) {
-    const message = `There is no encoding ${JSON.stringify(label)}: give one such as utf-8, utf-16le or windows-1252`;
+    const message = `Unknown encoding ${JSON.stringify(label)}: use one such as utf-8, utf-16le or windows-1252`;
     throw new FileError("KHONSU_FILE_INVALID", message, error);
   }
 }
@@ -69,13 +69,13 @@ export function otherEncoding(
   onNote: ((note: string) => void) | undefined,
 ): string {
   if (isAfterUtf8 || isMixed(bytes))
-    throw new RowFault(line, "some of it is UTF-8 and some is not: say with --encoding how it is to be read");
+    throw new RowFault(line, "some of it is UTF-8 and some is not: specify the encoding with --encoding");
   if (!isWestern(bytes))
     throw new RowFault(
       line,
-      "it is not UTF-8: say what it is with --encoding, such as windows-1251 or shift_jis",
+      "it is not UTF-8: specify the encoding with --encoding, such as windows-1251 or shift_jis",
     );
-  onNote?.(`it is not UTF-8 and was read as ${WESTERN}: --encoding names another`);
+  onNote?.(`it is not UTF-8 and was read as ${WESTERN}: use --encoding to override`);
   return WESTERN;
 }
 

@@ -1,4 +1,4 @@
-/** Builds a column whose values all have the same width: numbers, truth values, dates and times. */
+/** Builds a column whose values all have the same width: numbers, booleans, dates and times. */
 import {
   type Data,
   type DataType,
@@ -109,7 +109,7 @@ function quickInt(buffer: ArrayBufferView): QuickSet {
     const value = quickWhole(bytes, from, to);
     if (Number.isNaN(value)) return false;
     values[row] = value;
-    // A value out of range was truncated. The slower conversion then refuses it.
+    // A value out of range was truncated. The slower conversion then rejects it.
     return values[row] === value;
   };
 }

@@ -1,11 +1,14 @@
-/** What CSV and JSON each tell the reader of text files: the columns, and how rows are found and examined. */
+/**
+ * The interface through which the text reader gets the columns of a CSV or JSON file, and finds and examines
+ * its rows.
+ */
 import type { ColumnTypes } from "../csv/column-types.ts";
 import type { JsonTypes } from "../json/json-types.ts";
 import type { Cells } from "./cells.ts";
 import type { Judgement } from "./column-plan.ts";
 import type { Beginning, Scanner } from "./scanner.ts";
 
-/** What the columns of all files of one input have shown, by name. */
+/** Observations for the columns of all files of one input, by name. */
 export class Pool {
   /** Files with another separator come from another program, and may have other conventions. */
   readonly csv = new Map<string, Map<string, ColumnTypes>>();

@@ -17,7 +17,7 @@ export class PlainColumn extends ColumnBuilder {
   readonly #format: CellFormat;
   readonly #isNested: boolean;
   readonly #values: Plain[] = [];
-  /** The line of each row. A value may be refused only after all rows have been collected. */
+  /** The line of each row. A value may be rejected only after all rows have been collected. */
   readonly #lines: number[] = [];
 
   constructor(plan: ColumnPlan, capacity: number) {

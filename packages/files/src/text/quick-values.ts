@@ -15,7 +15,7 @@ const DIGITS_MAX = 15;
 const PRINTED_MAX = 26;
 const POWERS = Array.from({ length: DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 
-/** A whole number of up to 15 digits, without leading zeros. */
+/** An integer of up to 15 digits, without leading zeros. */
 export function quickWhole(bytes: Uint8Array, from: number, to: number): number {
   const isNegative = bytes[from] === MINUS;
   let i = isNegative ? from + 1 : from;

@@ -103,7 +103,7 @@ export class TextFile implements AsyncDisposable {
       const isGuess =
         found.rows === undefined && options.schema === undefined && error.message.startsWith("column");
       const hint =
-        "the types are those of the first rows, since the file comes only once: name them with --schema";
+        "the types were inferred from the first rows, since the input can be read only once: use --schema";
       throw this.#failure(isGuess ? new RowFault(error.line, `${error.message} (${hint})`) : error);
     }
   }
@@ -129,7 +129,7 @@ export class TextFile implements AsyncDisposable {
       if (perBatch === Number.MAX_SAFE_INTEGER) continue;
       if (this.#replay !== undefined && (rows >= enough || this.#replay.heldBytes > HELD_BYTES_MAX))
         return undefined;
-      // With given types JSON leaves nothing open. Any row of CSV may show the form of numbers and dates.
+      // With given types JSON is unambiguous. In CSV, any row may reveal the format of numbers and dates.
       if (options.schema !== undefined && !layout.isRectangular) return undefined;
     }
     return rows;

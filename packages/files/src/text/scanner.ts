@@ -37,7 +37,7 @@ export class EncodingFault extends RowFault {
   readonly isAfterUtf8: boolean;
 
   constructor(line: number, bytes: Buffer, isAfterUtf8: boolean) {
-    super(line, "it is not UTF-8: say what it is with --encoding");
+    super(line, "it is not UTF-8: specify the encoding with --encoding");
     this.bytes = Buffer.from(bytes);
     this.isAfterUtf8 = isAfterUtf8;
   }
@@ -94,7 +94,7 @@ export async function* scanBlocks(
     if (length > ROW_BYTES_MAX)
       throw new RowFault(
         at,
-        "the row has more than 256 MiB: is there a quotation mark that is never closed?",
+        "the row is larger than 256 MiB: is there a quotation mark that is never closed?",
       );
   }
   scan(true);

@@ -8,9 +8,9 @@ import type { Schema } from "apache-arrow";
 export type TextSource = AsyncIterable<Uint8Array> | (() => AsyncIterable<Uint8Array>);
 
 /**
- * Who chose the types. If a user names a number type, 007 becomes 7 and a long fraction is rounded. The types
- * of a key come from earlier rows; they refuse both, since the conversion would change the content of the
- * file.
+ * The origin of the types. If a user specifies a number type, 007 becomes 7 and a long fraction is rounded.
+ * The types of a key come from earlier rows; they reject both, since the conversion would change the content
+ * of the file.
  */
 export type SchemaOwner = "user" | "key";
 
@@ -32,7 +32,7 @@ export interface TextOptions {
   readonly decimal?: "." | "," | undefined;
   /** The order of day, month and year in dates such as 01/02/2024. With it, years may have two digits. */
   readonly dates?: "dmy" | "mdy" | "ymd" | undefined;
-  /** Who chose the types of `schema`. Default: "user". */
+  /** The origin of the types of `schema`. Default: "user". */
   readonly schemaOf?: SchemaOwner | undefined;
   /**
    * Whether nullable columns of `schema` may be missing. Default: true for JSON, where names without a value
@@ -47,8 +47,7 @@ export interface TextOptions {
    */
   readonly inferRows?: number | undefined;
   /**
-   * Gets a sentence about each assumption that the reader of the file may want to change, with the option for
-   * it.
+   * Receives a notice about each assumption that the user may want to override, with the option that does so.
    */
   readonly onNote?: ((note: string) => void) | undefined;
 }

@@ -40,8 +40,8 @@ export function batchOfRows(rows: readonly PlainRow[], schema: Schema = inferRow
 }
 
 /**
- * Infers a schema. The columns are in the order in which rows first name them. Whole numbers become int64,
- * other numbers float64, and mixed types text.
+ * Infers a schema. The columns are in the order in which rows first name them. Integers become int64, other
+ * numbers float64, and mixed types text.
  */
 export function inferRows(rows: readonly PlainRow[]): Schema {
   return new Schema(inferFields(rows));

@@ -1,7 +1,7 @@
 /**
  * Builds Arrow columns from plain values, for every type that the text of a schema can name. Each value is
- * checked against its type. A value that does not fit is refused with its row. The underlying typed arrays
- * would truncate it without an error.
+ * checked against its type. A value that does not fit is rejected with its row number. The underlying typed
+ * arrays would truncate it without an error.
  */
 import {
   type Data,
@@ -74,7 +74,7 @@ function build(type: DataType, nullable: boolean, input: Values, path: string): 
     case Type.Dictionary:
       return dictionaryColumn(type as Dictionary, input, base, path);
     case Type.Union:
-      throw new CellError(0, `${path} is a union, which takes only rows of the same type`);
+      throw new CellError(0, `${path} is a union, which accepts only rows of the same type`);
     default:
       return makeData({ type, ...base, data: fixedBuffer(type, input, at) } as Parameters<
         typeof makeData
@@ -187,7 +187,7 @@ function listColumn(
 ): Data {
   const lists = values.map((value, i) => {
     if (value === null) return [];
-    if (!Array.isArray(value)) throw at(i, "is no list");
+    if (!Array.isArray(value)) throw at(i, "is not a list");
     return value as readonly Plain[];
   });
   const items = lists.flat(1);
@@ -210,7 +210,7 @@ function listColumn(
 /** A map's entries are pairs in plain values and structs in Arrow. */
 function pairOf({ type }: Field, item: Plain, row: number, path: string): Plain {
   if (!Array.isArray(item) || item.length !== 2)
-    throw new CellError(row, `${path}: an entry is no pair: ${shown(item)}`);
+    throw new CellError(row, `${path}: an entry is not a pair: ${shown(item)}`);
   const [key, value] = type.children as readonly Field[];
   return { [key!.name]: item[0], [value!.name]: item[1] };
 }
@@ -221,7 +221,7 @@ function fixedListColumn(type: FixedSizeList, input: Values, base: Base, at: Com
   const items = input.values.flatMap((value, i) => {
     if (value === null) return nulls;
     if (!Array.isArray(value) || value.length !== listSize)
-      throw at(i, `is no list of ${listSize} ${listSize === 1 ? "item" : "items"}`);
+      throw at(i, `is not a list of ${listSize} ${listSize === 1 ? "item" : "items"}`);
     return value as readonly Plain[];
   });
   const rowOf = (i: number) => input.rowOf(Math.floor(i / listSize));
@@ -239,9 +239,10 @@ function structColumn(type: DataType, input: Values, base: Base, at: Complain, p
   const names = new Set(fields.map(({ name }) => name));
   for (const [i, value] of input.values.entries()) {
     if (value === null) continue;
-    if (typeof value !== "object" || Array.isArray(value)) throw at(i, "is no object");
+    if (typeof value !== "object" || Array.isArray(value)) throw at(i, "is not an object");
     const unknown = Object.keys(value).find((name) => !names.has(name));
-    if (unknown !== undefined) throw at(i, `has a field ${JSON.stringify(unknown)}, which the type has not`);
+    if (unknown !== undefined)
+      throw at(i, `has a field ${JSON.stringify(unknown)} that the type does not have`);
   }
   const children = fields.map(({ name, type, nullable }) => {
     const values = input.values.map((value) => fieldOf(value, name));
@@ -281,7 +282,7 @@ function dictionaryColumn(
   return makeData({ type, ...base, data, dictionary } as Parameters<typeof makeData>[0]);
 }
 
-/** @throws RowError if the dictionary has more values than its index type can number */
+/** @throws RowError if the dictionary has more values than its index type can address */
 function indexBuffer(
   { indices: type }: Dictionary,
   indices: readonly number[],

@@ -69,11 +69,11 @@ export function durationText(count: bigint, unit: TimeUnit): string {
 
 /**
  * @returns days since 1970
- * @throws RangeError that says what was expected
+ * @throws RangeError that states what was expected
  */
 export function parseDate(text: string, order?: DateOrder): bigint {
   const days = daysOf(text, order) ?? compactDays(text) ?? midnightOf(text, order);
-  if (days === undefined) throw new RangeError(openOrder(text) ?? "is no date such as 2026-11-22");
+  if (days === undefined) throw new RangeError(openOrder(text) ?? "is not a date such as 2026-11-22");
   return BigInt(days);
 }
 
@@ -92,9 +92,9 @@ export function parseTimestamp(text: string, unit: TimeUnit, hasZone: boolean, o
   if (/^\d+$/.test(text)) return fromDigits(text, unit);
   const moment = momentOf(text, order);
   if (moment === undefined)
-    throw new RangeError(openOrder(text) ?? "is no time such as 2026-11-22T13:45:00Z");
+    throw new RangeError(openOrder(text) ?? "is not a time such as 2026-11-22T13:45:00Z");
   if (moment.offset !== undefined && !hasZone)
-    throw new RangeError("names a zone, which the column does not have");
+    throw new RangeError("has a time zone, but the column has none");
   return countOf(moment, unit);
 }
 
@@ -114,26 +114,25 @@ function fromDigits(text: string, unit: TimeUnit): bigint {
     return countOf({ days, time, offset: undefined }, unit);
   const counted = COUNT_UNITS[text.length];
   if (counted === undefined || text.startsWith("0"))
-    throw new RangeError("is no time such as 2026-11-22T13:45:00Z");
+    throw new RangeError("is not a time such as 2026-11-22T13:45:00Z");
   const scaled = BigInt(text) * PER_SECOND[unit];
-  if (scaled % PER_SECOND[counted] !== 0n)
-    throw new RangeError("is finer than the unit of the column can say");
+  if (scaled % PER_SECOND[counted] !== 0n) throw new RangeError("is finer than the unit of the column");
   return scaled / PER_SECOND[counted];
 }
 
 /** Advice for a date that can be read in two orders. */
 function openOrder(text: string): string | undefined {
   if (withCentury(text, "dmy") !== text)
-    return "has a year of two digits: give its order with --dates dmy, --dates mdy or --dates ymd";
+    return "has a two-digit year: specify the order with --dates dmy, --dates mdy or --dates ymd";
   if (ordersOf(splitMoment(text)[0]).length < 2) return undefined;
-  return "can be read with the day or the month first: say which with --dates dmy or --dates mdy";
+  return "can be read with the day or the month first: specify --dates dmy or --dates mdy";
 }
 
 /** @throws RangeError */
 export function parseTime(text: string, unit: TimeUnit): bigint {
   const [, hours, minutes, seconds = "00"] = COMPACT_TIME.exec(text) ?? [];
   const time = timeOf(hours === undefined ? text : `${hours}:${minutes}:${seconds}`);
-  if (time === undefined) throw new RangeError("is no time of day such as 13:45:00");
+  if (time === undefined) throw new RangeError("is not a time of day such as 13:45:00");
   return BigInt(time.seconds) * PER_SECOND[unit] + fractionCount(time.fraction, unit);
 }
 
@@ -144,7 +143,7 @@ export function parseDuration(text: string, unit: TimeUnit): bigint {
   if (days !== undefined)
     return BigInt(days) * 86_400n * PER_SECOND[unit] + parseDuration(`${timeSign}PT${time}S`, unit);
   const [, sign, seconds, fraction] = text.match(DURATION) ?? [];
-  if (seconds === undefined) throw new RangeError("is no duration such as PT1.5S");
+  if (seconds === undefined) throw new RangeError("is not a duration such as PT1.5S");
   const count = BigInt(seconds) * PER_SECOND[unit] + fractionCount(fraction ?? "", unit);
   return sign === "-" ? -count : count;
 }
@@ -165,7 +164,6 @@ function clockText(secondsInDay: bigint): string {
 
 function fractionCount(fraction: string, unit: TimeUnit): bigint {
   const digits = String(PER_SECOND[unit]).length - 1;
-  if (/[1-9]/.test(fraction.slice(digits)))
-    throw new RangeError("is finer than the unit of the column can say");
+  if (/[1-9]/.test(fraction.slice(digits))) throw new RangeError("is finer than the unit of the column");
   return BigInt(fraction.slice(0, digits).padEnd(digits, "0") || "0");
 }

@@ -6,7 +6,9 @@ export function isNarrow(type: DataType): type is Dictionary {
   return Types.isDictionary(type) && type.indices.bitWidth < 32;
 }
 
-/** The same column with another type of indices; `data` itself if that cannot number the dictionary. */
+/**
+ * The same column with another index type; `data` itself if that type cannot address the whole dictionary.
+ */
 export function withIndices(data: Data, indices: Dictionary["indices"]): Data {
   const type = data.type as Dictionary;
   const { bitWidth, isSigned } = indices;

@@ -1,6 +1,6 @@
 /**
  * Converts rows to another schema, column by column. A value that the new type cannot represent without
- * change is refused.
+ * change is rejected.
  */
 import { isUtf8 } from "node:buffer";
 import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
@@ -122,7 +122,7 @@ function fromBytes(to: DataType): Recoder | undefined {
   if (isBytesType(to)) return undefined;
   return (value) => {
     const bytes = Buffer.from(value as string, "base64");
-    if (!isUtf8(bytes)) throw new RangeError("its bytes are not text in UTF-8");
+    if (!isUtf8(bytes)) throw new RangeError("its bytes are not valid UTF-8");
     return bytes.toString();
   };
 }

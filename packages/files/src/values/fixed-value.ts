@@ -43,7 +43,7 @@ export interface FixedValues {
   finish(length: number): ArrayBufferView;
 }
 
-/** The forms in which databases write truth values. */
+/** The forms in which databases write booleans. */
 const TRUTH: Readonly<Record<string, boolean>> = {
   true: true,
   t: true,
@@ -131,7 +131,7 @@ function openParts(text: string, isPointOpen: boolean): NumberParts | undefined 
   const comma = hasComma || (isPointOpen && text.includes(".")) ? numberParts(text, ",") : undefined;
   if (point !== undefined && comma !== undefined)
     throw new ValueError(
-      `can have its thousands or its fraction behind the ${hasComma ? "comma" : "point"}: say which with --decimal`,
+      `may use the ${hasComma ? "comma" : "point"} as a thousands separator or a decimal mark: specify which with --decimal`,
     );
   return point ?? comma;
 }
@@ -141,7 +141,7 @@ function integers({ bitWidth, isSigned }: Int, length: number, format: CellForma
   const max = 2n ** BigInt(isSigned ? bitWidth - 1 : bitWidth) - 1n;
   const check = (value: Plain) => {
     const whole = wholeNumber(value, format);
-    if (whole < min || whole > max) throw new ValueError(`is not from ${min} to ${max}`);
+    if (whole < min || whole > max) throw new ValueError(`is not between ${min} and ${max}`);
     return whole;
   };
   if (bitWidth === 64) {
@@ -165,18 +165,18 @@ function wholeNumber(value: Plain, format: CellFormat): bigint {
   if (typeof value === "bigint") return value;
   const parts = partsOf(value, format);
   const whole = parts && wholeOf(parts);
-  if (parts === undefined || whole === undefined) throw new ValueError("is no whole number");
+  if (parts === undefined || whole === undefined) throw new ValueError("is not an integer");
   checkPadding(parts, format);
   return whole;
 }
 
 /**
- * Refuses codes such as 00123 and +4161, because as numbers they would be printed differently.
+ * Rejects codes such as 00123 and +4161, because as numbers they would be printed differently.
  * @throws ValueError
  */
 function checkPadding({ sign, whole }: NumberParts, { isNamed }: CellFormat): void {
   if (!isNamed && (sign === "+" || /^0\d/.test(whole)))
-    throw new ValueError("would lose its first characters as a number");
+    throw new ValueError("would lose its leading characters as a number");
 }
 
 /** Values of 16-bit floats are collected as 32-bit ones. The code that builds the column converts them. */
@@ -195,14 +195,14 @@ function floatOf(value: Plain, format: CellFormat, round: (value: number) => num
   if (parts === undefined) {
     const special =
       typeof value === "number" ? value : typeof value === "string" ? doubleOf(value) : undefined;
-    if (special === undefined) throw new ValueError("is no number");
+    if (special === undefined) throw new ValueError("is not a number");
     return special;
   }
   checkPadding(parts, format);
   const float = round(toDouble(parts));
   if (!Number.isFinite(float)) throw new ValueError("is too large for a float");
   if (!format.isNamed && !keepsDigits(parts, float))
-    throw new ValueError("has more digits than the floats of the column");
+    throw new ValueError("has more digits than the column's float type can hold");
   return float;
 }
 
@@ -219,10 +219,10 @@ function decimals({ precision, scale, bitWidth }: Decimal, length: number, forma
 
 function unscaled(value: Plain, precision: number, scale: number, format: CellFormat): bigint {
   const parts = partsOf(value, format);
-  if (parts === undefined) throw new ValueError("is no decimal number");
+  if (parts === undefined) throw new ValueError("is not a decimal number");
   checkPadding(parts, format);
   const digits = scaled(parts.whole, parts.fraction, parts.exponent, scale);
-  if (digits === undefined) throw new ValueError(`has more than ${scale} digits behind the point`);
+  if (digits === undefined) throw new ValueError(`has more than ${scale} digits after the decimal point`);
   if (digits.length > precision) throw new ValueError(`has more than ${precision} digits`);
   return BigInt(parts.sign === "-" ? `-${digits}` : digits);
 }
@@ -243,7 +243,7 @@ function counts(bitWidth: 32 | 64, length: number, parse: (text: string) => bigi
   const buffer = bitWidth === 32 ? new Int32Array(length) : new BigInt64Array(length);
   const set = (i: number, value: Plain) => {
     if (value === null || typeof value === "object" || typeof value === "boolean")
-      throw new ValueError("is no time");
+      throw new ValueError("is not a time");
     const count = parse(String(value));
     if (BigInt.asIntN(bitWidth, count) !== count) throw new ValueError("is out of range");
     buffer[i] = buffer instanceof Int32Array ? Number(count) : count;

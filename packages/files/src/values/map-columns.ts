@@ -21,7 +21,7 @@ import {
  * Returns the replacement of a column or of a part of it, or `data` itself. It gets children before their
  * parents.
  *
- * @param model the type at the same place in another schema
+ * @param model the type at the same position in another schema
  * @param column the field at the top level
  */
 export type Mapping = (data: Data, model: DataType | undefined, column: Field) => Data;

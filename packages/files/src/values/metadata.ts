@@ -1,4 +1,4 @@
-/** Decides which schema metadata stays true when rows are combined or reordered. */
+/** Decides which schema metadata remains valid when rows are combined or reordered. */
 
 type Metadata = ReadonlyMap<string, string>;
 
@@ -6,7 +6,7 @@ type Metadata = ReadonlyMap<string, string>;
 const PANDAS = "pandas";
 
 /**
- * The entries that are true for the rows of both sources.
+ * The entries that are valid for the rows of both sources.
  *
  * @returns `a` itself if all its entries are
  * @internal

@@ -83,10 +83,7 @@ function dateIn(date: string, order: DateOrder): number | undefined {
 const SHORT_YEAR_LAST = /^(\d\d?([-/])\d\d?\2|\d\d\.\d\d\.|\d\d?[ -][a-z]{3,9}[ -])(\d\d)(?=$|T|,? )/i;
 const SHORT_YEAR_FIRST = /^()()(\d\d)(?=(?:-\d\d?-\d\d?|\/\d\d?\/\d\d?|\.\d\d\.\d\d)(?:$|T|,? ))/;
 
-/**
- * Completes a year of two digits as POSIX `strptime` does: 69 to 99 are 1969 to 1999, the others from 2000
- * on.
- */
+/** Expands a two-digit year as POSIX `strptime` does: 69 to 99 are 1969 to 1999, the others from 2000 on. */
 export function withCentury(text: string, order: DateOrder): string {
   return text.replace(
     order === "ymd" ? SHORT_YEAR_FIRST : SHORT_YEAR_LAST,

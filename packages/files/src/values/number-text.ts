@@ -1,6 +1,6 @@
 /** Parses numbers as people and programs write them, and decides whether a float keeps all their digits. */
 
-/** The separators of thousands, besides the comma or the point that is not the decimal mark. */
+/** The thousands separators, besides the comma or the point that is not the decimal mark. */
 const GROUPS = "\u00a0\u202f\u2009'’";
 const FORMS = { ".": numberForm("\\.", `,${GROUPS}`), ",": numberForm(",", `.${GROUPS}`) };
 const SPECIAL = /^([+-]?)(nan|inf|infinity)$/i;
@@ -24,7 +24,7 @@ function numberForm(decimal: string, groups: string): RegExp {
   );
 }
 
-/** The parts of a number, with or without separators of thousands. */
+/** The parts of a number, with or without thousands separators. */
 export function numberParts(text: string, decimal: "." | "," = "."): NumberParts | undefined {
   const found = FORMS[decimal].exec(text);
   if (found === null) return undefined;
@@ -81,7 +81,8 @@ export function keepsDigits(parts: NumberParts, value: number): boolean {
   if (parts.fraction === "" && parts.exponent === 0)
     return size <= Number.MAX_SAFE_INTEGER ? BigInt(size) === BigInt(digits) : String(size) === digits;
   if (digits.length > PRECISION_MAX) return false;
-  // Half-way between two numbers of so many digits, the shortest text may round otherwise than `toPrecision`.
+  // Half-way between two numbers of so many digits, the shortest text may round differently from
+  // `toPrecision`.
   return digitsOf(size.toPrecision(digits.length)) === digits || digitsOf(String(size)) === digits;
 }
 

@@ -40,7 +40,7 @@ function asJson(_: string, value: unknown): unknown {
   return Object.is(value, -0) ? MINUS_ZERO : value;
 }
 
-/** Returns a bigint for a whole number that a double cannot represent exactly. */
+/** Returns a bigint for an integer that a double cannot represent exactly. */
 function keepWholeNumbers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source;
   if (typeof value !== "number" || Number.isSafeInteger(value) || source === undefined) return value;
