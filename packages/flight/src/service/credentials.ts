@@ -57,7 +57,7 @@ export async function admit(
   if (token !== undefined) return token;
   const why =
     credentials === undefined
-      ? "it presents neither a token nor a password"
+      ? "it sent neither a token nor a password"
       : "its token or password is unknown or has expired";
-  throw new FlightError("KHONSU_UNAUTHENTICATED", `Cannot let the client in: ${why}`);
+  throw new FlightError("KHONSU_UNAUTHENTICATED", `Cannot authenticate the client: ${why}`);
 }
