@@ -50,7 +50,7 @@ const cluster = (file: string) => `packages/cluster/src/${file}`;
  * Rules that the product enforces in two places, with the second place to change. Without that change such a
  * mutant has no effect.
  *
- * A replica that reads at a timestamp notes only those answers of a home that are harmless by themselves.
+ * A replica that reads at a timestamp notes only those responses of a home shard that are harmless alone.
  * Validation gives up if the home has committed.
  */
 const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
@@ -92,7 +92,7 @@ const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
 const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-8-not-above-snapshot",
-    description: "A commit may stand at or below its snapshot.",
+    description: "A commit may get a timestamp at or below its snapshot.",
     file: cluster("shard/certify.ts"),
     search: "Math.max(proposed, snapshot + 1, observed + 1, clock + 1)",
     replace: "Math.max(proposed, snapshot - snapshot, observed + 1, clock + 1)",
@@ -112,7 +112,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-11-only-read-skipped",
-    description: "A shard that was only read is no participant of a writer.",
+    description: "A shard that was only read is not a participant of a write transaction.",
     file: cluster("session/shard-transactions.ts"),
     search: "for (const shard of isSerializable ? tx.reads.shards() : [])",
     replace: "for (const shard of isSerializable && tx.writes.size === 0 ? tx.reads.shards() : [])",
@@ -120,7 +120,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-13-told-before-decided",
-    description: "The client is told what was proposed at home rather than what home's log holds.",
+    description: "The client gets the outcome proposed to the home shard instead of the one in its log.",
     file: "packages/2pc/src/coordinator.ts",
     search:
       '  return enter(task, { phase: "deciding", proposal: { kind: "vote", votes: merged }, doubted: false });',
@@ -130,7 +130,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-13-not-applied-by-timeout",
-    description: "The client is told that nothing was applied as soon as a vote has not come in time.",
+    description: "The client gets an abort as soon as a vote times out.",
     file: "packages/2pc/src/coordinator.ts",
     search: 'timedOut: (task) => proposeAbort(task, { kind: "timeout" }),',
     replace: 'timedOut: (task) => conclude(task, { kind: "aborted", reason: { kind: "timeout" } }),',
@@ -138,7 +138,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-14-decided-elsewhere",
-    description: "Participants are sent what the coordinator has decided, before home has.",
+    description: "Participants receive the coordinator's decision before the home shard has recorded it.",
     file: "packages/2pc/src/coordinator.ts",
     search: "return [send(id.home, proposed(task, state.proposal))];",
     replace:
@@ -148,7 +148,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-15-unknown-believed",
     description:
-      "A node that finds a transaction in doubt believes that home knows nothing, without writing the abort there.",
+      "A node that finds a transaction in doubt assumes that the home shard has no outcome, without writing the abort there.",
     file: "packages/2pc/src/coordinator.ts",
     search: 'unknown: (task) => proposeAbort(task, { kind: "recovery" }),',
     replace: 'unknown: (task) => conclude(task, { kind: "aborted", reason: { kind: "recovery" } }),',
@@ -156,7 +156,8 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-15-prepared-aborted-elsewhere",
-    description: "A node that finds a transaction in doubt aborts it locally, without home.",
+    description:
+      "A node that finds a transaction in doubt aborts it locally, without consulting the home shard.",
     file: "packages/2pc/src/coordinator.ts",
     search: 'timedOut: (task) => proposeAbort(task, { kind: "recovery" }),',
     replace: 'timedOut: (task) => conclude(task, { kind: "aborted", reason: { kind: "recovery" } }),',
@@ -164,7 +165,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-20-below-token",
-    description: "A snapshot may be older than what its session has seen.",
+    description: "A snapshot may be older than the timestamp that its session has seen.",
     file: cluster("session/cluster-state.ts"),
     search: "Math.max(this.observed, this.#since) as CommitTimestamp",
     replace: "Math.max(0, this.#since) as CommitTimestamp",
@@ -180,7 +181,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-22-not-current",
-    description: "A read of one shard counts as of the newest although it is not any more.",
+    description: "A read of one shard counts as current although it is stale.",
     file: cluster("replica/shard-replica.ts"),
     search: "isNewest: isFresh && isCurrent(machine, result, request.rows, edition)",
     replace: "isNewest: isFresh",
@@ -188,7 +189,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-22-two-requests",
-    description: "Two requests are exempt from validation as one is.",
+    description: "A transaction with two requests is exempt from validation, like one with a single request.",
     file: cluster("session/commit.ts"),
     search: "reads.requests <= 1 && (tx.isFresh",
     replace: "reads.requests <= 2 && (tx.isFresh",
@@ -203,7 +204,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-24-asked-too-early",
-    description: "Under read committed, what home said before the read began is believed.",
+    description: "Under read committed, a response of the home shard from before the read is trusted.",
     file: cluster("replica/shard-replica.ts"),
     search:
       "    const deadline = runtime.now() + patience.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
@@ -214,7 +215,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-25-baseline-from-commit",
     description:
-      "Under read committed, what a write replaces is not what was read but what is there at commit.",
+      "Under read committed, a write is checked against the version at commit instead of the version read.",
     file: cluster("session/shard-transactions.ts"),
     search: '  if (typeof basis === "number") return basis;',
     replace: '  if (typeof basis === "number" && tx.isolation !== "read-committed") return basis;',
@@ -222,7 +223,8 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-34-seen-in-part",
-    description: "A reader without a majority reads each shard as far as it goes, whatever the others show.",
+    description:
+      "A reader without a majority reads each shard at its own safe timestamp, regardless of the others.",
     file: cluster("session/stale-snapshot.ts"),
     search: "if (owners.size === 1 || ",
     replace: "if (owners.size >= 1 || ",
@@ -230,7 +232,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-35-always-young",
-    description: "A replica that had everything once says that its data is of this moment.",
+    description: "A replica that was once up to date reports its data as current.",
     file: cluster("replica/stale-reads.ts"),
     search: "if (this.#completeAt !== undefined) return runtime.now() - this.#completeAt;",
     replace: "if (this.#completeAt !== undefined) return 0;",
@@ -238,7 +240,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-36-session-goes-back",
-    description: "A reader without a majority takes what is older than what its session has seen.",
+    description: "A reader without a majority accepts data older than its session has seen.",
     file: cluster("session/stale-snapshot.ts"),
     search: "response.upTo < Math.max(",
     replace: "response.upTo < Math.min(0, ",
@@ -246,7 +248,7 @@ const CLIENTS: readonly Mutant[] = [
   },
   {
     name: "tx-27-scanned-skipped",
-    description: "A shard that was only scanned is no participant.",
+    description: "A shard that was only scanned is not a participant.",
     file: cluster("session/cluster-scan.ts"),
     search: "    reads.addRange(this.#part, covered);\n",
     replace: "    if (isReadOnly) reads.addRange(this.#part, covered);\n",

@@ -15,14 +15,14 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rc-2-bytes",
-    description: "Replicas with equal rows in other bytes are reported.",
+    description: "Replicas with equal rows in different encodings are reported.",
     file: comparison("slice-digest.ts"),
     search: "value.isTable || isByRows",
     replace: "value.isTable",
   },
   {
     name: "rc-3-released",
-    description: "A node that does not know the request counts as different.",
+    description: "A node that does not support the request counts as different.",
     file: comparison("replica-comparison.ts"),
     search: "    } catch {\n      return undefined;",
     replace: "    } catch {\n      return 0;",

@@ -8,7 +8,7 @@ const source = (file: string) => `packages/core/src/${file}`;
 const dangerousStructureMutants: readonly Mutant[] = [
   {
     name: "no-pivot-check",
-    description: "A pivot commits though somebody has read what it overwrites.",
+    description: "A pivot commits although another transaction has read a version that it overwrites.",
     file: source("isolation/dangerous-structure.ts"),
     search: "danger: isPivot(writes, ranges, earliestOut) ? nearest : undefined",
     replace: "danger: undefined",
@@ -16,36 +16,35 @@ const dangerousStructureMutants: readonly Mutant[] = [
   {
     name: "no-check-as-first",
     description:
-      "A writer may commit although what it read was overwritten by a transaction with an out-conflict.",
+      "A writer may commit although a version that it read was overwritten by a transaction with an out-conflict.",
     file: source("isolation/dangerous-structure.ts"),
     search: "if (overwriterOut !== 0) {",
     replace: "if (overwriterOut < 0) {",
   },
   {
     name: "readers-never-checked",
-    description: "A read-only transaction commits whatever it has read.",
+    description: "A read-only transaction commits regardless of its reads.",
     file: source("isolation/dangerous-structure.ts"),
     search: "if (overwriterOut === 0 || overwriterOut > snapshot) return true;",
     replace: "if (overwriterOut >= 0) return true;",
   },
   {
     name: "reader-rule-excludes-its-snapshot",
-    description:
-      "A reader does not mind a third transaction whose commit is the last that its snapshot sees.",
+    description: "A reader ignores a third transaction whose commit is the last one in its snapshot.",
     file: source("isolation/dangerous-structure.ts"),
     search: "overwriterOut > snapshot) return true;",
     replace: "overwriterOut >= snapshot) return true;",
   },
   {
     name: "reader-rule-forgotten",
-    description: "A reader is refused for a third transaction that committed after its snapshot.",
+    description: "A reader is aborted because of a third transaction that committed after its snapshot.",
     file: source("isolation/dangerous-structure.ts"),
     search: "if (overwriterOut === 0 || overwriterOut > snapshot) return true;",
     replace: "if (overwriterOut === 0) return true;",
   },
   {
     name: "stamp-compared-strictly",
-    description: "A pivot overlooks that the third transaction itself has read what it overwrites.",
+    description: "A pivot overlooks that the third transaction itself has read a version that it overwrites.",
     file: source("isolation/dangerous-structure.ts"),
     search: "overwritten.readStamp >= earliestOut",
     replace: "overwritten.readStamp > earliestOut",
@@ -90,14 +89,14 @@ const readsMutants: readonly Mutant[] = [
   },
   {
     name: "readers-stamp-their-commit",
-    description: "A read-only transaction leaves the time of its commit instead of its snapshot.",
+    description: "A read-only transaction records its commit timestamp instead of its snapshot timestamp.",
     file: source("isolation/transaction-manager.ts"),
     search: "this.#leaveStamps(transaction, transaction.snapshot.timestamp);",
     replace: "this.#leaveStamps(transaction, this.lastCommit);",
   },
   {
     name: "inserts-not-recorded",
-    description: "An insert leaves no trace for those who have scanned its range.",
+    description: "An insert leaves no trace for transactions that have scanned its range.",
     file: source("isolation/transaction-manager.ts"),
     search: "this.ranges.recordInsert(entry.key, mark);",
     replace: "",
@@ -132,28 +131,28 @@ const readsMutants: readonly Mutant[] = [
   },
   {
     name: "absent-keys-untracked",
-    description: "Reading a key that is not there counts for nothing.",
+    description: "A read of an absent key is not tracked.",
     file: source("isolation/tracked-reads.ts"),
     search: "if (transaction.reads !== undefined) this.track(transaction, this.#store.obtain(key).newest);",
     replace: "",
   },
   {
     name: "exhausted-scan-forgets-its-end",
-    description: "A scan that found all counts only up to the last key that it found.",
+    description: "A complete scan is tracked only up to the last key that it found.",
     file: source("transaction/scan.ts"),
     search: "else Object.assign(seen, range);",
     replace: "",
   },
   {
     name: "limited-scan-claims-all",
-    description: "A scan that was cut short counts as having read its whole range.",
+    description: "A scan that stopped early counts as having read its whole range.",
     file: source("transaction/scan.ts"),
     search: "{ ...range, low: key } : { low: range.low, high: key, isHighIncluded: true };",
     replace: "range : range;",
   },
   {
     name: "tombstones-forgotten-early",
-    description: "A deleted key is forgotten while somebody is open who could tell.",
+    description: "A deleted key is forgotten while a transaction that could observe it is open.",
     file: source("isolation/snapshot.ts"),
     search: "    if (newest === undefined) {\n      chain.retireAfter",
     replace: "    if (newest !== null) {\n      chain.retireAfter",
@@ -163,7 +162,7 @@ const readsMutants: readonly Mutant[] = [
 const writesMutants: readonly Mutant[] = [
   {
     name: "no-first-committer",
-    description: "A write overwrites what another has committed meanwhile.",
+    description: "A write overwrites a concurrent commit.",
     file: source("isolation/write-validation.ts"),
     search: "touchedAt > transaction.snapshot.timestamp &&",
     replace: "touchedAt > Number.MAX_SAFE_INTEGER &&",
@@ -192,7 +191,7 @@ const writesMutants: readonly Mutant[] = [
   },
   {
     name: "lost-update-under-read-committed",
-    description: "Under read committed a write replaces whatever is there.",
+    description: "Under read committed a write replaces any version, without a conflict check.",
     file: source("isolation/write-validation.ts"),
     search: "return readAt ?? ANY_COMMIT;",
     replace: "return ANY_COMMIT;",
@@ -200,14 +199,14 @@ const writesMutants: readonly Mutant[] = [
   {
     name: "unread-write-conflicts",
     description:
-      "Under read committed, a write of a key that was not read conflicts with commits since the begin.",
+      "Under read committed, a write of a key that was not read conflicts with commits since the transaction began.",
     file: source("isolation/write-validation.ts"),
     search: "return readAt ?? ANY_COMMIT;",
     replace: "return readAt ?? transaction.snapshot.timestamp;",
   },
   {
     name: "baseline-moves",
-    description: "Under read committed, reads after a write move what it may replace.",
+    description: "Under read committed, reads after a write change the version that it may replace.",
     file: source("isolation/write-validation.ts"),
     search: "touchedAt > (entry.baseline ?? this.baseline(transaction, entry.key));",
     replace: "touchedAt > this.baseline(transaction, entry.key);",
@@ -228,7 +227,7 @@ const writesMutants: readonly Mutant[] = [
   },
   {
     name: "outdated-read-overwritten",
-    description: "A write of a key whose version was read takes that version for the newest.",
+    description: "A write of a key whose version was read treats that version as the newest.",
     file: source("isolation/write-validation.ts"),
     search: "return read.overwrittenAt === 0 ? read : read.chain.newest;",
     replace: "return read;",
@@ -264,14 +263,14 @@ const writesMutants: readonly Mutant[] = [
   },
   {
     name: "savepoint-keeps-replaced",
-    description: "Rolling back to a savepoint does not restore what was written before it.",
+    description: "Rolling back to a savepoint does not restore the earlier writes.",
     file: source("isolation/write-set.ts"),
     search: "        entries[index] = entry;\n      } else {",
     replace: "      } else {",
   },
   {
     name: "failed-branch-keeps-writes",
-    description: "A nested transaction that fails leaves its writes.",
+    description: "A nested transaction that fails keeps its writes.",
     file: source("transaction/scopes.ts"),
     search: "    state.undo(scope);",
     replace: "    state.leave(scope);",
@@ -302,7 +301,8 @@ const snapshotsMutants: readonly Mutant[] = [
   },
   {
     name: "changed-under-a-reader",
-    description: "A version that a transaction under read committed has read becomes the next one.",
+    description:
+      "A version that a transaction under read committed has read is overwritten in place by the next one.",
     file: source("isolation/transaction-manager.ts"),
     search: "this.transactions.readCommittedCount === 0 && this.snapshots.isUnseen(old)",
     replace: "this.snapshots.isUnseen(old)",
@@ -323,7 +323,7 @@ const snapshotsMutants: readonly Mutant[] = [
   },
   {
     name: "absent-keys-stay",
-    description: "Keys that came and went are never forgotten.",
+    description: "Keys that were inserted and deleted are never forgotten.",
     file: source("isolation/snapshot.ts"),
     search: "    chain.isForgotten = true;\n    this.#store.remove(chain);\n",
     replace: "",
@@ -354,28 +354,28 @@ const snapshotsMutants: readonly Mutant[] = [
 const waitingMutants: readonly Mutant[] = [
   {
     name: "parked-without-looking",
-    description: "A transaction parks although what it read has changed already.",
+    description: "A transaction parks although its read set has already changed.",
     file: source("isolation/transaction-manager.ts"),
     search: "isCurrent ? this.#parking.park(transaction, wake) : undefined",
     replace: "this.#parking.park(transaction, wake)",
   },
   {
     name: "ranges-wake-nobody",
-    description: "A change in a range wakes nobody who waits for the range.",
+    description: "A change in a range does not wake the transactions that wait for the range.",
     file: source("isolation/parking.ts"),
     search: "this.#ranges.eachContaining(key, call);",
     replace: "",
   },
   {
     name: "keys-wake-nobody",
-    description: "A change of a key wakes nobody who waits for the key.",
+    description: "A change of a key does not wake the transactions that wait for the key.",
     file: source("isolation/parking.ts"),
     search: "if (chain?.waiters !== undefined) for (const wake of chain.waiters) wake();",
     replace: "",
   },
   {
     name: "pins-kept",
-    description: "A transaction that stopped to wait keeps absent keys.",
+    description: "A transaction that has stopped waiting keeps its absent keys pinned.",
     file: source("isolation/parking.ts"),
     search: "      chain.pins--;\n",
     replace: "",
@@ -414,7 +414,7 @@ const rowsMutants: readonly Mutant[] = [
   },
   {
     name: "rw-2-row-read-without-any",
-    description: "Who has read a row does not notice that the table was replaced.",
+    description: "A transaction that has read a row does not notice that the table was replaced.",
     file: source("row-api/row-names.ts"),
     search: "  readName(state, anyRowOf(table));",
     replace: "",
@@ -428,14 +428,14 @@ const rowsMutants: readonly Mutant[] = [
   },
   {
     name: "rw-4-no-guard",
-    description: "A row goes into a table that was replaced meanwhile.",
+    description: "A row is written to a table that was replaced meanwhile.",
     file: source("row-api/row-names.ts"),
     search: "      entries.push(guard);",
     replace: "",
   },
   {
     name: "rw-5-any-not-written",
-    description: "Who replaces a table does not write the name of any row.",
+    description: "Replacing a table does not write the conflict key of any row.",
     file: source("row-api/row-names.ts"),
     search: "tableNames.push(new WriteEntry(anyRowOf(key), write, undefined, policy));",
     replace:
@@ -443,35 +443,35 @@ const rowsMutants: readonly Mutant[] = [
   },
   {
     name: "rw-6-table-read-without-names",
-    description: "Who has read a whole table notices only the first change of a row.",
+    description: "A transaction that has read a whole table notices only the first change of a row.",
     file: source("row-api/row-names.ts"),
     search: "if (value instanceof Rows) readAllNames(state, key);",
     replace: "if (value === undefined) readAllNames(state, key);",
   },
   {
     name: "rw-7-name-is-no-insert",
-    description: "Those who have read a range do not notice that a name in it was written.",
+    description: "Readers of a range do not notice a write to a conflict key in it.",
     file: source("isolation/write-set.ts"),
     search: 'return kind === "touch" || kind === "touch any";',
     replace: 'return kind === "touch any";',
   },
   {
     name: "rw-9-any-key-column-has-names",
-    description: "Rows have names by whatever column a transaction looks for them.",
+    description: "Rows get conflict keys from whichever column a transaction uses to look them up.",
     file: source("row-api/row-writes.ts"),
     search: "value instanceof Rows && value.keyColumn === keyColumn ? value : undefined",
     replace: "value instanceof Rows ? value : undefined",
   },
   {
     name: "rw-10-alone-beside-waiting",
-    description: "Names are left out although a parked transaction waits for a row.",
+    description: "Conflict keys are omitted although a parked transaction waits for a row.",
     file: source("isolation/transaction-manager.ts"),
     search: "this.isOnlyOpen(transaction) && this.#parking.size === 0",
     replace: "this.isOnlyOpen(transaction)",
   },
   {
     name: "rw-10-parked-rows-not-woken",
-    description: "A change of rows beside parked transactions wakes none of them.",
+    description: "A change of rows wakes no parked transaction.",
     file: source("store/store-host.ts"),
     search: "if (onlyWakes) wakeReaders(manager, writes.entries);",
     replace: "",
@@ -495,7 +495,7 @@ const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: "reader-does-not-wait-for-disk",
-    description: "A read-only commit does not wait until what it read is on disk.",
+    description: "A read-only commit does not wait until the data that it read is on disk.",
     file: source("store/store-host.ts"),
     search: "if (this.publication.isDurable(timestamp)) return",
     replace: "if (state.writes.entries.length === 0 || this.publication.isDurable(timestamp)) return",

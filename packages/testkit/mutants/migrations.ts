@@ -1,5 +1,5 @@
 // Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants
-// migrations` runs random shifts between shards under transfers, scans and watches over each one.
+// migrations` runs random migrations between shards under transfers, scans and watches over each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
@@ -11,21 +11,21 @@ const COPY = cluster("migration/copy-keys.ts");
 const mutants: readonly Mutant[] = [
   {
     name: "sh-1-reads",
-    description: "A question is answered whatever map of keys it was made by.",
+    description: "A request is served regardless of the key map that it was routed by.",
     file: MIGRATION,
     search: "    if (epoch === this.#epoch) return undefined;",
     replace: "    if (epoch >= 0) return undefined;",
   },
   {
     name: "sh-1-commits",
-    description: "A transaction is certified whatever map of keys it was divided by.",
+    description: "A transaction is certified regardless of the key map that it was partitioned by.",
     file: MIGRATION,
     search: "return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);",
     replace: "return !this.isClosedTo(transaction);",
   },
   {
     name: "sh-1-ranges",
-    description: "The edition of a scan is not compared.",
+    description: "The shard epoch of a scan is not compared.",
     file: cluster("shard/read.ts"),
     search: "keys.length + ranges.length + rows.length === 0",
     replace: "keys.length + rows.length === 0",
@@ -39,7 +39,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-2-edition-first",
-    description: "The edition of a commit is compared before its id is looked up.",
+    description: "The shard epoch of a commit is compared before its id is looked up.",
     file: MACHINE,
     search: "    const { status, change } = this.#table.apply(record);",
     replace:
@@ -47,7 +47,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-3-prepared",
-    description: "Keys are given while a prepared transaction touches them.",
+    description: "Keys are handed over while a prepared transaction touches them.",
     file: MACHINE,
     search:
       "for (const { transaction } of this.#prepared.values()) if (shifting.isClosedTo(transaction)) return;",
@@ -62,7 +62,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-5-lagging",
-    description: "A replica copies although the target shard has more than it has.",
+    description: "A replica copies although the target shard is ahead of it.",
     file: COPY,
     search: "after !== undefined && upTo < after",
     replace: "after !== undefined && upTo < 0",
@@ -76,21 +76,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-6-leftovers",
-    description: "The target shard keeps what came in an earlier attempt.",
+    description: "The target shard keeps data from an earlier attempt.",
     file: MACHINE,
     search: "      versions.removeOthers();\n",
     replace: "",
   },
   {
     name: "sh-7-any-piece",
-    description: "A piece counts although others before it have not come.",
+    description: "A piece counts although earlier pieces have not arrived.",
     file: MIGRATION,
     search: "      coming.pieces + 1 === piece;",
     replace: "      coming.pieces + 1 <= piece;",
   },
   {
     name: "sh-8-last-pass",
-    description: "The target shard gets the keys without what was committed since the last pass.",
+    description: "The target shard gets the keys without the commits since the last pass.",
     file: COPY,
     search: "for (const versions of this.#versionsAfter(after, upTo)) {",
     replace: "for (const versions of isGiven ? [] : this.#versionsAfter(after, upTo)) {",
@@ -105,21 +105,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-9-clock",
-    description: "The target shard commits below timestamps that the source shard has answered.",
+    description: "The target shard commits below timestamps at which the source shard has served reads.",
     file: MACHINE,
     search: "        this.#raiseClock(command.clock);\n",
     replace: "",
   },
   {
     name: "sh-9-floor",
-    description: "The target shard answers at snapshots of which the source shard has purged versions.",
+    description: "The target shard serves reads at snapshots for which the source shard has purged versions.",
     file: MACHINE,
     search: "        versions.raiseFloor(command.gcFloor);\n",
     replace: "",
   },
   {
     name: "sh-10-coming",
-    description: "Keys that are on their way show in the answers of the target shard.",
+    description: "Keys that are still migrating appear in the responses of the target shard.",
     file: MIGRATION,
     search: 'if (keys.shardOf(key) === this.#shard) return "own";',
     replace:
@@ -127,7 +127,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-11-withdrawn",
-    description: "An attempt to give keys counts although it was withdrawn before it came.",
+    description: "An attempt to hand over keys counts although it was withdrawn before it arrived.",
     file: MIGRATION,
     search: "const isWithdrawn = this.isWithdrawn(number, closing.round);",
     replace: "const isWithdrawn = false;",
@@ -141,7 +141,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-13-during",
-    description: "A new shard purges old versions while they come.",
+    description: "A new shard purges old versions while they arrive.",
     file: cluster("replica/threshold-keeper.ts"),
     search: "machine.shifting.state.coming !== undefined",
     replace: "false",
@@ -155,7 +155,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-14-own-times",
-    description: "Shards are read at their own times although a shift has brought later commits.",
+    description: "Shards are read at their own times although a migration has brought later commits.",
     file: cluster("session/stale-snapshot.ts"),
     search: "round >= ROUNDS_MAX || lowest < takenIn(responses)",
     replace: "round >= ROUNDS_MAX",
@@ -169,21 +169,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-15-floor",
-    description: "The floor of a removed shard is below its last commit.",
+    description: "The GC threshold of a removed shard is below its last commit.",
     file: cluster("migration/growth/shard-removal.ts"),
     search: "machine.lastCommittedBirth()",
     replace: "Math.max(0, machine.idFloor)",
   },
   {
     name: "sh-16-unknown",
-    description: "A removed home answers `unknown`.",
+    description: "A removed home returns `unknown`.",
     file: cluster("node/removed-shard.ts"),
     search: 'return { kind: "expired" };',
     replace: 'return { kind: "unknown" };',
   },
   {
     name: "sh-16-all-expired",
-    description: "A removed home answers `expired` to new transactions too.",
+    description: "A removed home returns `expired` for new transactions too.",
     file: cluster("node/removed-shard.ts"),
     search: "birth <= idFloor",
     replace: "idFloor >= 0",
@@ -197,21 +197,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-9-waiting-read",
-    description: "A read that has waited for the keys keeps the clock from before they came.",
+    description: "A read that has waited for the keys keeps the clock from before they arrived.",
     file: cluster("replica/shard-replica.ts"),
     search: 'if (time.kind !== "exact") at = maximum(at, log.machine.clock);',
     replace: "",
   },
   {
     name: "sh-17-source-clock",
-    description: "The source gives its keys with a clock below the floor of the target.",
+    description: "The source hands over its keys with a clock below the GC threshold of the target.",
     file: COPY,
     search: "    await this.#catchUpWithTarget();",
     replace: "",
   },
   {
     name: "sh-17-idle",
-    description: "A watch is not told how far there were no commits before the keys moved.",
+    description: "A watch is not advanced over the idle period before the keys moved.",
     file: cluster("replica/previous-epoch.ts"),
     search: "if (epoch !== this.#epoch || after < since) return after;",
     replace: "if (epoch >= 0) return after;",
@@ -232,21 +232,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-19-stops",
-    description: "The target stops when an append comes again after its key was deleted and purged.",
+    description: "The target stops when an append is repeated after its key was deleted and purged.",
     file: cluster("shard/versions.ts"),
     search: "if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;",
     replace: "",
   },
   {
     name: "sh-19-purged",
-    description: "What the target stores depends on whether it has purged a deletion.",
+    description: "The data that the target stores depends on whether it has purged a deletion.",
     file: cluster("shard/versions.ts"),
     search: "this.#newestReceived(key, timestamp);",
     replace: "this.newest(key);",
   },
   {
     name: "sh-20-overlap",
-    description: "A piece that overlaps the chunks of a value that have come is dropped.",
+    description: "A piece that overlaps the received chunks of a value is dropped.",
     file: cluster("shard/versions.ts"),
     search: "known < 0 || known >= chunks.length",
     replace: "known !== 0",

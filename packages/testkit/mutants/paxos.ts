@@ -8,21 +8,21 @@ const source = (file: string) => `packages/paxos/src/${file}`;
 const acceptorMutants: readonly Mutant[] = [
   {
     name: "accepted-before-durable",
-    description: "An acceptor answers an accept before it is on disk.",
+    description: "An acceptor acknowledges an accept before it is on disk.",
     file: source("replication/acceptor.ts"),
     search: "this.context.outbox.sendDurably(from, response);",
     replace: "this.context.outbox.send(from, response);",
   },
   {
     name: "promise-before-durable",
-    description: "An acceptor answers a prepare before its promise is on disk.",
+    description: "An acceptor responds to a prepare before its promise is on disk.",
     file: source("replication/acceptor.ts"),
     search: "this.context.outbox.sendDurably(from, promise);",
     replace: "this.context.outbox.send(from, promise);",
   },
   {
     name: "promise-forgotten-on-restart",
-    description: "A restart forgets what was promised.",
+    description: "A restart forgets the promise.",
     file: source("startup.ts"),
     search: "new Acceptor(context, recovered.promised,",
     replace: "new Acceptor(context, { ...recovered.promised, round: 0 },",
@@ -43,7 +43,7 @@ const acceptorMutants: readonly Mutant[] = [
   },
   {
     name: "doubt-denied",
-    description: "An acceptor that cannot read what it accepted says that it accepted nothing.",
+    description: "An acceptor that cannot read its accepted entry reports that it accepted nothing.",
     file: source("replication/acceptor.ts"),
     search: "if (this.isDoubtful(at)) doubtful.push(at);",
     replace: "if (this.isDoubtful(at)) continue;",
@@ -59,7 +59,7 @@ const acceptorMutants: readonly Mutant[] = [
   {
     name: "stale-entry-taken-for-decided",
     description:
-      "A follower takes the leader's decided index for entries that it holds under an older ballot.",
+      "A follower applies the leader's decided index to entries that it holds under an older ballot.",
     file: source("replication/acceptor.ts"),
     search:
       "through < leaderDecided && this.context.log.ballotAt(slotAfter(through)) === this.promisedBallot",
@@ -70,7 +70,7 @@ const acceptorMutants: readonly Mutant[] = [
 const proposerMutants: readonly Mutant[] = [
   {
     name: "prepare-quorum-short",
-    description: "One promise less than a majority completes phase 1.",
+    description: "One promise fewer than a majority completes phase 1.",
     file: source("membership/quorum.ts"),
     search:
       'export function prepareQuorumSize(configuration: Configuration): number {\n  const { quorums, voters } = configuration;\n  return quorums === "majority" ? Math.floor(voters.length / 2) + 1',
@@ -79,7 +79,7 @@ const proposerMutants: readonly Mutant[] = [
   },
   {
     name: "half-is-a-quorum",
-    description: "Half of an even number of voters accepts for a quorum.",
+    description: "Half of an even number of voters counts as an accept quorum.",
     file: source("membership/quorum.ts"),
     search:
       'export function acceptQuorumSize(configuration: Configuration): number {\n  const { quorums, voters } = configuration;\n  return quorums === "majority" ? Math.floor(voters.length / 2) + 1',
@@ -89,7 +89,7 @@ const proposerMutants: readonly Mutant[] = [
   {
     name: "learners-counted",
     profile: "membership-churn",
-    description: "The leader counts what learners have, not only voters.",
+    description: "The leader counts the acknowledgements of learners as well as voters.",
     file: source("membership/quorum.ts"),
     search: "const values = configuration.voters.map(reached).sort((a, b) => b - a);",
     replace:
@@ -112,7 +112,7 @@ const proposerMutants: readonly Mutant[] = [
   {
     name: "no-op-skipped",
     profile: "late-messages",
-    description: "A new leader leaves out the slots of which nobody reported anything.",
+    description: "A new leader skips the slots for which no acceptor reported anything.",
     file: source("replication/phase-2-leader.ts"),
     search: "      const entry = proposer.valueAt(at) ?? noOp(at);\n",
     replace: "      const entry = proposer.valueAt(at);\n      if (entry === undefined) continue;\n",
@@ -134,7 +134,7 @@ const proposerMutants: readonly Mutant[] = [
   },
   {
     name: "decided-of-others-ignored",
-    description: "A new leader does not learn first what acceptors know to be decided.",
+    description: "A new leader does not first learn the entries that acceptors know to be decided.",
     file: source("election/campaign.ts"),
     search: "if (restoring || applied < decided || decided < this.proposer.decided) return false;",
     replace: "if (restoring || applied < decided) return false;",
@@ -154,7 +154,7 @@ const proposerMutants: readonly Mutant[] = [
   {
     name: "doubtful-vote-counted",
     description:
-      "An acceptor that cannot tell what it accepted in a slot counts as one that accepted nothing.",
+      "An acceptor that cannot read its accepted entry for a slot counts as one that accepted nothing.",
     file: source("election/phase-1-proposer.ts"),
     search: "const known = !response.doubtful.has(at) || compareBallots(reported, response.doubtBound) >= 0;",
     replace: "const known = compareBallots(reported, response.doubtBound) <= 0 || true;",
@@ -178,7 +178,7 @@ const leaderMutants: readonly Mutant[] = [
   },
   {
     name: "duplicates-counted",
-    description: "The leader counts answers instead of the acceptors that gave them.",
+    description: "The leader counts responses instead of distinct acceptors.",
     file: source("replication/phase-2-leader.ts"),
     search: "    this.replication.onAccepted(from, message);\n    this.decide();",
     replace:
@@ -195,7 +195,7 @@ const leaderMutants: readonly Mutant[] = [
   {
     name: "learned-contradicted",
     profile: "late-copies",
-    description: "What a replaced leader proposes in a slot that was learned counts as a second history.",
+    description: "A replaced leader's proposal for a learned slot counts as a second history.",
     file: source("replication/acceptor.ts"),
     search: "if (isLearned) return;",
     replace: "if (isLearned && at < 0) return;",
@@ -203,7 +203,7 @@ const leaderMutants: readonly Mutant[] = [
   {
     name: "stale-accepted-counted",
     profile: "late-copies",
-    description: "The leader counts answers to accepts of other ballots.",
+    description: "The leader counts responses to accepts of other ballots.",
     file: source("message-handlers.ts"),
     search: "if (leader !== undefined && sameBallot(message.ballot, leader.ballot)) leader.onAccepted",
     replace: "if (leader !== undefined) leader.onAccepted",
@@ -211,7 +211,7 @@ const leaderMutants: readonly Mutant[] = [
   {
     name: "leader-never-gives-way",
     profile: "returning-leader",
-    description: "A leader that has promised a higher ballot goes on leading.",
+    description: "A leader that has promised a higher ballot keeps leading.",
     file: source("election/leadership.ts"),
     search: "if (ballot.round > 0 && compareBallots(promised, ballot) > 0) this.resign();",
     replace: "if (ballot.round < 0) this.resign();",
@@ -220,7 +220,7 @@ const leaderMutants: readonly Mutant[] = [
     name: "membership-without-gate",
     profile: "membership-churn",
     description:
-      "Proposals go on behind a membership entry that is not decided, under the old configuration.",
+      "Proposals continue after a membership entry that is not decided, under the old configuration.",
     file: source("replication/phase-2-leader.ts"),
     search: "    if (this.gate > this.learner.decided) return;\n    if (this.pending",
     replace: "    if (this.pending",
@@ -238,7 +238,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "read-unconfirmed",
     profile: "returning-leader",
-    description: "The leader serves reads without asking whether it still leads.",
+    description: "The leader serves reads without confirming that it still leads.",
     file: source("reads/read-confirmation.ts"),
     search: "if (this.lease.held) this.reads.respondToWaiting(decided);",
     replace: "this.reads.respondToWaiting(decided);",
@@ -317,14 +317,14 @@ const stateMutants: readonly Mutant[] = [
   {
     name: "image-unchecked",
     profile: "rotten-image",
-    description: "A received image becomes current without a look at its checksum.",
+    description: "A received checkpoint becomes current without verifying its checksum.",
     file: source("checkpoint/checkpoint-transfer.ts"),
     search: "if (running === checkpoint.checksum) return checkpoint;",
     replace: "return checkpoint;",
   },
   {
     name: "rotten-entry-trusted",
-    description: "A restart takes over entries without a look at their checksums.",
+    description: "A restart loads entries without verifying their checksums.",
     file: source("startup.ts"),
     search: "if (entry !== undefined && isIntact(entry, slot))",
     replace: "if (entry !== undefined)",
@@ -332,7 +332,7 @@ const stateMutants: readonly Mutant[] = [
   {
     name: "lost-entry-claimed",
     profile: "damaged-log",
-    description: "A restart claims all that was decided, though it can no longer read some of it.",
+    description: "A restart claims all decided entries, although it can no longer read some of them.",
     file: source("startup.ts"),
     search: "  let certain = applied;\n",
     replace: "  let certain = Math.max(applied, decided) as Slot;\n",
@@ -340,7 +340,7 @@ const stateMutants: readonly Mutant[] = [
   {
     name: "answer-with-hole",
     profile: "damaged-log",
-    description: "A fetch is answered across an entry that cannot be read any more.",
+    description: "A fetch is served across an entry that cannot be read any more.",
     file: source("replication/catch-up.ts"),
     search: "if (entry === undefined || (bytes > 0 && bytes + sizeOf(entry) > options.batchBytesMax)) break;",
     replace: "if (entry === undefined) {\n        last = slotAfter(last);\n        continue;\n      }",
@@ -349,7 +349,7 @@ const stateMutants: readonly Mutant[] = [
     name: "retries-queued",
     profile: "lost-writes",
     description:
-      "The leader queues each repetition of a proposal, so that a storm of them keeps everything else out.",
+      "The leader queues each repetition of a proposal, so that a storm of them starves all other commands.",
     file: source("replication/phase-2-leader.ts"),
     search: "    if (this.pending.has(proposal)) return true;\n",
     replace: "",
@@ -363,7 +363,7 @@ const stateMutants: readonly Mutant[] = [
   },
   {
     name: "storage-error-ignored",
-    description: "A failed write is passed over instead of fencing the replica.",
+    description: "A failed write is ignored instead of fencing the replica.",
     file: source("replica.ts"),
     search: 'storageFailed: ({ message }) => this.stop("KHONSU_STORAGE_FAILED", message),',
     replace: "storageFailed: () => {},",
@@ -388,14 +388,15 @@ const electionMutants: readonly Mutant[] = [
   {
     name: "healthy-leader-disturbed",
     profile: "one-way-link",
-    description: "A voter that does not hear the leader takes over, although others tell it that they do.",
+    description: "A voter that gets no heartbeats takes over, although the others report that they do.",
     file: source("election/leader-election.ts"),
     search: "if (this.replies.get(voter)?.standing.healthy === true) return false;",
     replace: "if (this.replies.get(voter)?.standing.healthy === undefined) continue;",
   },
   {
     name: "listener-never-asks",
-    description: "A follower that heard the leader once never asks again, however long it is silent.",
+    description:
+      "A follower that has heard from the leader once never starts an election, however long the leader is silent.",
     file: source("election/leader-election.ts"),
     search: "    this.roundEndsAt = this.context.now + this.roundTicks + LATE_TICKS;",
     replace: "    this.roundEndsAt = Number.MAX_SAFE_INTEGER;",
@@ -403,14 +404,14 @@ const electionMutants: readonly Mutant[] = [
   {
     name: "leader-without-quorum-stays",
     profile: "partial-partition",
-    description: "A leader that does not reach a quorum never gives up.",
+    description: "A leader that does not reach a quorum never steps down.",
     file: source("election/leader-election.ts"),
     search: "return isAcceptQuorum(configuration, supporters);",
     replace: "return isAcceptQuorum(configuration, supporters) || view.leading;",
   },
   {
     name: "laggard-never-asks",
-    description: "A replica that has fallen behind waits for what is proposed next.",
+    description: "A replica that has fallen behind waits for the next proposal to catch up.",
     file: source("replication/catch-up.ts"),
     search: "    if (lagLasts) this.ask(leader);\n",
     replace: "    void lagLasts;\n    void leader;\n",

@@ -36,7 +36,8 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-11-cluster-ignores-row-reads",
-    description: "The same in a cluster.",
+    description:
+      "In a cluster under read committed, a write of the whole table is not based on reads of its rows.",
     file: session("cluster-state.ts"),
     search: "(this.reads.rows.firstVersion(key) ?? basis)",
     replace: "basis",

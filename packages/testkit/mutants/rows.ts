@@ -29,7 +29,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-9-unnamed-rows",
-    description: "Rows have names in a value that was written whole.",
+    description: "Rows have conflict keys in a value that was written whole.",
     file: shard("row-conflicts.ts"),
     search: "  if (newest.value?.keyColumn !== keyColumn) return () => true;",
     replace: "  if (newest.value?.keyColumn !== keyColumn) return () => false;",
@@ -43,7 +43,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-rows",
-    description: "A read of a row does not wait for what is prepared on it.",
+    description: "A read of a row does not wait for a prepared write to it.",
     file: shard("read.ts"),
     search: "  for (const row of rowReads) for",
     replace: "  for (const row of rowReads.slice(rowReads.length)) for",
@@ -58,21 +58,21 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-below-floor",
-    description: "A late commit below the floor makes a version from what may be purged.",
+    description: "A late commit below the GC threshold builds a version from data that may be purged.",
     file: shard("versions.ts"),
     search: "at <= this.#floor);",
     replace: "at <= this.#floor && at < 0);",
   },
   {
     name: "tx-39-same-time",
-    description: "Two commits at one time make two versions.",
+    description: "Two commits at the same timestamp create two versions.",
     file: shard("versions.ts"),
     search: "|| below?.timestamp === timestamp",
     replace: "|| below?.timestamp === -1",
   },
   {
     name: "tx-39-read-committed",
-    description: "A read of the newest versions passes over a transaction that may commit below them.",
+    description: "A read of the newest versions ignores a transaction that may commit below them.",
     file: shard("read.ts"),
     search: 'return mayBeLate(prepared) ? response?.kind !== "aborted" : !isHarmlessToNewest(response);',
     replace: "return !isHarmlessToNewest(response);",

@@ -11,21 +11,22 @@ const table = (file: string) => `packages/2pc/src/${file}`;
 const certificationMutants: readonly Mutant[] = [
   {
     name: "tx-1-certified-twice",
-    description: "A one-shard commit that comes again is certified again.",
+    description: "A one-shard commit that is repeated is certified again.",
     file: table("outcome-rules.ts"),
     search: '  committed: {\n    prepare: "answer",\n    commit: "answer",',
     replace: '  committed: {\n    prepare: "answer",\n    commit: "certify",',
   },
   {
     name: "tx-1-zombie-prepare",
-    description: "A prepare that comes after the abort is certified.",
+    description: "A prepare that arrives after the abort is certified.",
     file: table("outcome-rules.ts"),
     search: '  aborted: {\n    prepare: "answer",',
     replace: '  aborted: {\n    prepare: "certify",',
   },
   {
     name: "tx-3-snapshot-below-floor",
-    description: "A snapshot below the floor is certified against what a replica has not purged.",
+    description:
+      "A snapshot below the GC threshold is certified against the versions that a replica has not purged yet.",
     file: shard("state-machine.ts"),
     search: "if (transaction.snapshot < this.versions.floor) {",
     replace: "if (transaction.snapshot < 0) {",
@@ -33,14 +34,14 @@ const certificationMutants: readonly Mutant[] = [
   {
     name: "tx-3-purged-tombstones-count",
     description:
-      "A tombstone that the floor has passed is told apart from nothing, by replicas that have not purged it.",
+      "Replicas that have not purged a tombstone below the GC threshold distinguish it from an absent key.",
     file: shard("versions.ts"),
     search: "const isPassedTombstone = version.value === undefined && version.timestamp <= this.#floor;",
     replace: "const isPassedTombstone = version.timestamp > version.timestamp + this.#floor;",
   },
   {
     name: "tx-2-conflicts-not-in-checkpoint",
-    description: "A restored replica works out again which writes of a prepared transaction conflicted.",
+    description: "A restored replica recomputes which writes of a prepared transaction conflicted.",
     file: shard("state-machine.ts"),
     search: "      else if (keys.length > 0) resolved.push({ id, keys });",
     replace: "      else if (keys.length > 9) resolved.push({ id, keys });",
@@ -75,7 +76,7 @@ const certificationMutants: readonly Mutant[] = [
   },
   {
     name: "tx-6-write-conflicts",
-    description: "Writes are not compared with what they replace.",
+    description: "Writes are not compared with the versions that they replace.",
     file: shard("certify.ts"),
     search: "return baseline !== undefined && versions.identity(key) !== baseline;",
     replace: "return baseline !== undefined && versions.identity(key) < 0;",
@@ -96,7 +97,7 @@ const certificationMutants: readonly Mutant[] = [
   },
   {
     name: "tx-9-no-vote-forgotten",
-    description: "A no is not recorded, so that a repeated request may be certified.",
+    description: "A no vote is not recorded, so that a repeated request may be certified.",
     file: table("outcome-table.ts"),
     search:
       '    this.#put({ state: "aborted", id, reason: { kind: "vote", participant: this.self, reason } });\n    return this.#respond(id);',
@@ -115,35 +116,35 @@ const certificationMutants: readonly Mutant[] = [
 const lockMutants: readonly Mutant[] = [
   {
     name: "tx-7-write-write",
-    description: "A write does not meet the write of a prepared transaction.",
+    description: "A write does not conflict with the write of a prepared transaction.",
     file: shard("lock-table.ts"),
     search: "return locks?.writer ?? least(locks?.readers?.values() ?? []) ?? this.#scannerOf(key);",
     replace: "return least(locks?.readers?.values() ?? []) ?? this.#scannerOf(key);",
   },
   {
     name: "tx-7-write-read",
-    description: "A write does not meet the read of a prepared transaction.",
+    description: "A write does not conflict with the read of a prepared transaction.",
     file: shard("lock-table.ts"),
     search: "return locks?.writer ?? least(locks?.readers?.values() ?? []) ?? this.#scannerOf(key);",
     replace: "return locks?.writer ?? this.#scannerOf(key);",
   },
   {
     name: "tx-7-write-range",
-    description: "A write does not meet the range of a prepared transaction.",
+    description: "A write does not conflict with the range of a prepared transaction.",
     file: shard("lock-table.ts"),
     search: "    return least(locks.map(({ holder }) => holder));",
     replace: "    return least(locks.slice(locks.length).map(({ holder }) => holder));",
   },
   {
     name: "tx-7-read-write",
-    description: "A read does not meet the write of a prepared transaction.",
+    description: "A read does not conflict with the write of a prepared transaction.",
     file: shard("lock-table.ts"),
     search: "    for (const key of reads) {\n      const holder",
     replace: "    for (const key of reads.slice(reads.length)) {\n      const holder",
   },
   {
     name: "tx-7-range-write",
-    description: "A range does not meet the write of a prepared transaction.",
+    description: "A range does not conflict with the write of a prepared transaction.",
     file: shard("lock-table.ts"),
     search: "    for (const range of ranges) {\n      const holder",
     replace: "    for (const range of ranges.slice(ranges.length)) {\n      const holder",
@@ -151,7 +152,7 @@ const lockMutants: readonly Mutant[] = [
   {
     name: "tx-7-order-of-holders",
     description:
-      "Of several holders the one that came first is named, which a restored replica does not know.",
+      "Of several lock holders the earliest is reported, although a restored replica does not know their order.",
     file: shard("lock-table.ts"),
     search: "if (first === undefined || compareTransactionIds(id, first) < 0) first = id;",
     replace: "if (first === undefined || compareTransactionIds(id, id) < 0) first = id;",
@@ -161,7 +162,7 @@ const lockMutants: readonly Mutant[] = [
 const timestampMutants: readonly Mutant[] = [
   {
     name: "tx-8-not-above-snapshot",
-    description: "A commit may stand at or below its snapshot.",
+    description: "A commit may get a timestamp at or below its snapshot.",
     file: shard("certify.ts"),
     search: "Math.max(proposed, snapshot + 1, observed + 1, clock + 1)",
     replace: "Math.max(proposed, snapshot - snapshot, observed + 1, clock + 1)",
@@ -175,14 +176,15 @@ const timestampMutants: readonly Mutant[] = [
   },
   {
     name: "tx-8-not-above-observed",
-    description: "A commit may stand at or below what its session has seen.",
+    description: "A commit may get a timestamp at or below the one that its session has seen.",
     file: shard("certify.ts"),
     search: "Math.max(proposed, snapshot + 1, observed + 1, clock + 1)",
     replace: "Math.max(proposed, snapshot + 1, observed - observed, clock + 1)",
   },
   {
     name: "tx-8-not-above-clock",
-    description: "A commit may stand at or below the clock of the shard, where reads have been served.",
+    description:
+      "A commit may get a timestamp at or below the clock of the shard, where reads have been served.",
     file: shard("certify.ts"),
     search: "Math.max(proposed, snapshot + 1, observed + 1, clock + 1)",
     replace: "Math.max(proposed, snapshot + 1, observed + 1, clock - clock)",
@@ -196,14 +198,15 @@ const timestampMutants: readonly Mutant[] = [
   },
   {
     name: "tx-11-timestamp-of-one",
-    description: "The commit timestamp is home's alone.",
+    description: "The commit timestamp comes from the home shard alone.",
     file: shard("state-machine.ts"),
     search: "votes === undefined ? own : mergeCommitments(own, votes)",
     replace: "votes === undefined ? own : mergeCommitments(own, own)",
   },
   {
     name: "tx-11-timestamp-of-one-unasserted",
-    description: "The same, with the participant's assertion off.",
+    description:
+      "The commit timestamp comes from the home shard alone, and the participant's assertion is off.",
     file: shard("state-machine.ts"),
     search: "votes === undefined ? own : mergeCommitments(own, votes)",
     replace: "votes === undefined ? own : mergeCommitments(own, own)",
@@ -217,7 +220,7 @@ const timestampMutants: readonly Mutant[] = [
   },
   {
     name: "tx-11-only-read-skipped",
-    description: "A shard that was only read is no participant.",
+    description: "A shard that was only read is not a participant.",
     file: model("client.ts"),
     search: "      ? [...this.#reads.keys(), ...this.#ranges.keys(), ...writes.keys()]",
     replace:
@@ -225,7 +228,7 @@ const timestampMutants: readonly Mutant[] = [
   },
   {
     name: "tx-27-scanned-skipped",
-    description: "A shard that was only scanned is no participant.",
+    description: "A shard that was only scanned is not a participant.",
     file: model("client.ts"),
     search: "      ? [...this.#reads.keys(), ...this.#ranges.keys(), ...writes.keys()]",
     replace:
@@ -236,14 +239,14 @@ const timestampMutants: readonly Mutant[] = [
 const decisionMutants: readonly Mutant[] = [
   {
     name: "tx-12-outcome-overwritten",
-    description: "A commit is taken where the abort is recorded.",
+    description: "A commit is accepted although the abort is recorded.",
     file: table("outcome-rules.ts"),
     search: '  aborted: {\n    prepare: "answer",\n    commit: "answer",',
     replace: '  aborted: {\n    prepare: "answer",\n    commit: "certify",',
   },
   {
     name: "tx-12-abort-leaves-nothing",
-    description: "An abort of what is unknown leaves no trace, and the prepare comes later.",
+    description: "The abort of an unknown transaction is not recorded, and its prepare arrives later.",
     file: table("outcome-rules.ts"),
     search:
       '    decideAborted: "settle",\n    decideExpired: "answer",\n    acknowledge: "answer",\n  },\n  expired',
@@ -252,7 +255,7 @@ const decisionMutants: readonly Mutant[] = [
   },
   {
     name: "tx-13-told-before-decided",
-    description: "The client is told what was proposed at home rather than what home's log holds.",
+    description: "The client gets the outcome proposed to the home shard instead of the one in its log.",
     file: model("coordinator.ts"),
     search: "  const status = isUnanimous\n",
     replace:
@@ -260,7 +263,7 @@ const decisionMutants: readonly Mutant[] = [
   },
   {
     name: "tx-13-not-applied-by-vote",
-    description: "The client is told that nothing was applied as soon as a vote is missing.",
+    description: "The client gets an abort as soon as a vote is missing.",
     file: model("coordinator.ts"),
     search: "  if (random.chance(4)) return;\n  const isUnanimous = votes.length === others.length;",
     replace:
@@ -268,7 +271,7 @@ const decisionMutants: readonly Mutant[] = [
   },
   {
     name: "tx-14-decided-elsewhere",
-    description: "Participants are sent what the coordinator has decided, before home has.",
+    description: "Participants receive the coordinator's decision before the home shard has recorded it.",
     file: model("coordinator.ts"),
     search: "  const status = isUnanimous\n",
     replace:
@@ -277,7 +280,7 @@ const decisionMutants: readonly Mutant[] = [
   {
     name: "tx-15-unknown-believed",
     description:
-      "A node that finds a transaction in doubt believes that home knows nothing, without writing the abort there.",
+      "A node that finds a transaction in doubt assumes that the home shard has no outcome, without writing the abort there.",
     file: model("recovery.ts"),
     search: "  yield* spread(world, id, shard);\n}",
     replace:
@@ -285,7 +288,8 @@ const decisionMutants: readonly Mutant[] = [
   },
   {
     name: "tx-15-prepared-aborted-elsewhere",
-    description: "A node that finds a transaction in doubt aborts it locally, without home.",
+    description:
+      "A node that finds a transaction in doubt aborts it locally, without consulting the home shard.",
     file: model("recovery.ts"),
     search: "  yield* spread(world, id, shard);\n}",
     replace:
@@ -296,21 +300,21 @@ const decisionMutants: readonly Mutant[] = [
 const retentionMutants: readonly Mutant[] = [
   {
     name: "tx-16-forgotten-by-age",
-    description: "Outcomes go without the floor having passed them.",
+    description: "Outcomes are deleted before the id expiry threshold has passed them.",
     file: table("outcome-table.ts"),
     search: "this.#settled.deleteUpTo(floor)",
     replace: "this.#settled.deleteUpTo(Number.MAX_SAFE_INTEGER)",
   },
   {
     name: "tx-16-forgotten-once-acknowledged",
-    description: "Home forgets a commit as soon as all participants have applied it.",
+    description: "The home shard forgets a commit as soon as all participants have applied it.",
     file: table("outcome-table.ts"),
     search: "    if (unacknowledged.length === 0 && id.birth <= this.#floor) this.#unfinished.delete(id);",
     replace: "    if (unacknowledged.length === 0) this.#unfinished.delete(id);",
   },
   {
     name: "tx-17-not-retained",
-    description: "Home does not keep a commit for participants that have yet to apply it.",
+    description: "The home shard does not keep a commit for participants that have yet to apply it.",
     file: table("outcome-table.ts"),
     search: "const unacknowledged = participants.filter((other) => other !== this.self);",
     replace: "const unacknowledged = participants.filter((other) => other < 0);",
@@ -321,7 +325,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-20-later-version-stands",
     description:
-      "What is read at a shard's clock stands at the snapshot, whatever was written between the two.",
+      "A read at a shard's clock counts as a read at the snapshot, regardless of writes between the two.",
     file: "packages/cluster/src/session/first-reads.ts",
     search: "version > 0 && version <= snapshot",
     replace: "version > 0 && snapshot > 0",
@@ -335,28 +339,28 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-below-floor",
-    description: "A read below the floor is served from what is left.",
+    description: "A read below the GC threshold is served from the remaining versions.",
     file: shard("read.ts"),
     search: "  if (timestamp < versions.floor) return",
     replace: "  if (timestamp < 0) return",
   },
   {
     name: "tx-18-prepared-skipped",
-    description: "A read does not wait for what is prepared at or below it.",
+    description: "A read does not wait for transactions prepared at or below it.",
     file: shard("read.ts"),
     search: "prepared.timestamp <= timestamp && !isHarmlessAt(",
     replace: "prepared.timestamp < 0 && !isHarmlessAt(",
   },
   {
     name: "tx-18-prepared-at-read",
-    description: "A read does not wait for what is prepared exactly at it.",
+    description: "A read does not wait for transactions prepared exactly at its timestamp.",
     file: shard("read.ts"),
     search: "prepared.timestamp <= timestamp && !isHarmlessAt(",
     replace: "prepared.timestamp < timestamp && !isHarmlessAt(",
   },
   {
     name: "tx-18-absent-keys",
-    description: "A read does not wait for what is prepared on a key that is not there yet.",
+    description: "A read does not wait for a prepared write to a key that does not exist yet.",
     file: shard("read.ts"),
     search: "  for (const key of reads) for (const holder of shard.locks.writersOf(key)) add(holder);",
     replace:
@@ -364,7 +368,7 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-ranges",
-    description: "A range read does not wait for what is prepared in the range.",
+    description: "A range read does not wait for prepared writes in the range.",
     file: shard("read.ts"),
     search: "for (const range of ranges) for (const holder of shard.locks.writersIn(range)) add(holder);",
     replace:
@@ -372,7 +376,7 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-undecided-is-harmless",
-    description: "A read passes over what home has not decided.",
+    description: "A read ignores a prepared transaction that the home shard has not decided.",
     file: shard("blockers.ts"),
     search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
@@ -380,14 +384,14 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-committed-is-harmless",
-    description: "A read passes over what is committed at or below it.",
+    description: "A read ignores a prepared transaction that has committed at or below its timestamp.",
     file: shard("blockers.ts"),
     search: "response.value.timestamp > timestamp)",
     replace: "response.value.timestamp > 0)",
   },
   {
     name: "tx-18-expired-is-harmless",
-    description: "A read passes over what home has forgotten.",
+    description: "A read ignores a prepared transaction that the home shard has forgotten.",
     file: shard("blockers.ts"),
     search: 'response?.kind === "aborted" || (response?.kind === "committed"',
     replace:
@@ -395,21 +399,21 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-covered",
-    description: "A scan that was cut short is certified only up to the key before its last.",
+    description: "A scan that stopped early is certified only up to the key before its last.",
     file: shard("read.ts"),
     search: ": { low: range.low, high: last, isHighIncluded: true };",
     replace: ": { low: range.low, high: last, isHighIncluded: false };",
   },
   {
     name: "tx-18-covered-reverse",
-    description: "A reverse scan that was cut short is certified as if it had gone forwards.",
+    description: "A reverse scan that stopped early is certified as if it had gone forwards.",
     file: shard("read.ts"),
     search: "? { ...range, low: last }",
     replace: "? { low: range.low, high: last, isHighIncluded: true }",
   },
   {
     name: "tx-22-prepared",
-    description: "A read of the newest by one request passes over what is prepared.",
+    description: "A single-request read of the latest data ignores prepared transactions.",
     file: shard("blockers.ts"),
     search:
       'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
@@ -417,7 +421,8 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-24-committed-skipped",
-    description: "Under read committed, a read does not wait for what is committed at home.",
+    description:
+      "Under read committed, a read does not wait for a transaction that has committed on its home shard.",
     file: shard("blockers.ts"),
     search:
       'return response?.kind === "aborted" || response?.kind === "prepared" || response?.kind === "unknown";',
@@ -425,7 +430,7 @@ const readMutants: readonly Mutant[] = [
   },
   {
     name: "tx-24-asked-too-early",
-    description: "Under read committed, what home said before the read began is believed.",
+    description: "Under read committed, a response of the home shard from before the read is trusted.",
     file: model("reader.ts"),
     search: "class HomeResponses {\n  readonly #responses = new Map<string, ShardStatus>();",
     replace:
@@ -442,7 +447,7 @@ const readMutants: readonly Mutant[] = [
   {
     name: "tx-25-baseline-from-snapshot",
     description:
-      "Under read committed, what a write replaces is not what was read but what is there at commit.",
+      "Under read committed, a write is checked against the version at commit instead of the version read.",
     file: model("client.ts"),
     search: "    if (known !== undefined) return known;",
     replace:
@@ -467,28 +472,29 @@ const readerMutants: readonly Mutant[] = [
   },
   {
     name: "tx-21-point-reads",
-    description: "Validation does not look at point reads.",
+    description: "Validation ignores point reads.",
     file: shard("validate.ts"),
     search: "reads.every(({ key, version }) => versions.identity(key) === version)",
     replace: "reads.every(({ key, version }) => versions.identity(key) >= 0 && version >= 0)",
   },
   {
     name: "tx-21-range-reads",
-    description: "Validation does not look at ranges.",
+    description: "Validation ignores ranges.",
     file: shard("validate.ts"),
     search: "versions.newerIn(range, snapshot) === undefined) &&",
     replace: "versions.newerIn(range, snapshot) !== null) &&",
   },
   {
     name: "tx-21-prepared",
-    description: "Validation passes over what is prepared.",
+    description: "Validation ignores prepared transactions.",
     file: shard("validate.ts"),
     search: 'return holders.length > 0 ? { kind: "blocked", holders } : { kind: "valid" };',
     replace: 'return holders.length > 99 ? { kind: "blocked", holders } : { kind: "valid" };',
   },
   {
     name: "tx-21-committed-is-harmless",
-    description: "Validation passes over what home has committed and is not installed yet.",
+    description:
+      "Validation ignores transactions that have committed on their home shard but are not installed yet.",
     file: shard("blockers.ts"),
     search: 'return response?.kind === "aborted" || (timestamp > snapshot && isHarmlessToNewest(response));',
     replace: "return response !== undefined && (timestamp > snapshot || snapshot >= 0);",

@@ -36,7 +36,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "up-3-refused",
-    description: "A refused commit drops its upload.",
+    description: "A rejected commit drops its upload.",
     file: cluster("shard/state-machine.ts"),
     search: "installed !== undefined && request?.uploads",
     replace: "request?.uploads",
@@ -71,7 +71,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "up-6-gate",
-    description: "A shard takes pieces before all nodes know them.",
+    description: "A shard accepts pieces before all nodes support them.",
     file: cluster("replica/uploads/upload-service.ts"),
     search: 'throw new Error("Not all nodes are known to support uploads");',
     replace: "void 0;",
@@ -85,7 +85,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "up-8-split",
-    description: "The pieces stay in the shard that gave their key away.",
+    description: "The pieces stay in the source shard after their key has migrated.",
     file: cluster("session/uploads/uploader.ts"),
     search: "if (shard !== this.#shard) await this.#moveTo(shard);",
     replace: "",

@@ -1,4 +1,4 @@
-// Mutants that bring back faults which only real values show (TX-38, TX-40 to TX-42 of
+// Mutants that reintroduce bugs which only real values reveal (TX-38, TX-40 to TX-42 of
 // docs/internals/spec/transactions.md). `pnpm mutants values` shows that the simulation of a cluster notices
 // each one.
 
@@ -10,14 +10,15 @@ const core = (file: string): string => `packages/core/src/${file}`;
 const mutants: readonly Mutant[] = [
   {
     name: "tx-40-decision-overflows",
-    description: "Prepared rows are applied by the rules of earlier releases, and can overflow a dictionary.",
+    description:
+      "Prepared rows are applied with the feature version of earlier releases, and can overflow a dictionary.",
     file: cluster("shard/state-machine.ts"),
     search: "      return this.versions.change(key, timestamp, changes, { version: this.#rules });",
     replace: "      return this.versions.change(key, timestamp, changes, { version: 2, isVote: true });",
   },
   {
     name: "tx-40-dictionary-refuses",
-    description: "A dictionary keeps replaced values and refuses rows at its limit, as in earlier releases.",
+    description: "A dictionary keeps replaced values and rejects rows at its limit, as in earlier releases.",
     file: core("table/row-collector.ts"),
     search: 'this.#ranges, "used", ordered);',
     replace: 'this.#ranges, "keep", ordered);',

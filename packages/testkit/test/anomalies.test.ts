@@ -38,7 +38,7 @@ const cases: Case[] = [
   {
     id: "AN-1",
     kind: "internal",
-    name: "an own append is not there / is there",
+    name: "an own append is missing / present",
     has: [
       {
         ops: [
@@ -169,7 +169,7 @@ const cases: Case[] = [
   {
     id: "AN-1",
     kind: "internal",
-    name: "what was deleted is there / what came after is",
+    name: "a deleted element is present / a later one is",
     has: [
       { ops: [["append", "x", 1]] },
       {
@@ -376,7 +376,7 @@ const cases: Case[] = [
   {
     id: "AN-5",
     kind: "lost-update",
-    name: "two compare-and-sets of one value succeed / one is refused",
+    name: "two compare-and-sets of one value succeed / one fails",
     has: [{ ops: [["cas", "x", null, 1]] }, { ops: [["cas", "x", null, 2]] }],
     nearMiss: [{ ops: [["cas", "x", null, 1]] }, { ops: [["cas", "x", null, 2, false]] }],
   },
@@ -411,14 +411,14 @@ const cases: Case[] = [
   {
     id: "AN-7",
     kind: "phantom-value",
-    name: "an element that nobody / somebody appended",
+    name: "an element that no / some transaction appended",
     has: [{ ops: [["r", "x", [9]]] }],
     nearMiss: [{ ops: [["r", "x", [9]]] }, { ops: [["append", "x", 9]] }],
   },
   {
     id: "AN-7",
     kind: "phantom-value",
-    name: "a value that nobody wrote / the initial one",
+    name: "a value that was never written / the initial one",
     has: [{ ops: [["r", "x", 9]] }],
     nearMiss: [{ ops: [["r", "x", null]] }, { ops: [["w", "x", 1]] }],
   },
@@ -442,7 +442,7 @@ const cases: Case[] = [
   {
     id: "AN-8",
     kind: "incompatible-order",
-    name: "two appends of one transaction stand reversed / in order",
+    name: "two appends of one transaction appear reversed / in order",
     has: [
       {
         ops: [
@@ -487,7 +487,7 @@ const cases: Case[] = [
   {
     id: "AN-9",
     kind: "duplicate-elements",
-    name: "an element stands twice / once",
+    name: "an element appears twice / once",
     has: [{ ops: [["append", "x", 1]] }, { ops: [["r", "x", [1, 1]]] }],
     nearMiss: [{ ops: [["append", "x", 1]] }, { ops: [["r", "x", [1]]] }],
   },
@@ -865,7 +865,7 @@ const cases: Case[] = [
   {
     id: "AN-14",
     kind: "G2-item",
-    name: "a read-only transaction completes the circle / sees both (Fekete, O'Neil, O'Neil 2004)",
+    name: "a read-only transaction closes the cycle / sees both (Fekete, O'Neil, O'Neil 2004)",
     has: [
       {
         ops: [
@@ -993,7 +993,7 @@ const cases: Case[] = [
   {
     id: "AN-16",
     kind: "G-single-realtime",
-    name: "a register seen in place by a reader, and overwritten, is read again / before the overwrite is complete",
+    name: "a register value that was read and then overwritten is read after / before the overwrite completes",
     has: [
       { ops: [["w", "x", 1]], at: [0, 100] },
       { ops: [["r", "x", 1]], at: [1, 2] },
@@ -1152,7 +1152,7 @@ describe("every anomaly and its near miss", () => {
     });
   }
 
-  it("covers every kind that there is", () => {
+  it("covers every kind", () => {
     const kinds = new Set(cases.map((one) => one.kind));
     const cycles = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item", "G2"];
     const expected = [
@@ -1248,7 +1248,7 @@ describe("the search for cycles", () => {
     ]);
   });
 
-  it("says that it gave up, and still knows that there is a cycle", () => {
+  it("reports an abandoned search, and still detects a cycle", () => {
     const ring: Row[] = Array.from({ length: 50 }, (_, at) => ({
       ops: [
         ["r", `k${at}`, []],
@@ -1261,7 +1261,7 @@ describe("the search for cycles", () => {
     expect(result.anomalies[0]).toMatchObject({ kind: "G2-item", isProscribed: true });
   });
 
-  it("finds its way through many unread appends in linear space", () => {
+  it("handles many unread appends in linear space", () => {
     // Every transaction reads the empty list and appends to it. No append is ever read.
     const size = 2000;
     const rows: Row[] = Array.from({ length: size }, (_, at) => ({
@@ -1276,7 +1276,7 @@ describe("the search for cycles", () => {
   });
 });
 
-describe("histories that cannot be judged", () => {
+describe("histories that cannot be checked", () => {
   it.each<[string, Row[], string]>([
     [
       "an element appended twice",

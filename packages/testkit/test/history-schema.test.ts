@@ -80,7 +80,7 @@ describe("history.schema.json", () => {
     expect(seen.accepted).toBeGreaterThan(5);
   });
 
-  it("leaves to the reader that completion is not before invocation, and that reads that are ok have results", () => {
+  it("leaves two rules to the reader: completion is not before invocation, and ok reads have results", () => {
     const backwards = { process: 0, invoke: 5, complete: 4, outcome: "ok", ops: [] };
     const silent = { process: 0, invoke: 0, complete: 4, outcome: "ok", ops: [["r", "x"]] };
     for (const value of [backwards, silent]) expect([isLine(value), isRead(value)]).toEqual([true, false]);

@@ -30,7 +30,7 @@ async function khonsuCheck(
 }
 
 describe("khonsu-check", () => {
-  it("tells an anomaly in words, draws it, and exits with 1", async () => {
+  it("explains an anomaly in words, draws it, and exits with 1", async () => {
     const { status, out } = await khonsuCheck([join(samples, "write-skew.jsonl"), "--svg", directory]);
     expect(status).toBe(1);
     expect(out).toMatchInlineSnapshot(`
@@ -65,7 +65,7 @@ describe("khonsu-check", () => {
     expect(out).toContain("No anomaly that repeatable-read proscribes.");
   });
 
-  it("reads a history of Jepsen", async () => {
+  it("reads a Jepsen history", async () => {
     const strict = await khonsuCheck([join(samples, "stale-read.edn")]);
     expect(strict.status).toBe(1);
     expect(strict.out).toContain("Not strict-serializable: G-single-realtime.");
@@ -88,7 +88,7 @@ describe("khonsu-check", () => {
     expect(readdirSync(directory)).toContain("not-linearizable.svg");
   });
 
-  it("makes small checks", async () => {
+  it("runs the additional checks", async () => {
     const bank = '{"process":0,"invoke":0,"complete":1,"outcome":"ok","ops":[["r","a",60],["r","b",50]]}';
     const { status, out } = await khonsuCheck(
       ["-", "-m", "none", "--also", "bank=100", "monotonic-reads"],
@@ -114,7 +114,7 @@ describe("khonsu-check", () => {
     expect(verdict.faults[0].cycle.map((edge: { kind: string }) => edge.kind)).toEqual(["rw", "rw"]);
   });
 
-  it("converts, and finds the same in what it wrote", async () => {
+  it("converts a history, and finds the same anomalies in the output", async () => {
     for (const to of ["edn", "json", "jsonl"]) {
       const written = await khonsuCheck(["convert", join(samples, "write-skew.jsonl"), "--to", to]);
       expect(written.status).toBe(0);
@@ -129,18 +129,13 @@ describe("khonsu-check", () => {
   const unusable: [string, string[], string, string][] = [
     ["a missing file", [join(samples, "none.jsonl")], "", "ENOENT"],
     [
-      "a line that is no operation",
+      "a line that is not an operation",
       ["-"],
       '{"process":0,"invoke":0,"ops":[]}\n',
       'standard input:1: "outcome" is',
     ],
     ["an unknown model", [join(samples, "write-skew.jsonl"), "-m", "acid"], "", "Allowed choices are"],
-    [
-      "an unknown check",
-      [join(samples, "write-skew.jsonl"), "--also", "luck"],
-      "",
-      "No check is called luck",
-    ],
+    ["an unknown check", [join(samples, "write-skew.jsonl"), "--also", "luck"], "", "Unknown check luck"],
     ["no history", [], "", "missing required argument"],
     [
       "transactions to linearize",
@@ -148,7 +143,7 @@ describe("khonsu-check", () => {
       "",
       "Cannot check T0",
     ],
-    ["an initial value that is no JSON", [join(samples, "register.jsonl"), "--initial", "{"], "", "JSON"],
+    ["an initial value that is not JSON", [join(samples, "register.jsonl"), "--initial", "{"], "", "JSON"],
   ];
   it.each(unusable)("exits with 2 for %s", async (_, args, input, message) => {
     const { status, err } = await khonsuCheck(args, input);
@@ -165,7 +160,7 @@ describe("khonsu-check", () => {
     const impossible = '{"process":99,"invoke":100,"complete":101,"outcome":"ok","ops":[["r","x","none"]]}';
     const history = [...lines, impossible].join("\n");
     const { status, out } = await khonsuCheck(["-", "-m", "linearizable", "--limit", "1000"], history);
-    expect(out).toContain('Given up, because the search grew too large: key "x".');
+    expect(out).toContain('Abandoned because the search grew too large: key "x".');
     expect(status).toBe(3);
     expect((await khonsuCheck(["-", "-m", "linearizable"], history)).status).toBe(1);
   });

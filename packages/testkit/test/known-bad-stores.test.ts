@@ -31,7 +31,7 @@ const bad: {
   workload?: Partial<WorkloadOptions>;
 }[] = [
   {
-    store: "snapshot isolation sold as serializable",
+    store: "snapshot isolation advertised as serializable",
     faults: { isSnapshotOnly: true },
     sold: "serializable",
     within: 300,
@@ -66,7 +66,7 @@ const bad: {
     kinds: ["lost-update", "incompatible-order"],
   },
   {
-    store: "read committed sold as snapshot isolation",
+    store: "read committed advertised as snapshot isolation",
     faults: { isReadCommitted: true },
     sold: "snapshot-isolation",
     within: 200,
@@ -91,7 +91,7 @@ const bad: {
 
 describe("known-bad stores", () => {
   for (const { store, faults, sold, within, kinds, workload } of bad) {
-    it(`finds ${store}, sold as ${sold}, within ${within} transactions`, async () => {
+    it(`finds ${store}, advertised as ${sold}, within ${within} transactions`, async () => {
       for (const seed of SEEDS) {
         const result = checkTransactions(await record(seed, faults, within, workload), { model: sold });
         expect(result.valid, `seed ${seed}`).toBe(false);
@@ -106,7 +106,7 @@ describe("known-bad stores", () => {
     });
   }
 
-  it("keeps to what each store does promise", async () => {
+  it("accepts each store under the model that it does provide", async () => {
     const promises: [Faults, Model][] = [
       [{ isSnapshotOnly: true }, "strong-snapshot-isolation"],
       [{ staleness: 3 }, "serializable"],

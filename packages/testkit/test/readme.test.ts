@@ -25,7 +25,7 @@ it.each(blocks.map((code, number) => ({ number, code })))(
   },
 );
 
-it("shows what khonsu-check says about the sample", () => {
+it("shows the output of khonsu-check for the sample", () => {
   const [, shown] = /^```text\n(.*?)^```/ms.exec(readme)!;
   const command = join(root, "src", "cli", "khonsu-check.ts");
   const run = (): string => {
@@ -41,7 +41,7 @@ it("shows what khonsu-check says about the sample", () => {
   expect(run()).toContain(shown!);
 });
 
-it("has history lines that are those of the sample", () => {
+it("has the same history lines as the sample", () => {
   const [, lines] = /^```json\n(.*?)^```/ms.exec(readme)!;
   expect(readFileSync(join(root, "samples", "write-skew.jsonl"), "utf8")).toContain(lines!);
 });

@@ -77,7 +77,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: bank,
-    name: "what an aborted transaction saw",
+    name: "the reads of an aborted transaction",
     valid: true,
     rows: [
       [
@@ -237,7 +237,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
 
   {
     check: checkAtomicView,
-    name: "a transaction is seen in part",
+    name: "a transaction is partially visible",
     valid: false,
     rows: [
       [
@@ -259,7 +259,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkAtomicView,
-    name: "a transaction is seen in part behind a later one",
+    name: "a transaction is partially visible behind a later one",
     valid: false,
     rows: [
       [
@@ -282,7 +282,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkAtomicView,
-    name: "registers are seen in part",
+    name: "registers are partially visible",
     valid: false,
     rows: [
       [
@@ -303,7 +303,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkAtomicView,
-    name: "of two transactions the later one alone is seen",
+    name: "only the later of two transactions is visible",
     valid: true,
     rows: [
       [0, [["append", "x", 1]]],
@@ -320,7 +320,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkAtomicView,
-    name: "a transaction is seen whole, with more",
+    name: "a transaction is fully visible, along with later writes",
     valid: true,
     rows: [
       [
@@ -378,7 +378,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkMonotonicReads,
-    name: "a chain of registers goes back",
+    name: "a chain of register versions goes backwards",
     valid: false,
     rows: [
       [0, [["cas", "x", null, 1]]],
@@ -418,7 +418,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
 
   {
     check: checkReadYourWrites,
-    name: "an own append is missing",
+    name: "a process misses its own append",
     valid: false,
     rows: [
       [1, [["append", "x", 1]]],
@@ -429,7 +429,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkReadYourWrites,
-    name: "an own append that nobody ever sees",
+    name: "a process's own append is never read",
     valid: false,
     rows: [
       [0, [["append", "x", 2]]],
@@ -438,7 +438,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkReadYourWrites,
-    name: "an append of another is missing",
+    name: "another process's append is missing",
     valid: true,
     rows: [
       [0, [["append", "x", 2]]],
@@ -448,7 +448,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkReadYourWrites,
-    name: "an own append with unknown outcome is missing",
+    name: "a process misses its own append with unknown outcome",
     valid: true,
     rows: [
       [0, [["append", "x", 2]], "unknown"],
@@ -457,7 +457,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkReadYourWrites,
-    name: "an own write of a register is missing",
+    name: "a process misses its own register write",
     valid: false,
     rows: [
       [0, [["w", "x", 1]]],
@@ -522,7 +522,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
 
   {
     check: checkWritesFollowReads,
-    name: "an answer without the question",
+    name: "a write is visible without the write that it depends on",
     valid: false,
     rows: [
       [0, [["append", "q", 1]]],
@@ -539,7 +539,7 @@ const cases: { check: (history: History) => CheckResult; name: string; valid: bo
   },
   {
     check: checkWritesFollowReads,
-    name: "the question without the answer",
+    name: "a write is visible without the write that depends on it",
     valid: true,
     rows: [
       [0, [["append", "q", 1]]],
@@ -580,7 +580,7 @@ describe("the small checkers", () => {
     });
   }
 
-  it("say what was seen", () => {
+  it("report the observed values", () => {
     const history = historyOf([
       [0, [["r", "x", [1, 2]]]],
       [0, [["r", "x", [1]]]],
@@ -594,7 +594,7 @@ describe("the small checkers", () => {
     );
   });
 
-  it("say when they had nothing to judge", () => {
+  it("report when there was nothing to check", () => {
     const history = historyOf([[0, [["w", "x", 1]]]]);
     expect(checkMonotonicReads(history)).toMatchObject({ valid: true, judged: 0 });
     expect(bank(history)).toMatchObject({ valid: true, judged: 0 });

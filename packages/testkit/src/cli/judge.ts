@@ -1,4 +1,4 @@
-// Runs the checkers that the command asks for, and combines their results into one verdict for every model.
+// Runs the checkers that the command requests, and combines their results into one verdict for every model.
 import {
   type Anomaly,
   type CheckResult,
@@ -31,14 +31,14 @@ export interface Fault {
 
 export interface Verdict {
   readonly model: string;
-  /** `"unknown"` when nothing was found, but a search was given up. */
+  /** `"unknown"` when nothing was found, but a search was abandoned. */
   readonly valid: boolean | "unknown";
   readonly faults: readonly Fault[];
   /** The number of faults of each kind, if there are more than in `faults`. */
   readonly counts: Readonly<Record<string, number>>;
   /** The models that the history does not rule out. Empty when linearizability was checked. */
   readonly notRuledOut: readonly Model[];
-  /** Descriptions of the searches that were given up. */
+  /** Descriptions of the searches that were abandoned. */
   readonly givenUp: readonly string[];
   /** How many observations each small check used. */
   readonly judged: Readonly<Record<string, number>>;
@@ -65,7 +65,7 @@ export interface JudgeOptions {
   readonly initial: Value;
   /**
    * How many configurations of one object, or edges for one kind of cycle, are explored before a search is
-   * given up.
+   * abandoned.
    */
   readonly limit?: number;
 }
@@ -126,6 +126,6 @@ function smallCheck(name: string): (history: History) => CheckResult {
   if (known !== undefined) return known;
   const [, total] = /^bank=(-?\d+(?:\.\d+)?)$/.exec(name) ?? [];
   if (total === undefined)
-    throw new RangeError(`No check is called ${name}; there are ${SMALL_CHECK_NAMES.join(", ")}`);
+    throw new RangeError(`Unknown check ${name}; the checks are ${SMALL_CHECK_NAMES.join(", ")}`);
   return (history) => checkBankTotal(history, { total: Number(total) });
 }

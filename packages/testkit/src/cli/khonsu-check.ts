@@ -3,7 +3,7 @@
 import { run } from "./program.ts";
 
 process.stdin.setEncoding("utf8");
-// A reader such as `head` closes the pipe when it has read enough. That is no error.
+// A reader such as `head` closes the pipe when it has read enough. That is not an error.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
   process.exit();

@@ -63,13 +63,13 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
         .default("strict-serializable"),
     )
     .addOption(
-      new Option("-f, --format <format>", "form of the history; told by its beginning if left out").choices([
+      new Option("-f, --format <format>", "history format; detected from the input by default").choices([
         ...FORMATS,
       ]),
     )
-    .option("--also <checks...>", `small checks to make as well: ${SMALL_CHECK_NAMES.join(", ")}`, [])
+    .option("--also <checks...>", `additional checks to run: ${SMALL_CHECK_NAMES.join(", ")}`, [])
     .option("--initial <json>", "value of each register before the first write", parseInitial, null)
-    .option("--limit <count>", "steps after which a search is given up (exit status 3)", parseLimit)
+    .option("--limit <count>", "steps after which a search is abandoned (exit status 3)", parseLimit)
     .option("--json", "print the verdict as JSON")
     .option("--svg <directory>", "draw each fault into this directory")
     .addHelpText("after", EXAMPLES)
@@ -78,15 +78,15 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
     });
   program
     .command("convert")
-    .description("Writes a history in another form.")
+    .description("Converts a history to another format.")
     .argument("<history>", "file to read; - for standard input")
     .addOption(
-      new Option("-f, --format <format>", "form of the history; told by its beginning if left out").choices([
+      new Option("-f, --format <format>", "history format; detected from the input by default").choices([
         ...FORMATS,
       ]),
     )
     .addOption(new Option("-t, --to <format>", "form to write").choices([...FORMATS]).makeOptionMandatory())
-    .option("-o, --out <file>", "file to write; standard output if left out")
+    .option("-o, --out <file>", "file to write; standard output by default")
     .action(async (source: string, options: { format?: Format; to: Format; out?: string }) => {
       await convert(source, options, terminal);
     });
@@ -154,16 +154,16 @@ function draw(verdict: Verdict, history: History, directory: string): Map<Fault,
 function parseInitial(text: string): Value {
   const value: unknown = JSON.parse(text);
   if (value === null || ["string", "number", "boolean"].includes(typeof value)) return value as Value;
-  throw new RangeError(`An initial value is a JSON string, number, true, false or null, not ${text}`);
+  throw new RangeError(`An initial value must be a JSON string, number, true, false or null, not ${text}`);
 }
 
 function parseLimit(text: string): number {
   const limit = Number(text);
   if (limit > 0) return limit;
-  throw new RangeError(`A limit is a number above 0, not ${text}`);
+  throw new RangeError(`A limit must be a number above 0, not ${text}`);
 }
 
-/** Whether an error comes from the input or the options. Other errors are faults of this program. */
+/** Whether an error comes from the input or the options. Other errors are bugs in this program. */
 function isUnusableInput(error: unknown): error is Error {
   if (error instanceof HistoryError || error instanceof RangeError || error instanceof SyntaxError)
     return true;

@@ -21,7 +21,7 @@ export function textReport(
       ? [pc.bold(`Seen as well, though ${verdict.model} allows it:`), "", ...others.map(tell)]
       : []),
     ...Object.entries(verdict.judged).map(([name, judged]) => `${name}: ${judged} observations judged.`),
-    ...verdict.givenUp.map((what) => pc.yellow(`Given up, because the search grew too large: ${what}.`)),
+    ...verdict.givenUp.map((what) => pc.yellow(`Abandoned because the search grew too large: ${what}.`)),
     ...(verdict.notRuledOut.length > 0 ? [`Not ruled out: ${verdict.notRuledOut.join(", ")}.`] : []),
     conclusion(verdict),
     "",

@@ -25,6 +25,6 @@ async function firstFailure(fault: Fault | undefined): Promise<string | undefine
   return undefined;
 }
 
-test.each(FAULTS)("a log that %s is found out", async (fault) => {
+test.each(FAULTS)("a log that %s fails the suite", async (fault) => {
   expect(await firstFailure(fault)).toBeDefined();
 });

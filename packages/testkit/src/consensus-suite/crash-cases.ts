@@ -16,7 +16,7 @@ async function crashAll(replicas: Replicas): Promise<void> {
 }
 
 export const CRASH_CASES: Cases = {
-  "what was acknowledged survives a crash of all replicas at once": async (replicas) => {
+  "acknowledged commands survive a simultaneous crash of all replicas": async (replicas) => {
     const names: string[] = [];
     for (let round = 0; round < 4; round++) {
       for (let i = 0; i < 10; i++) {
@@ -28,7 +28,7 @@ export const CRASH_CASES: Cases = {
     }
   },
 
-  "what was acknowledged survives when others were in progress": async (replicas) => {
+  "acknowledged commands survive a crash with other proposals in progress": async (replicas) => {
     for (let round = 0; round < 5; round++) {
       const acknowledged = new Set<string>();
       const proposed: string[] = [];
@@ -37,7 +37,7 @@ export const CRASH_CASES: Cases = {
         const name = `command ${round}.${i}`;
         proposed.push(name);
         const proposing = replicas.consensus(replicas.id(i)).propose(command(name));
-        // Some of these proposals are never answered, which is the purpose of the case.
+        // Some of these proposals never get a response, which is the purpose of the case.
         proposing.then(
           () => acknowledged.add(name),
           () => {},
@@ -52,29 +52,27 @@ export const CRASH_CASES: Cases = {
     }
   },
 
-  "a command that was in doubt can be proposed again, and is there once or twice, the same everywhere":
-    async (replicas) => {
-      for (let round = 0; round < 5; round++) {
-        const name = `command ${round}`;
-        const id = replicas.id(round);
-        await replicas.barrier(id);
-        replicas
-          .consensus(id)
-          .propose(command(name))
-          .catch(() => {});
-        for (let turn = 0; turn < round; turn++) await Promise.resolve();
-        await replicas.crash(id);
-        await replicas.open(id);
-        await replicas.propose(id, name);
-        const applied = await replicas.agreed();
-        assert.ok(
-          [1, 2].includes(countOf(applied, name)),
-          `${name} is there ${countOf(applied, name)} times`,
-        );
-      }
-    },
+  "an in-doubt command can be proposed again, and appears once or twice, identically on all replicas": async (
+    replicas,
+  ) => {
+    for (let round = 0; round < 5; round++) {
+      const name = `command ${round}`;
+      const id = replicas.id(round);
+      await replicas.barrier(id);
+      replicas
+        .consensus(id)
+        .propose(command(name))
+        .catch(() => {});
+      for (let turn = 0; turn < round; turn++) await Promise.resolve();
+      await replicas.crash(id);
+      await replicas.open(id);
+      await replicas.propose(id, name);
+      const applied = await replicas.agreed();
+      assert.ok([1, 2].includes(countOf(applied, name)), `${name} is there ${countOf(applied, name)} times`);
+    }
+  },
 
-  "a replica that was applied to before starts again, with the same commands": async (replicas) => {
+  "a replica that has applied commands restarts with the same commands": async (replicas) => {
     await replicas.propose(replicas.id(0), "one");
     await replicas.propose(replicas.id(0), "two");
     const before = [...(await replicas.agreed())];
@@ -90,7 +88,7 @@ export const CRASH_CASES: Cases = {
 
 /** Cases for three or more replicas. */
 export const MINORITY_CASES: Cases = {
-  "while one replica is gone the others continue, and it catches up": async (replicas) => {
+  "while one replica is down the others continue, and it catches up": async (replicas) => {
     const names: string[] = [];
     for (const gone of replicas.ids) {
       await replicas.barrier(gone);

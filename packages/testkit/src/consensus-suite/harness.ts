@@ -14,7 +14,7 @@ export interface ConsensusGroup {
    * Opens a replica with its existing data and a new application. Called only while the replica is not open.
    */
   open(replica: number, application: LogApplication): Promise<Consensus>;
-  /** Simulates that the process of an open replica is killed. Its handle is not used afterwards. */
+  /** Simulates killing the process of an open replica. Its handle is not used afterwards. */
   crash(replica: number): Promise<void> | void;
   /** Waits a few milliseconds. Default: real time. */
   pause?(): Promise<void>;

@@ -8,16 +8,16 @@ export const FAULTS = [
   "loses the last command in a crash",
   "applies a command twice",
   "swaps two commands on one replica",
-  "acknowledges before it is kept",
+  "acknowledges before the command is durable",
   "confirms a barrier at once",
-  "restores without what came after the checkpoint",
+  "restores without the commands after the checkpoint",
   "restores what it had applied",
   "never saves",
-  "drops a replica's commands while another is gone",
+  "drops a replica's commands while another is down",
   "gives the wrong result",
   "merges equal commands",
   "cuts large commands",
-  "names itself the leader everywhere",
+  "reports every replica as the leader",
   "starts again with nothing",
 ] as const;
 
@@ -50,7 +50,7 @@ export class MemoryGroup implements ConsensusGroup {
     if (checkpoint !== undefined) {
       application.restore(checkpoint.image);
       running.applied = checkpoint.applied;
-      if (this.#fault === "restores without what came after the checkpoint")
+      if (this.#fault === "restores without the commands after the checkpoint")
         running.applied = this.#log.length;
       if (this.#fault === "restores what it had applied") running.applied -= 10;
     }
@@ -75,7 +75,7 @@ export class MemoryGroup implements ConsensusGroup {
   }
 
   async #propose(replica: number, running: Running, command: Uint8Array): Promise<unknown> {
-    if (this.#fault === "acknowledges before it is kept") {
+    if (this.#fault === "acknowledges before the command is durable") {
       setImmediate(() => !running.isGone && this.#append(replica, command));
       return undefined;
     }
@@ -92,7 +92,7 @@ export class MemoryGroup implements ConsensusGroup {
       return this.#log.length;
     }
     if (
-      this.#fault !== "drops a replica's commands while another is gone" ||
+      this.#fault !== "drops a replica's commands while another is down" ||
       this.#running.size === this.replicas.length ||
       replica % 2 === 1
     ) {
@@ -120,7 +120,7 @@ export class MemoryGroup implements ConsensusGroup {
       try {
         while (!running.isGone && running.applied < this.#log.length) this.#applyNext(replica, running);
       } catch {
-        // The application refuses a command, so the replica stops there.
+        // The application rejects a command, so the replica stops there.
         running.isGone = true;
       }
     });
@@ -141,7 +141,7 @@ export class MemoryGroup implements ConsensusGroup {
 
   #status(replica: number, { applied }: Running): ConsensusStatus {
     const leader =
-      this.#fault === "names itself the leader everywhere" ? replica : Math.min(...this.#running.keys());
+      this.#fault === "reports every replica as the leader" ? replica : Math.min(...this.#running.keys());
     return { isLeader: leader === replica, leader, applied };
   }
 }

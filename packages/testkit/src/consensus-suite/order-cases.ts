@@ -13,13 +13,13 @@ function range(count: number): number[] {
 }
 
 export const ORDER_CASES: Cases = {
-  "a command is applied once, and its proposer gets what was made of it": async (replicas) => {
+  "a command is applied once, and its proposer gets the result": async (replicas) => {
     const result = await replicas.propose(replicas.id(0), "first");
     assert.ok(result === "1:first" || result === undefined, String(result));
     assert.deepEqual(await replicas.agreed(), ["first"]);
   },
 
-  "commands of which each waits for the one before keep their order": async (replicas) => {
+  "sequential commands keep their order": async (replicas) => {
     const names = range(40).map((index) => `command ${index}`);
     for (const [index, name] of names.entries()) await replicas.propose(replicas.id(index), name);
     assert.deepEqual(await replicas.agreed(), names);
@@ -39,22 +39,20 @@ export const ORDER_CASES: Cases = {
     }
   },
 
-  "two equal commands are two": async (replicas) => {
+  "two equal commands are both applied": async (replicas) => {
     await replicas.propose(replicas.id(0), "again");
     await replicas.propose(replicas.id(0), "again");
     assert.deepEqual(await replicas.agreed(), ["again", "again"]);
   },
 
-  "empty and large commands arrive as they were": async (replicas) => {
+  "empty and large commands arrive unchanged": async (replicas) => {
     await replicas.propose(replicas.id(0), "");
     const large = `${"x".repeat(300_000)} the end`;
     await replicas.propose(replicas.id(1), large);
     assert.deepEqual(await replicas.agreed(), ["", `${large.length}:${large.slice(-20)}`]);
   },
 
-  "after a barrier, on whichever replica, everything acknowledged before it is applied there": async (
-    replicas,
-  ) => {
+  "after a barrier on any replica, all earlier acknowledged commands are applied there": async (replicas) => {
     for (const index of range(20)) {
       const name = `command ${index}`;
       await replicas.propose(replicas.id(index), name);
@@ -91,13 +89,13 @@ export const ORDER_CASES: Cases = {
 };
 
 export const CHECKPOINT_CASES: Cases = {
-  "a replica continues from its checkpoint, with what came after it": async (replicas) => {
+  "a replica resumes from its checkpoint and applies the later commands": async (replicas) => {
     const names = range(MANY).map((index) => `command ${index}`);
     for (let from = 0; from < MANY; from += 30) {
       const some = names.slice(from, from + 30);
       await Promise.all(some.map((name, index) => replicas.propose(replicas.id(index), name)));
     }
-    // The image is written to disk in the background, which takes a while.
+    // The checkpoint is written to disk in the background, which takes a while.
     for (let pauses = 0; pauses < 5; pauses++) await replicas.pause();
     const before = [...(await replicas.agreed())];
     const saved = replicas.ids.map((id) => replicas.application(id).saved);

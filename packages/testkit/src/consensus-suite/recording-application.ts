@@ -1,6 +1,6 @@
 /**
  * The application of the suite. It records all commands in order, and checks what a log promises to its
- * application: indexes rise, calls do not overlap, and no command comes before `restore` has replaced the
+ * application: indexes increase, calls do not overlap, and no command comes before `restore` has replaced the
  * state. It prepares some of the commands asynchronously.
  */
 import assert from "node:assert/strict";
@@ -24,8 +24,8 @@ export class RecordingApplication implements LogApplication {
   readonly #pause: () => Promise<void>;
 
   /**
-   * @param onFault called when the log breaks a promise. An error alone is not enough, since the log may
-   * survive it or stop for good.
+   * @param onFault called when the log violates a guarantee. An error alone is not enough, since the log may
+   * survive it or stop permanently.
    */
   constructor(onFault: (fault: unknown) => void, pause: () => Promise<void>) {
     this.#onFault = onFault;
@@ -60,7 +60,7 @@ export class RecordingApplication implements LogApplication {
       const checkpointData = encoder.encode(
         JSON.stringify({ commands: this.commands, last: this.#last } satisfies CheckpointData),
       );
-      // The image is returned in pieces, which the log must join.
+      // The checkpoint data is returned in chunks, which the log must join.
       return [checkpointData.subarray(0, 1), checkpointData.subarray(1)];
     });
   }
@@ -68,7 +68,7 @@ export class RecordingApplication implements LogApplication {
   restore(checkpointData: Uint8Array): void {
     this.#alone(() => {
       const { commands, last } = JSON.parse(decoder.decode(checkpointData)) as CheckpointData;
-      assert.ok(last >= this.#last, `Restored to ${last} at ${this.#last}: the state never goes back`);
+      assert.ok(last >= this.#last, `Restored to ${last} at ${this.#last}: the state must never go back`);
       this.restored++;
       this.commands.splice(0, this.commands.length, ...commands);
       this.#last = last;

@@ -17,7 +17,7 @@ export class Replicas {
   readonly #group: ConsensusGroup;
   readonly #open = new Map<number, Open>();
 
-  /** Rejects as soon as the log breaks a promise to an application. */
+  /** Rejects as soon as the log violates a guarantee to an application. */
   readonly harmed: Promise<never>;
   #harm: (fault: unknown) => void = () => {};
 
@@ -48,7 +48,7 @@ export class Replicas {
     await this.#group.crash(id);
   }
 
-  /** The `index`-th replica. The count starts again after the last one. */
+  /** The `index`-th replica. The index wraps around. */
   id(index: number): number {
     return this.ids[index % this.ids.length]!;
   }
@@ -69,7 +69,7 @@ export class Replicas {
 
   async until(what: string, holds: () => boolean): Promise<void> {
     for (let i = 0; !holds(); i++) {
-      assert.ok(i < PAUSES_MAX, `It does not come about that ${what}`);
+      assert.ok(i < PAUSES_MAX, `Timed out waiting until ${what}`);
       await this.pause();
     }
   }
@@ -107,7 +107,7 @@ export class Replicas {
       try {
         return await attempt();
       } catch (error) {
-        if (i >= PAUSES_MAX / 10) throw new Error(`It does not come about that ${what}`, { cause: error });
+        if (i >= PAUSES_MAX / 10) throw new Error(`Timed out waiting until ${what}`, { cause: error });
         await this.pause();
       }
     }

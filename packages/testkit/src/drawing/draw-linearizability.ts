@@ -1,6 +1,6 @@
 // Draws a history that is not linearizable. Each process has a row, and time runs from left to right. The
-// operation that fits nowhere is red, and the ones in flight with it are yellow. The last steps of the
-// longest possible order are below.
+// operation that cannot be linearized is red, and the ones in flight with it are yellow. The last steps of
+// the longest possible order are below.
 import type { LinearizabilityFailure } from "../checkers/linearizability/linearizability.ts";
 import { describeMicroOp, describePlace, operationName } from "../history/describe.ts";
 import type { History, MicroOp } from "../history/operation.ts";

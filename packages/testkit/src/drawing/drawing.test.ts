@@ -58,7 +58,7 @@ describe("pictures", () => {
     expect(svg).toContain("internal: T0");
   });
 
-  it("leave out steps of long transactions that have no part in it", () => {
+  it("omit irrelevant steps of long transactions", () => {
     const many = Array.from({ length: 30 }, (_, number): MicroOp => ["append", `other/${number}`, number]);
     const history = [
       at(0, [["r", "x", []], ...many, ["append", "y", 1]]),
@@ -72,7 +72,7 @@ describe("pictures", () => {
     expect(svg).not.toContain("other/7");
   });
 
-  it("show the operation that fits nowhere", () => {
+  it("show the operation that cannot be linearized", () => {
     const history: Operation[] = [
       { process: 0, invoke: 0, complete: 1, outcome: "ok", ops: [["w", "x", 1]] },
       { process: 1, invoke: 2, outcome: "unknown", ops: [["w", "x", 2]] },
@@ -85,7 +85,7 @@ describe("pictures", () => {
     expect(svg).toContain("process 2");
   });
 
-  it("break and cut long texts", () => {
+  it("wrap and truncate long text", () => {
     expect(wrapped("one two three", 8)).toEqual(["one two", "three"]);
     expect(shortened("abcdefghijklmnop", 9)).toBe("abc … nop");
     expect(wrapped("x".repeat(50), 20)[0]).toHaveLength(20);

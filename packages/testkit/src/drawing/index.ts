@@ -1,3 +1,3 @@
-// Pictures of what the checkers found.
+// Diagrams of the checkers' findings.
 export { type Drawable, drawAnomaly } from "./draw-anomaly.ts";
 export { drawLinearizabilityFailure } from "./draw-linearizability.ts";

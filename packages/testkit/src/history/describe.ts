@@ -44,7 +44,7 @@ export function describePlace(operation: Operation): string {
   return `process ${operation.process}, ${operation.invoke} to ${end}${outcome}`;
 }
 
-/** The name, place and micro-operations of an operation on one line. */
+/** The name, process, times and micro-operations of an operation on one line. */
 export function describeOperation(operation: Operation, index: number): string {
   const ops = operation.ops.map(describeMicroOp).join(" · ");
   return `${operationName(index)} (${describePlace(operation)}): ${ops}`;

@@ -1,8 +1,8 @@
 // Reads and writes EDN, the notation of Clojure, in which Jepsen and Elle store histories. A file has one
 // event after the other, or one vector of events.
 //
-// The library edn-data converts the values. It ignores missing or wrong brackets, so this file cuts the text
-// into forms itself, checks the brackets and counts the lines.
+// The library edn-data converts the values. It ignores missing or wrong brackets, so this file splits the
+// text into forms itself, checks the brackets and counts the lines.
 import { parseEDNString, toEDNString } from "edn-data";
 import { HistoryError } from "./history-error.ts";
 import type { JepsenEvent, WrittenEvent } from "./jepsen-events.ts";
@@ -17,7 +17,7 @@ export interface EdnForm {
 const CLOSER: Readonly<Record<string, string>> = { "(": ")", "[": "]", "{": "}" };
 
 /**
- * Cuts a text into its top-level maps, or into those of one vector or list around them.
+ * Splits a text into its top-level maps, or into those of one vector or list around them.
  * @throws {HistoryError} when brackets do not match or a form is incomplete
  */
 export async function* ednForms(
@@ -79,7 +79,7 @@ class FormCutter {
   end(): void {
     const last = this.open.at(-1);
     if (last !== undefined)
-      throw new HistoryError(`what was opened here is never closed with ${last.closer}`, {
+      throw new HistoryError(`missing ${last.closer} for the bracket opened here`, {
         source: this.source,
         line: last.line,
       });
@@ -98,7 +98,7 @@ class FormCutter {
   }
 }
 
-/** The event in a form. @throws {HistoryError} without a place when it is not a map */
+/** The event in a form. @throws {HistoryError} without a location when it is not a map */
 export function parseEdnEvent(form: string): JepsenEvent {
   const value = parseEDNString(form, {
     mapAs: "map",

@@ -89,7 +89,7 @@ describe("histories of Jepsen and Elle", () => {
     expect(await read(JSON.stringify(events, undefined, 2))).toEqual(expected);
   });
 
-  it("count by position when times are missing or stand still", async () => {
+  it("count by position when times are missing or do not advance", async () => {
     const text = `{:process 0, :type :invoke, :f :read, :value nil, :time 5}
       {:process 1, :type :invoke, :f :write, :value 3, :time 5}
       {:process 0, :type :ok, :f :read, :value 3, :time 6}
@@ -147,12 +147,12 @@ describe("histories of Jepsen and Elle", () => {
       "{:process 0, :type :invoke, :f :txn, :value [[:push 1 2]]}\n{:process 0, :type :ok, :f :txn, :value [[:push 1 2]]}",
       'h:2: "push" is not',
     ],
-    ["{:process 0, :type :invoke\n :f :txn", "h:1: what was opened here is never closed with }"],
+    ["{:process 0, :type :invoke\n :f :txn", "h:1: missing } for the bracket opened here"],
     ["{:process 0, :type :invoke, :f :txn, :value [[:r 1 nil}}", "h:1: unexpected }: ] was expected"],
     ["{:a 1}\n]", "h:2: unexpected ]: nothing is open"],
-    ["hello", "h:1: this is no history"],
+    ["hello", "h:1: this is not a history"],
   ];
-  it.each(faults)("names the place and the fault: %s", async (text, message) => {
+  it.each(faults)("reports the location and the problem: %s", async (text, message) => {
     await expect(read(text)).rejects.toThrow(HistoryError);
     await expect(read(text)).rejects.toThrow(message);
   });
@@ -172,14 +172,14 @@ describe("histories of Porcupine", () => {
     ]);
   });
 
-  it("name item and fault", async () => {
+  it("report the item and the problem", async () => {
     await expect(
       read('[{"ClientId":0,"Input":{"op":"append","key":"a"},"Call":0,"Return":1}]'),
     ).rejects.toThrow('h item 0: "op" is get, put or cas, not "append"');
   });
 });
 
-describe("the form of a history", () => {
+describe("format detection", () => {
   it.each([
     ['{"khonsuHistory":1}\n', "jsonl"],
     ['{"process":0,"ops":[]}\n', "jsonl"],
@@ -258,7 +258,7 @@ describe("a history written and read again", () => {
     .map((op) => [op]);
   const all: readonly Outcome[] = ["ok", "ok", "fail", "unknown"];
 
-  it.each(["edn", "json"] as const)("says the same in %s", async (format) => {
+  it.each(["edn", "json"] as const)("is unchanged in %s", async (format) => {
     for (const micros of [txn, register]) {
       await fc.assert(
         fc.asyncProperty(histories(micros, all), async (history) => {
@@ -270,7 +270,7 @@ describe("a history written and read again", () => {
     }
   });
 
-  it("says the same in Porcupine's form, apart from operations that failed", async () => {
+  it("is unchanged in Porcupine's format, except for failed operations", async () => {
     await fc.assert(
       fc.asyncProperty(histories(register, ["ok", "unknown"]), async (history) => {
         const again = await read([...writeHistory(history, "porcupine")].join(""), "porcupine");
@@ -284,7 +284,7 @@ describe("a history written and read again", () => {
     );
   });
 
-  it("refuses what a form cannot say", () => {
+  it("is rejected if the format cannot express it", () => {
     const scan: Operation = {
       process: 0,
       invoke: 0,

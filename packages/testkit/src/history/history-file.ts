@@ -11,10 +11,10 @@ import { isRecord } from "./parse-operation.ts";
 import { parsePorcupine, writePorcupine } from "./porcupine.ts";
 
 /**
- * - `jsonl`: Khonsu's own format, one operation a line
+ * - `jsonl`: Khonsu's own format, one operation per line
  * - `edn`: events of Jepsen and Elle in EDN
- * - `json`: the same events as JSON, one a line or in one array
- * - `porcupine`: operations of Porcupine's key-value model as JSON, one a line or in one array
+ * - `json`: the same events as JSON, one per line or in one array
+ * - `porcupine`: operations of Porcupine's key-value model as JSON, one per line or in one array
  */
 export const FORMATS = ["jsonl", "edn", "json", "porcupine"] as const;
 export type Format = (typeof FORMATS)[number];
@@ -73,7 +73,7 @@ export function detectFormat(head: string, source?: string): Format {
     if (/"ClientId"\s*:/.test(first)) return "porcupine";
     return /"(ops|khonsuHistory)"\s*:/.test(first) ? "jsonl" : "json";
   }
-  throw new HistoryError("this is no history: neither JSON nor EDN at its beginning", { source, line: 1 });
+  throw new HistoryError("this is not a history: it begins with neither JSON nor EDN", { source, line: 1 });
 }
 
 interface Placed {
@@ -123,7 +123,7 @@ function parseJson(text: string, place: Placed["place"]): unknown {
   }
 }
 
-/** Adds the place in the input to errors about one value. */
+/** Adds the location in the input to errors about one value. */
 function atPlace<T>(place: Placed["place"], parse: () => T): T {
   try {
     return parse();

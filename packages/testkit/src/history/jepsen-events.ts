@@ -40,7 +40,7 @@ export class JepsenPairing {
   private lastTime = Number.NEGATIVE_INFINITY;
   private isTimed = true;
 
-  /** @throws {HistoryError} without a place, when the event does not fit the earlier ones */
+  /** @throws {HistoryError} without a location, when the event does not fit the earlier ones */
   push(event: JepsenEvent): void {
     const position = this.position++;
     const { process, type } = event;
@@ -67,7 +67,7 @@ export class JepsenPairing {
 
   /**
    * The operations in order of completion, followed by those that never completed. Their times are the
-   * recorded ones if those strictly rise. Otherwise they are the positions of the events.
+   * recorded ones if those strictly increase. Otherwise they are the positions of the events.
    */
   operations(): Operation[] {
     for (const [process, { event, position }] of this.invoked) {

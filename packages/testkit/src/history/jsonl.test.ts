@@ -13,7 +13,7 @@ async function read(text: string | string[]): Promise<Operation[]> {
 const line = '{"process":0,"invoke":1,"complete":2,"outcome":"ok","ops":[["append","x",1],["r","y",[1,2]]]}';
 
 describe("JSON lines", () => {
-  it("reads what it wrote, however the text is cut into chunks", async () => {
+  it("reads its own output, however the text is split into chunks", async () => {
     const value = fc.oneof(fc.integer(), fc.string(), fc.boolean(), fc.constant(null));
     const key = fc.oneof(fc.integer(), fc.string());
     const micro: fc.Arbitrary<MicroOp> = fc.oneof(
@@ -65,8 +65,8 @@ describe("JSON lines", () => {
     [line.replace('["append","x",1]', '"append"'), 'a micro-operation is a list, not "append"'],
     [line.replace('"append","x"', '"push","x"'), '"push" is not a micro-operation'],
     [line.replace('"append","x"', '"append",null'), "is a string or a number, not null"],
-    [line.replace("[1,2]", "[[1]]"), "what was read is not a value or a list of values"],
-    [line.replace(",[1,2]", ""), "what was read is missing"],
+    [line.replace("[1,2]", "[[1]]"), "the read result is not a value or a list of values"],
+    [line.replace(",[1,2]", ""), "the read result is missing"],
     [line.replace('["append","x",1]', '["append","x"]'), "append takes a value"],
     [line.replace('["append","x",1]', '["cas","x",1]'), "cas takes an expected and a new value"],
     [line.replace('["append","x",1]', '["contains","x",1]'), "contains ends with true or false"],
@@ -74,7 +74,7 @@ describe("JSON lines", () => {
     [line.replace('["append","x",1]', '["scan",{},[["a"]]]'), "a row of a scan is [key, what it held]"],
     ['{"khonsuHistory":2}', "written in version 2 of the format"],
   ];
-  it.each(faults)("names file, line and fault: %s", async (text, message) => {
+  it.each(faults)("reports the file, the line and the problem: %s", async (text, message) => {
     const reading = read(`${line}\n${text}\n${line}`);
     await expect(reading).rejects.toThrow(HistoryError);
     await expect(read(`${line}\n${text}\n${line}`)).rejects.toThrow(message);

@@ -1,4 +1,4 @@
-// Reads and writes Khonsu's own format: one JSON object a line for each operation, with invocation and
+// Reads and writes Khonsu's own format: one line with a JSON object for each operation, with invocation and
 // completion together (HF-1).
 import { HistoryError } from "./history-error.ts";
 import { linesOf } from "./lines.ts";
@@ -55,8 +55,11 @@ function parseLine(text: string, line: number, source: string | undefined): unkn
   const version = (value as { khonsuHistory?: unknown } | null)?.khonsuHistory;
   if (version === undefined) return value;
   if (version === HISTORY_VERSION) return undefined;
-  throw new HistoryError(`written in version ${version} of the format; this reads ${HISTORY_VERSION}`, {
-    source,
-    line,
-  });
+  throw new HistoryError(
+    `written in version ${version} of the format; this release reads ${HISTORY_VERSION}`,
+    {
+      source,
+      line,
+    },
+  );
 }

@@ -1,4 +1,4 @@
-// Cuts a text that arrives in chunks into numbered lines, without holding the whole text in memory.
+// Splits a text that arrives in chunks into numbered lines, without holding the whole text in memory.
 
 export interface Line {
   readonly text: string;

@@ -5,8 +5,8 @@ import type { MicroOp, Operation, Outcome } from "./operation.ts";
 const OUTCOMES: ReadonlySet<unknown> = new Set<Outcome>(["ok", "fail", "unknown"]);
 
 /**
- * Checks the form of one operation. @throws {HistoryError} without a place, because only the caller knows the
- * line
+ * Checks the form of one operation. @throws {HistoryError} without a location, because only the caller knows
+ * the line
  */
 export function parseOperation(value: unknown): Operation {
   if (!isRecord(value)) throw new HistoryError(`an operation is an object, not ${show(value)}`);
@@ -45,10 +45,10 @@ export function assertMicroOp(op: unknown, outcome: Outcome): asserts op is Micr
 function microOpProblem(name: unknown, op: readonly unknown[], outcome: Outcome): string | undefined {
   switch (name) {
     case "r":
-      if (outcome === "ok" && op[2] === undefined) return "what was read is missing";
+      if (outcome === "ok" && op[2] === undefined) return "the read result is missing";
       return op[2] === undefined || isObserved(op[2])
         ? undefined
-        : "what was read is not a value or a list of values";
+        : "the read result is not a value or a list of values";
     case "w":
     case "append":
     case "add":

@@ -8,7 +8,7 @@ import { HistoryError } from "./history-error.ts";
 import type { History, MicroOp, Operation } from "./operation.ts";
 import { assertMicroOp, isRecord, show } from "./parse-operation.ts";
 
-/** One operation from a parsed JSON value. @throws {HistoryError} without a place */
+/** One operation from a parsed JSON value. @throws {HistoryError} without a location */
 export function parsePorcupine(value: unknown): Operation {
   if (!isRecord(value)) throw new HistoryError(`an operation is an object, not ${show(value)}`);
   const { ClientId: process, Call: invoke, Return: complete } = value;

@@ -27,13 +27,13 @@ interface Row {
 
 const program = new Command("mutants")
   .description(
-    "Plants known bugs in a copy of the product, one after the other, and shows that its tests notice.",
+    "Injects known bugs into a copy of the product, one at a time, and checks that its tests detect them.",
   )
   .argument("<suite>", suiteNames.join(", "))
   .option("--only <names...>", "these mutants only")
-  .option("--base <text>", "what seeds are derived from", "mutant")
+  .option("--base <text>", "base from which seeds are derived", "mutant")
   .option("--control <n>", "seeds that the unchanged product must pass first", "100")
-  .option("--minutes <m>", "at most so many for each mutant (default: as the suite says)")
+  .option("--minutes <m>", "maximum number of seeds per mutant (default: set by the suite)")
   .option("--markdown", "print the result as a Markdown table")
   .option("--json", "print the result as JSON")
   .action(main);
@@ -56,7 +56,7 @@ async function main(suiteName: string, options: CommandLineOptions): Promise<voi
 
 function chosenOf(suite: MutantSuite, { only }: CommandLineOptions): readonly Mutant[] {
   const chosen = suite.mutants.filter(({ name }) => only === undefined || only.includes(name));
-  if (chosen.length === 0) throw new RangeError("Cannot try mutants: none has such a name");
+  if (chosen.length === 0) throw new RangeError("Cannot run mutants: no mutant has that name");
   return chosen;
 }
 

@@ -27,7 +27,7 @@ describe("mutants", () => {
     expect(() => replaceOnce("b b", "b", "x", "here")).toThrowError("more than once");
   });
 
-  test.each(suiteNames)("every mutant of %s has a name of its own and still applies", async (name) => {
+  test.each(suiteNames)("every mutant of %s has a unique name and still applies", async (name) => {
     const { mutants } = await loadSuite(name);
     expect(new Set(mutants.map((mutant) => mutant.name)).size).toBe(mutants.length);
     for (const mutant of mutants) {

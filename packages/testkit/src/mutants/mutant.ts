@@ -68,7 +68,7 @@ export interface VitestRun {
   readonly isLong?: boolean;
 }
 
-/** A trial that makes the runs one after another and stops at the first failing test. */
+/** A trial that executes the runs one after another and stops at the first failing test. */
 export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): MutantTrial {
   const commands = runs.map(({ root, args, isLong }) => {
     const vitest = `node_modules/.bin/vitest run --root packages/${root} --bail=1 --reporter=default ${args}`;

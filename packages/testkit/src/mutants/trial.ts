@@ -85,7 +85,7 @@ interface SimulatorReport {
 
 /**
  * The verdict for a simulator that ended with an error that nothing awaited. A syntax error comes from the
- * mutant itself and is no verdict.
+ * mutant itself and is not a verdict.
  */
 function crashVerdict(stderr: string, seconds: number): Verdict {
   const thrown = /^(?:\[?)(\w*(?:Error|Violation|Failure))\b.*$/m.exec(stripVTControlCharacters(stderr));

@@ -4,7 +4,7 @@ import { BYTES_CODEC, TEXT_CODEC } from "./disk-codec.ts";
 import { Prng } from "./prng.ts";
 
 describe("disk codec", () => {
-  test("rot changes a value, a tear leaves a shorter prefix, and neither touches the original", () => {
+  test("rot changes a value, a tear leaves a shorter prefix, and neither modifies the original", () => {
     fc.assert(
       fc.property(fc.integer(), fc.string(), fc.uint8Array(), (seed, text, bytes) => {
         const prng = new Prng(seed);

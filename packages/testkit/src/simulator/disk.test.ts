@@ -18,7 +18,7 @@ function setup(seed: number, tearsBatches = true) {
 }
 
 describe("disk", () => {
-  test("a crash keeps what was reported as synced, a prefix of the rest, and at most one torn record", () => {
+  test("a crash keeps all writes reported as synced, a prefix of the rest, and at most one torn record", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 0, max: 3_000 }), (seed, crashUs) => {
         const { scheduler, disk, put } = setup(seed);
@@ -95,7 +95,7 @@ describe("disk", () => {
     expect(disk.read("c")).toEqual({ kind: "value", value: "3" });
   });
 
-  test("what is written behind a failed write is never kept, not even by a crash", () => {
+  test("writes after a failed write are never durable, not even after a crash", () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const { scheduler, disk, put } = setup(seed);
@@ -133,7 +133,7 @@ describe("disk", () => {
     expect(disk.read("a")).toEqual({ kind: "missing" });
   });
 
-  test("a crash within a completion silences the completions after it", () => {
+  test("a crash within a completion suppresses the completions after it", () => {
     const { scheduler, disk, put } = setup(4);
     const done: string[] = [];
     disk.write(put("first", "1"), () => done.push("first"));

@@ -161,7 +161,7 @@ export class Disk<V> {
     this.#slowness = factor;
   }
 
-  /** Lets no sync end until `resume`. */
+  /** Blocks all syncs until `resume`. */
   stall(): void {
     this.#stalled = true;
     this.#timer?.cancel();

@@ -4,7 +4,7 @@ import { FaultAtlas } from "./fault-atlas.ts";
 import { Prng } from "./prng.ts";
 
 describe("fault atlas", () => {
-  test("of each item a majority stays whole, a wiped disk included, and the choice never changes", () => {
+  test("a majority of each item's copies stays intact, even with a wiped disk, and the choice is stable", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 9 }), fc.boolean(), (seed, size, wipes) => {
         const nodes = Array.from({ length: size }, (_, index) => index + 1);

@@ -10,7 +10,7 @@ import type { Prng } from "./prng.ts";
 export interface FaultAtlasOptions {
   readonly nodes: readonly NodeName[];
   /**
-   * How many copies of an item may be damaged. Safe values leave whole copies for a prepare quorum and an
+   * How many copies of an item may be damaged. Safe values leave intact copies for a prepare quorum and an
    * accept quorum.
    */
   readonly damagedMax: number;

@@ -89,14 +89,14 @@ describe("fault injector", () => {
     expect(NODES.every((node) => system.network.isOpen(1, node))).toBe(true);
   });
 
-  test("faults of the target count under their own name, and only when they did something", () => {
+  test("target-specific faults are counted under their own name, and only if they had an effect", () => {
     const system = setup(1);
     inject(system, { kind: "target", name: "transfer", victim: 1, argument: 0 }, 1);
     inject(system, { kind: "target", name: "unknown", victim: 1, argument: 0 }, 2);
     expect(system.injector.counts).toEqual({ transfer: 1 });
   });
 
-  test("damage stays within the atlas, whatever the plan: a majority of copies is whole at all times", () => {
+  test("damage stays within the atlas, whatever the plan: a majority of copies is intact at all times", () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const system = setup(seed);
@@ -126,7 +126,7 @@ describe("fault injector", () => {
     );
   });
 
-  test("after healing nothing is left of any fault, and none follows", () => {
+  test("healing undoes all faults, and no further ones are injected", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 0, max: 1_000_000 }), (seed, healUs) => {
         const system = setup(seed);

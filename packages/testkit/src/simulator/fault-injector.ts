@@ -1,6 +1,6 @@
-// Carries out the faults of a plan on a running system. The injector knows the system only as nodes that
-// crash and pause, and that have disks and clocks. For each lasting fault it remembers how to undo it, so
-// that all faults can be healed at once.
+// Injects the faults of a plan on a running system. The injector knows the system only as nodes that crash
+// and pause, and that have disks and clocks. For each lasting fault it remembers how to undo it, so that all
+// faults can be healed at once.
 
 import type { Disk } from "./disk.ts";
 import { describeFault, type Fault, type FaultEvent, type Victim } from "./fault.ts";

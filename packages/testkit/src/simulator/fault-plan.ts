@@ -111,7 +111,7 @@ function drawFault(kind: FaultKind, prng: Prng, options: FaultPlanOptions): Faul
     case "clock": {
       const driftPpm = prng.pick([0, 200, -200, 50_000, -50_000, 300_000]);
       const seconds = prng.integer(-5_000_000, 5_000_000);
-      // Mostly seconds. An hour is like a wrong time zone, weeks are like an empty battery.
+      // Mostly seconds. An hour simulates a wrong time zone, and weeks a dead clock battery.
       const factor = prng.weighted([
         [4, 1],
         [2, 720],

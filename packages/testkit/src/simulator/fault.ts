@@ -1,5 +1,5 @@
 // The faults that a run injects, as plain data. A plan is a list of them, and a failure is reduced by leaving
-// some out. Durations are virtual microseconds. Every fault ends by itself, and lasting faults are undone
+// some out. Durations are virtual microseconds. Every fault ends automatically, and lasting faults are undone
 // when the liveness phase begins.
 
 import type { DiskError } from "./disk.ts";

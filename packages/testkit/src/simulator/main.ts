@@ -30,17 +30,17 @@ const program = new Command("sim")
   .argument("[target]", `what to simulate: ${targetNames.join(", ")}`, "paxos")
   .option(
     "--seeds <n>",
-    `how many seeds to run (default: ${DEFAULT_SEEDS}, or as many as fit with --minutes)`,
+    `how many seeds to run (default: ${DEFAULT_SEEDS}, or as many as fit in --minutes)`,
     positive,
   )
   .option("--seed <seed>", "run this one seed")
-  .option("--minutes <m>", "start no seed after so many minutes", positive)
+  .option("--minutes <m>", "start no new seed after this many minutes", positive)
   .option("--profile <name>", "draw all plans from this profile")
-  .option("--base <text>", "what seeds are derived from (default: the git commit)")
+  .option("--base <text>", "base from which seeds are derived (default: the git commit)")
   .option("--json", "print the report as JSON")
-  .option("--shrink <attempts>", "runs spent on reducing a failure", natural, 300)
+  .option("--shrink <attempts>", "maximum number of runs for shrinking a failure", natural, 300)
   .option("--trace <lines>", "last lines of the trace to print", natural, 80)
-  .option("--failures <n>", "stop after so many failures", positive, 1)
+  .option("--failures <n>", "stop after this many failures", positive, 1)
   .action(main);
 
 await program.parseAsync();
@@ -108,6 +108,6 @@ function positive(text: string): number {
 function natural(text: string): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 0)
-    throw new InvalidArgumentError("It must be 0 or a whole number above.");
+    throw new InvalidArgumentError("It must be a non-negative integer.");
   return value;
 }

@@ -20,7 +20,7 @@ function setup(quality: Partial<NetworkQuality> = {}) {
 }
 
 describe("network", () => {
-  test("a calm network delivers each message once; an ordered one in order", () => {
+  test("a fault-free network delivers each message once; an ordered one in order", () => {
     const { arrived, sendMany, network } = setup({ ordered: true });
     sendMany("a", "b", 50);
     expect(arrived).toEqual(Array.from({ length: 50 }, (_, index) => `a>b:${index}`));
@@ -37,7 +37,7 @@ describe("network", () => {
     expect(arrived.length).toBe(2_000 - network.counts.lost + network.counts.duplicated);
   });
 
-  test("a block is one-way, counted, and drops what is on its way", () => {
+  test("a block is one-way, counted, and drops messages in transit", () => {
     const { arrived, sendMany, network, scheduler } = setup();
     network.send("a", "b", 0);
     const healOne = network.block([["a", "b"]]);
@@ -55,7 +55,7 @@ describe("network", () => {
     expect(scheduler.nowUs).toBeGreaterThan(0);
   });
 
-  test("qualities overlap: the one set last holds until it is taken back", () => {
+  test("qualities overlap: the last one set applies until it is undone", () => {
     const { network } = setup();
     const [bad, worse] = [
       { ...CALM_NETWORK, loss: 0.1 },
@@ -70,7 +70,7 @@ describe("network", () => {
     expect(network.quality.loss).toBe(0);
   });
 
-  test("a clog holds messages and lets them go", () => {
+  test("a clog holds messages and then releases them", () => {
     const { arrived, sendMany, network, scheduler } = setup({ ordered: true });
     const unclog = network.clog([["a", "b"]]);
     sendMany("a", "b", 3);
@@ -80,7 +80,7 @@ describe("network", () => {
     expect(arrived).toEqual(["a>b:0", "a>b:1", "a>b:2"]);
   });
 
-  test("traffic on one link leaves the luck of another as it was", () => {
+  test("traffic on one link does not affect the random choices of another", () => {
     const alone = setup({ loss: 0.5 });
     alone.sendMany("a", "b", 30);
     const beside = setup({ loss: 0.5 });

@@ -3,7 +3,7 @@ import { SimulatedNodeClock } from "./node-clock.ts";
 import { Scheduler } from "./scheduler.ts";
 
 describe("node clock", () => {
-  test("skew, drift and jumps add up and never touch virtual time", () => {
+  test("skew, drift and jumps add up and never affect virtual time", () => {
     const scheduler = new Scheduler();
     const clock = new SimulatedNodeClock(scheduler, 500, 100_000);
     expect(clock.nowUs).toBe(500);
@@ -18,7 +18,7 @@ describe("node clock", () => {
     expect(scheduler.nowUs).toBe(2_000);
   });
 
-  test("a clock never stands still or runs back by drift", () => {
+  test("drift never stops a clock or makes it run backwards", () => {
     expect(() => new SimulatedNodeClock(new Scheduler(), 0, -1_000_000)).toThrow(RangeError);
   });
 });

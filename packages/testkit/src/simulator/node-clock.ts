@@ -49,6 +49,6 @@ export class SimulatedNodeClock {
 
 function rateOf(driftPpm: number): number {
   if (!(driftPpm > -1_000_000))
-    throw new RangeError(`Cannot set a clock to run back: drift is ${driftPpm} ppm`);
+    throw new RangeError(`Cannot set a clock to run backwards: drift is ${driftPpm} ppm`);
   return 1 + driftPpm / 1_000_000;
 }

@@ -3,7 +3,7 @@ import type { NodeName } from "./network.ts";
 import { linksOf, PARTITION_SHAPES, partitionLinks } from "./partition.ts";
 import { Prng } from "./prng.ts";
 
-/** For each node, how many nodes (itself included) it can both send to and hear from. */
+/** For each node, how many nodes (itself included) it can both send to and receive from. */
 function reach(nodes: readonly NodeName[], links: readonly (readonly [NodeName, NodeName])[]): number[] {
   const cut = new Set(links.map(([from, to]) => `${from}>${to}`));
   return nodes.map(
@@ -46,7 +46,7 @@ describe("partition", () => {
     expect(shape("one-way-link")).toEqual([["a", "b"]]);
   });
 
-  test("a symmetric partition has two sides that are whole within", () => {
+  test("a symmetric partition has two sides that are each fully connected", () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const sizes = reach(nodes, partitionLinks("symmetric", nodes, new Prng(seed)));
       const first = sizes[0]!;
@@ -54,7 +54,7 @@ describe("partition", () => {
     }
   });
 
-  test("isolate cuts all links of one node; one node alone has none", () => {
+  test("isolate cuts all links of one node; a single node has none", () => {
     expect(shape("isolate")).toHaveLength(8);
     expect(new Set(shape("isolate").map(String))).toEqual(new Set(linksOf("a", nodes).map(String)));
     for (const name of PARTITION_SHAPES) expect(shape(name, ["a"])).toEqual([]);

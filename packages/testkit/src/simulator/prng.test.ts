@@ -5,7 +5,7 @@ import { Prng } from "./prng.ts";
 const draw = (prng: Prng, count: number): number[] => Array.from({ length: count }, () => prng.uint32());
 
 describe("prng", () => {
-  test("equal seeds give equal streams, other seeds others", () => {
+  test("equal seeds give equal streams, and different seeds different ones", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer(), (one, other) => {
         expect(draw(new Prng(one), 8)).toEqual(draw(new Prng(one), 8));

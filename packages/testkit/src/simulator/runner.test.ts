@@ -45,7 +45,7 @@ const options = (overrides: Partial<RunnerOptions> = {}): RunnerOptions => ({
 });
 
 describe("runner", () => {
-  test("a failure is found and reduced to what it needs", async () => {
+  test("a failure is found and reduced to a minimal plan", async () => {
     const totals = await runSeeds(fragile, options());
     expect(totals.failures).toHaveLength(1);
     const [failure] = totals.failures;
@@ -69,7 +69,7 @@ describe("runner", () => {
     expect(totals.counts).toEqual({ writes: 20 });
   });
 
-  test("an exception of the system is a crash, a check that failed is not", () => {
+  test("an exception in the system counts as a crash, and a failed check does not", () => {
     expect(asFailure(new TypeError("x is undefined"))).toMatchObject({ kind: "crash", check: "TypeError" });
     const coded = Object.assign(new Error("disk full"), { code: "ENOSPC" });
     expect(asFailure(coded)).toMatchObject({ kind: "crash", check: "ENOSPC" });

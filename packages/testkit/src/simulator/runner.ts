@@ -25,7 +25,7 @@ export interface RunnerOptions {
   readonly seeds: Iterable<string>;
   /** Called before each seed. Returning false ends the session. */
   readonly mayContinue: () => boolean;
-  /** The maximal number of attempts to reduce one failure. 0 does not reduce it. */
+  /** The maximum number of attempts to reduce one failure. 0 does not reduce it. */
   readonly shrinkAttemptsMax: number;
   readonly traceLinesMax: number;
   /** The session ends after this many failures. */

@@ -37,7 +37,7 @@ describe("scheduler", () => {
     expect(scheduler.steps).toBe(2);
   });
 
-  test("awaiting code runs to its next await on time before the next event", async () => {
+  test("async code runs until it next waits for virtual time, before the next event", async () => {
     const scheduler = new Scheduler();
     const log: string[] = [];
     const sleep = (us: number) => new Promise<void>((resolve) => scheduler.after(us, resolve));

@@ -21,7 +21,7 @@ describe("trace", () => {
     expect(fill(100, "start").lines[0]).toBe("     1.500 n1  start");
   });
 
-  test("without lines nothing is built", () => {
+  test("builds no lines if none are kept", () => {
     const trace = new Trace({ linesMax: 0 });
     trace.add(0, 1, () => {
       throw new Error("built");

@@ -15,7 +15,7 @@ import { reloaded, writeGroups } from "./written.ts";
 export function crashCases(options: StorageSuiteOptions): void {
   const { histories = 40, test } = options;
 
-  test("a write that resolved survives a crash right after", async () => {
+  test("a write that resolved survives a crash immediately afterwards", async () => {
     await withMedium(options, async (medium) => {
       const commits = [
         commit(1, put("a", numbered(1)), put("b", numbered(2))),
@@ -37,7 +37,7 @@ export function crashCases(options: StorageSuiteOptions): void {
     });
   });
 
-  test("a crash in the middle of a write leaves a prefix of whole commits, with all that resolved", async () => {
+  test("a crash in the middle of a write leaves a prefix of whole commits, including all acknowledged ones", async () => {
     const property = fc.asyncProperty(groups({ groups: 6, commits: 4 }), fc.nat(5), async (history, at) => {
       await withMedium(options, async (medium) => {
         await crashDuring(medium, history, at);

@@ -42,7 +42,7 @@ export class FaultyStorage implements Storage {
   }
 
   async load(visit: (entry: StoredEntry) => void, options?: LoadOptions): Promise<CommitTimestamp> {
-    if (this.#inner.load === undefined) throw new TypeError("the storage under it has no load");
+    if (this.#inner.load === undefined) throw new TypeError("the underlying storage does not implement load");
     return this.#inner.load(visit, options);
   }
 

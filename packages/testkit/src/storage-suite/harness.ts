@@ -8,8 +8,8 @@ export interface StorageMedium {
   /** Opens a storage on the existing data. Called only while no storage is open. */
   open(): Promise<Storage> | Storage;
   /**
-   * Simulates that the process is killed at this moment, whatever the open storage is doing. That storage is
-   * neither closed nor used afterwards. `open` follows.
+   * Simulates killing the process at this moment, whatever the open storage is doing. That storage is neither
+   * closed nor used afterwards. `open` follows.
    */
   crash?(): Promise<void> | void;
   /** Releases all resources. Called once, at the end. */
@@ -33,7 +33,7 @@ export interface StorageSuiteOptions {
   /** A new, empty medium. */
   readonly factory: () => Promise<StorageMedium> | StorageMedium;
   readonly supports?: StorageSupports;
-  /** The number of histories that each case with random ones draws. Default: 40. */
+  /** The number of histories that each randomized case draws. Default: 40. */
   readonly histories?: number;
 }
 

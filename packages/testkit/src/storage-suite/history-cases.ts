@@ -12,7 +12,7 @@ import { reloaded, roundTrip, writeGroups } from "./written.ts";
 export function historyCases(options: StorageSuiteOptions): void {
   const { histories = 40, test } = options;
 
-  test("a put takes the place of the value, of another schema and of more chunks too", async () => {
+  test("a put replaces the value, even one with another schema or more chunks", async () => {
     const first = commit(1, put("a", numbered(0, 2), numbered(2, 2), numbered(4)), put("b", numbered(9)));
     await roundTrip(
       options,
@@ -51,13 +51,13 @@ export function historyCases(options: StorageSuiteOptions): void {
     await roundTrip(options, ...history);
   });
 
-  test("the timestamp of the last commit is kept, also when it only deleted or changed nothing", async () => {
+  test("the timestamp of the last commit is kept, even if it only deleted or changed nothing", async () => {
     await roundTrip(options, [commit(3, put("a", numbered(0)))], [commit(10, remove("a"))]);
     await roundTrip(options, [commit(3, put("a", numbered(0)))], [commit(11)]);
     await roundTrip(options, [commit(2 ** 53 - 2 ** 32, put("a", numbered(0)))]);
   });
 
-  test("thousands of keys, changed over many calls, come back", async () => {
+  test("thousands of keys, changed over many calls, are reloaded", async () => {
     const history = Array.from({ length: 50 }, (_, call) =>
       Array.from({ length: 20 }, (_, index) => {
         const timestamp = 1 + call * 20 + index;
@@ -70,7 +70,7 @@ export function historyCases(options: StorageSuiteOptions): void {
     await roundTrip(options, ...history);
   });
 
-  test("random histories, with the medium closed and opened in the middle, leave what the model says", async () => {
+  test("random histories, with the medium closed and opened in the middle, match the model", async () => {
     const property = fc.asyncProperty(
       groups({ groups: 12, commits: 4 }),
       fc.nat(12),

@@ -29,7 +29,7 @@ const mapMutations = (change: (mutation: Mutation) => Mutation[]) => (commits: r
 const MUTANTS: readonly Mutant[] = [
   { name: "deletes nothing", write: mapMutations((one) => (one.kind === "delete" ? [] : [one])) },
   {
-    name: "takes an append for a put",
+    name: "treats an append as a put",
     write: mapMutations((one) => (one.kind === "append" ? [{ ...one, kind: "put" }] : [one])),
   },
   {
@@ -128,10 +128,10 @@ async function firstFailure(mutant: Mutant): Promise<string | undefined> {
   return undefined;
 }
 
-test("a storage that is right passes when it replays its groups", async () => {
+test("a correct storage that replays its groups passes", async () => {
   expect(await firstFailure({ name: "right" })).toBeUndefined();
 });
 
-test.each(MUTANTS)("a storage that $name is found out", async (mutant) => {
+test.each(MUTANTS)("a storage that $name fails the suite", async (mutant) => {
   expect(await firstFailure(mutant)).toBeDefined();
 });

@@ -10,7 +10,7 @@ import { reloaded, writeGroups } from "./written.ts";
 export function lifeCycleCases(options: StorageSuiteOptions, load: boolean): void {
   const { test } = options;
 
-  test("writes of one commit and of many are taken in commit order", async () => {
+  test("writes of one commit and of many are applied in commit order", async () => {
     await withMedium(options, async (medium) => {
       const storage = await medium.open();
       if (load) await loadAll(storage);
@@ -29,7 +29,7 @@ export function lifeCycleCases(options: StorageSuiteOptions, load: boolean): voi
     });
   });
 
-  test("what was loaded stays as it was while the storage is written to and closed", async () => {
+  test("loaded data is unaffected by later writes and by closing", async () => {
     await withMedium(options, async (medium) => {
       const first = commit(1, put("a", numbered(1, 5)), put("b", numbered(2)));
       const second = commit(2, put("a", numbered(3)));
@@ -40,7 +40,7 @@ export function lifeCycleCases(options: StorageSuiteOptions, load: boolean): voi
     });
   });
 
-  test("progress is told, never goes back, and ends with all keys", async () => {
+  test("progress is reported, never decreases, and ends with all keys", async () => {
     await withMedium(options, async (medium) => {
       const puts = Array.from({ length: 500 }, (_, index) => put(`key ${index}`, numbered(index, 300)));
       await writeGroups(medium, [[commit(1, ...puts)]]);

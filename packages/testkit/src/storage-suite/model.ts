@@ -32,7 +32,7 @@ export interface Loaded {
 
 /** Loads `storage`, and checks that no key occurs twice and every key has a chunk. */
 export async function loadAll(storage: Storage): Promise<Loaded> {
-  assert(storage.load !== undefined, "the storage has no load; say so in `supports`");
+  assert(storage.load !== undefined, "the storage does not implement load; declare that in `supports`");
   const values = new Map<string, ModelValue>();
   const timestamp = await storage.load(({ key, timestamp, chunks }) => {
     assert(!values.has(key), `key ${JSON.stringify(key)} was visited twice`);

@@ -1,6 +1,6 @@
 /**
  * Cases for tables whose rows are changed by key. They work through a store, so they hold for storages that
- * take single rows and for those that get whole values. `counter` tells which commits are there.
+ * store single rows and for those that receive whole values. `counter` shows which commits are present.
  */
 import assert from "node:assert/strict";
 import { Khonsu, optional, rowType, type Transaction } from "@khonsu/core";
@@ -40,7 +40,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   first: fc.nat(150),
   count: fc.integer({ min: 1, max: 60 }),
 });
-/** Chunks of rows with long texts have few places, so changes meet their borders. */
+/** Chunks with long texts hold few rows, so changes cross chunk boundaries. */
 const history = fc.record({
   textLength: fc.constantFrom(0, 3000),
   steps: fc.array(step, { minLength: 1, maxLength: 24 }),
@@ -50,7 +50,7 @@ const history = fc.record({
 export function rowCases(options: StorageSuiteOptions, crash: boolean): void {
   const { histories = 40, test } = options;
 
-  test("rows that were changed by key come back, after a crash those of a prefix of all commits", async () => {
+  test("rows changed by key are reloaded; after a crash they match a prefix of the commits", async () => {
     const property = fc.asyncProperty(history, async ({ textLength, steps, stop }) => {
       await withMedium(options, async (medium) => {
         const models: Model[] = [undefined];
@@ -66,7 +66,7 @@ export function rowCases(options: StorageSuiteOptions, crash: boolean): void {
     await fc.assert(property, { numRuns: histories });
   });
 
-  test("single rows of every type of column come back, with dictionaries of their own", async () => {
+  test("single rows of every column type are reloaded, with their own dictionaries", async () => {
     await withMedium(options, async (medium) => {
       const every = everyType();
       const words = coded("x", "y", "z", "x");
@@ -174,14 +174,14 @@ async function crashDuring(
   return kept;
 }
 
-/** Compares the rows with those after as many commits as are there, and returns their number. */
+/** Compares the rows with those after as many commits as are present, and returns their number. */
 async function check(medium: StorageMedium, models: readonly Model[], textLength: number): Promise<number> {
   const db = await Khonsu.open({ storage: await medium.open() });
   using tx = db.begin({ readOnly: true });
   const counter = tx.read("counter");
   const number = counter === undefined ? 0 : Number(counter.getChildAt(0)!.get(0));
   const model = models[number];
-  assert.equal(tx.has("t"), model !== undefined, "whether the table is there");
+  assert.equal(tx.has("t"), model !== undefined, "whether the table exists");
   const rows = [...tx.table("t", Item).rows()].sort((a, b) => a.id - b.id);
   const expected = [...(model ?? [])]
     .sort(([a], [b]) => a - b)

@@ -1,6 +1,6 @@
 /**
- * Converts batches to plain values, so that written and read data compare by rows, however they are cut into
- * chunks.
+ * Converts batches to plain values, so that written and read data compare by rows, however they are split
+ * into chunks.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 

@@ -12,11 +12,11 @@ import { roundTrip } from "./written.ts";
 export function valueCases(options: StorageSuiteOptions): void {
   const { test } = options;
 
-  test("a batch with a column of every type comes back, nulls and metadata included", async () => {
+  test("a batch with a column of every type round-trips, nulls and metadata included", async () => {
     await roundTrip(options, [commit(1, put("all", everyType()), put("text", labelled("x", null, "")))]);
   });
 
-  test("chunks come back in order, also such as have no rows", async () => {
+  test("chunks are reloaded in order, including empty ones", async () => {
     await roundTrip(options, [commit(1, put("a", numbered(0, 3), numbered(0, 0), numbered(3, 4)))]);
     await roundTrip(options, [commit(1, put("a", numbered(0, 0)))]);
     await roundTrip(options, [commit(1, put("a", numbered(0, 0))), commit(2, append("a", numbered(1)))]);
@@ -40,11 +40,11 @@ export function valueCases(options: StorageSuiteOptions): void {
     );
   });
 
-  test("hundreds of thousands of rows come back", async () => {
+  test("hundreds of thousands of rows round-trip", async () => {
     await roundTrip(options, [commit(1, put("large", numbered(0, 300_000)), put("small", numbered(1)))]);
   });
 
-  test("keys that are prefixes of one another, or differ only in NUL or in a surrogate, stay apart", async () => {
+  test("keys that are prefixes of one another, or differ only in NUL or in a surrogate, stay distinct", async () => {
     const keys = [
       "a",
       "a\u0000",

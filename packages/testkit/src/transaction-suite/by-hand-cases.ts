@@ -4,7 +4,7 @@ import { one, rowsIn, valueIn } from "./batches.ts";
 import { type Cases, look, rejectsWith, setUp } from "./steps.ts";
 
 export const MANUAL_CASES: Cases = {
-  "a transaction begun by hand commits once, and says when": async (stores) => {
+  "a manual transaction commits once and returns its timestamp": async (stores) => {
     const tx = stores.first.begin();
     tx.write("a", one(1));
     assert.equal(tx.status, "open");
@@ -30,7 +30,7 @@ export const MANUAL_CASES: Cases = {
     assert.equal(await look(stores, "a"), 1);
   },
 
-  "a transaction begun by hand rolls back when asked to, and at the end of its scope": async (stores) => {
+  "a manual transaction rolls back on request and at the end of its scope": async (stores) => {
     const calls: string[] = [];
     const asked = stores.first.begin();
     asked.onRollback(() => void calls.push("asked"));
@@ -58,7 +58,7 @@ export const MANUAL_CASES: Cases = {
     assert.deepEqual([await look(stores, "a"), await look(stores, "b")], [undefined, 4]);
   },
 
-  "a transaction begun by hand is told of its conflict, and is rolled back": async (stores) => {
+  "a manual transaction reports its conflict and is rolled back": async (stores) => {
     await setUp(stores, { a: 1 });
     let isRolledBack = false;
     const tx = stores.first.begin();
@@ -78,7 +78,7 @@ export const MANUAL_CASES: Cases = {
     assert.equal(await look(stores, "a"), 2);
   },
 
-  "a transaction begun by hand that only reads commits as well": async (stores) => {
+  "a read-only manual transaction commits": async (stores) => {
     await setUp(stores, { a: 1 });
     await using tx = stores.first.begin({ readOnly: true });
     assert.equal(valueIn(await stores.settle(Promise.resolve(tx.read("a")))), 1);
@@ -87,7 +87,7 @@ export const MANUAL_CASES: Cases = {
     assert.equal(tx.status, "committed");
   },
 
-  "the keys whose writes were dropped are told": async (stores) => {
+  "the keys whose writes were dropped are reported": async (stores) => {
     await setUp(stores, { a: 1 });
     const resolutions = ["ignore", () => "drop" as const] as const;
     for (const onConflict of resolutions) {
@@ -103,9 +103,7 @@ export const MANUAL_CASES: Cases = {
     }
   },
 
-  "who began by hand cannot retry, and has nested transactions and savepoints all the same": async (
-    stores,
-  ) => {
+  "a manual transaction cannot retry, but supports nested transactions and savepoints": async (stores) => {
     await using tx = stores.first.begin();
     assert.throws(() => tx.retry(), { code: "KHONSU_RETRY_OUTSIDE_TRANSACT" });
     tx.nested((inner) => inner.append("a", one(1)));

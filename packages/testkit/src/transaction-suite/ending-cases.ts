@@ -1,4 +1,4 @@
-/** Cases in which something outside ends `transact`: a signal, a deadline, or too many conflicts. */
+/** Cases in which an external cause ends `transact`: a signal, a deadline, or too many conflicts. */
 import assert from "node:assert/strict";
 import { one, valueIn } from "./batches.ts";
 import { interleave } from "./interleave.ts";
@@ -27,7 +27,7 @@ export const ENDING_CASES: Cases = {
     assert.equal(await look(stores, "a"), undefined);
   },
 
-  "a signal that was given before keeps the body from running": async (stores) => {
+  "an already aborted signal prevents the body from running": async (stores) => {
     let runs = 0;
     const running = run(stores, () => void runs++, { signal: AbortSignal.abort() });
     await rejectsWith(running, "KHONSU_ABORTED");
@@ -70,7 +70,7 @@ export const ENDING_CASES: Cases = {
     assert.throws(() => kept?.write("a", one(1)), { code: "KHONSU_TIMEOUT" });
   },
 
-  "who conflicts too often is told with what": async (stores) => {
+  "the error after too many conflicts names the conflict": async (stores) => {
     await setUp(stores, { a: 1 });
     const failing = interleave(stores, {
       before: async (tx) => void (await tx.read("a")),

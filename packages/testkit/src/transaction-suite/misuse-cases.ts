@@ -1,4 +1,4 @@
-/** Cases of wrong use: the store must refuse it at once with the right code, and without harm. */
+/** Cases of misuse: the store must reject it immediately, with the right code and without side effects. */
 import assert from "node:assert/strict";
 import type { OpenTransaction, TransactionContext } from "@khonsu/core";
 import { one } from "./batches.ts";
@@ -38,7 +38,7 @@ export const MISUSE_CASES: Cases = {
     assert.deepEqual([await look(stores, "a"), await look(stores, "b")], [2, 4]);
   },
 
-  "nested transactions that run at the same time end the whole": async (stores) => {
+  "concurrent nested transactions abort the whole transaction": async (stores) => {
     const slow = run(stores, async (tx) => {
       const open: Promise<void>[] = [];
       open.push(
@@ -53,7 +53,7 @@ export const MISUSE_CASES: Cases = {
     await rejectsWith(slow, "KHONSU_TRANSACTION_BUSY");
   },
 
-  "a nested transaction that outlives the one around it ends both": async (stores) => {
+  "a nested transaction that outlives its parent ends both": async (stores) => {
     let release = () => {};
     const held = new Promise<void>((resolve) => {
       release = resolve;
@@ -74,7 +74,7 @@ export const MISUSE_CASES: Cases = {
     assert.equal(await look(stores, "a"), undefined);
   },
 
-  "transact alone commits and rolls back what it runs": async (stores) => {
+  "only transact may commit or roll back the transaction that it runs": async (stores) => {
     await run(stores, async (tx) => {
       const managed = tx as OpenTransaction;
       await assert.rejects(async () => managed.commit(), busy);
@@ -97,7 +97,7 @@ export const MISUSE_CASES: Cases = {
     assert.equal(await look(stores, "a"), 1);
   },
 
-  "options that cannot be are refused before anything happens": async (stores) => {
+  "invalid options are rejected before anything happens": async (stores) => {
     await refusesOptions(stores, { isolation: "chaos" });
     await refusesOptions(stores, { onConflict: "shrug" });
     await refusesOptions(stores, { keyColumn: 7 });
@@ -119,13 +119,13 @@ export const MISUSE_CASES: Cases = {
     assert.equal(await look(stores, "a"), undefined);
   },
 
-  "what a read-only transaction may not do is refused before its input is looked at": async (stores) => {
+  "a write in a read-only transaction is rejected before its input is validated": async (stores) => {
     await setUp(stores, { a: 1 });
     const body = (tx: TransactionContext) => tx.write("", {} as never);
     await rejectsWith(run(stores, body, { readOnly: true }), "KHONSU_READ_ONLY");
   },
 
-  "a hook that throws is told, and the transaction has committed": async (stores) => {
+  "an error in a hook is reported, and the transaction stays committed": async (stores) => {
     const calls: string[] = [];
     const failing = run(stores, (tx) => {
       tx.onCommit(() => {
@@ -139,7 +139,7 @@ export const MISUSE_CASES: Cases = {
     assert.equal(await look(stores, "a"), 1);
   },
 
-  "hooks of a nested transaction that is undone run then, and only its own": async (stores) => {
+  "rolling back a nested transaction immediately runs its hooks, and no others": async (stores) => {
     const calls: string[] = [];
     await run(stores, async (tx) => {
       tx.onRollback(() => void calls.push("outer rolled back"));
@@ -155,7 +155,7 @@ export const MISUSE_CASES: Cases = {
     assert.deepEqual(calls, ["inner rolled back", "outer committed"]);
   },
 
-  "who has read nothing cannot wait for a change": async (stores) => {
+  "a transaction that has read nothing cannot wait for a change": async (stores) => {
     await rejectsWith(
       run(stores, (tx) => tx.retry()),
       "KHONSU_RETRY_WITHOUT_READS",

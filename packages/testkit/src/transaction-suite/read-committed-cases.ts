@@ -16,7 +16,7 @@ interface Race {
   readonly after: Step;
   /** How often the body of the first transaction runs. */
   readonly attempts: 1 | 2;
-  /** What `a` holds in the end. */
+  /** The final value of `a`. */
   readonly result: number | undefined;
 }
 
@@ -43,7 +43,7 @@ const race =
   };
 
 export const READ_COMMITTED_CASES: Cases = {
-  "read committed: a write of a key that was not read replaces what others have committed": race({
+  "read committed: a write of a key that was not read replaces a concurrent commit": race({
     before: async (tx) => void (await tx.read("elsewhere")),
     other: write("a", 2),
     after: write("a", 3),

@@ -75,7 +75,7 @@ export const ROW_CASES: Cases = {
     }
   },
 
-  "write skew between two rows is noticed, also if one was absent": async (stores) => {
+  "write skew between two rows is detected, even if one was absent": async (stores) => {
     await fill(stores);
     for (const second of [2, 9]) {
       const readBoth = async (tx: TransactionContext) => {
@@ -171,7 +171,7 @@ export const ROW_CASES: Cases = {
     assert.equal(await stores.settle(waiting), 1);
   },
 
-  "rows that do not fit are refused, and nothing changes": async (stores) => {
+  "rows that do not fit are rejected, and nothing changes": async (stores) => {
     await fill(stores);
     const change = (body: (flights: ReturnType<typeof flightsOf>) => unknown) =>
       stores.settle(stores.first.transact(async (tx) => void (await body(flightsOf(tx)))));

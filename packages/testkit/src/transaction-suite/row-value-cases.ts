@@ -1,4 +1,4 @@
-/** The row API keeps stored values intact, and refuses what it cannot store. */
+/** The row API keeps stored values intact, and rejects values that it cannot store. */
 import assert from "node:assert/strict";
 import { optional, rowType } from "@khonsu/core";
 import {
@@ -47,7 +47,7 @@ export const ROW_VALUE_CASES: Cases = {
     assert.deepEqual([at!.values[0], text!.values[0], n!.values[0]], [NANOSECONDS, 0xe9, 4]);
   },
 
-  "a row whose key a number cannot hold is refused, not rounded": async (stores) => {
+  "a row whose key a number cannot hold is rejected, not rounded": async (stores) => {
     await run(stores, (tx) => tx.write("ticks", exactTick()));
     const reading = run(stores, async (tx) => [
       ...(await tx.table("ticks", rowType(tick, { key: "at" })).rows()),
@@ -85,7 +85,7 @@ export const ROW_VALUE_CASES: Cases = {
     );
   },
 
-  "a number beyond the range of a half float is refused": async (stores) => {
+  "a number beyond the range of a half float is rejected": async (stores) => {
     const Feature = rowType({ id: new Int32(), value: new Float16() }, { key: "id" });
     const put = (value: number) =>
       run(stores, (tx) => tx.table("features", Feature).upsert({ id: 1, value }));
@@ -115,7 +115,7 @@ export const ROW_VALUE_CASES: Cases = {
     );
   },
 
-  "rows of two row types with different columns are refused, not written with the columns of one": async (
+  "rows of two row types with different columns are rejected, not written with the columns of one": async (
     stores,
   ) => {
     const Other = rowType({ id: new Int32(), other: optional(new Int32()) }, { key: "id" });
@@ -132,7 +132,7 @@ export const ROW_VALUE_CASES: Cases = {
     assert.deepEqual([[...rows].length, [...rows].length], [2, 2]);
   },
 
-  "a scan refuses text or an array in place of its options": async (stores) => {
+  "a scan rejects text or an array in place of its options": async (stores) => {
     await setUp(stores, { a: 1 });
     for (const options of ["session/", ["a"], /a/, null, 7]) {
       const deleting = run(stores, async (tx) => {

@@ -62,7 +62,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
  * read the key may still include a later commit, and then no conflict arises.
  */
 const CASES: Cases = {
-  "what is committed by one client is read by the other": async (stores) => {
+  "a commit by one client is visible to the other": async (stores) => {
     await setUp(stores, { a: 1, b: 2 });
     assert.equal(await look(stores, "a"), 1);
     assert.equal(await look(stores, "b"), 2);
@@ -90,7 +90,9 @@ const CASES: Cases = {
     assert.equal(await look(stores, "a"), undefined);
   },
 
-  "a scan goes over the keys in order, either way, with one's own writes merged in": async (stores) => {
+  "a scan returns keys in order, in both directions, merged with the transaction's own writes": async (
+    stores,
+  ) => {
     await setUp(stores, { "k/a": 1, "k/c": 3, "k/d": 4, other: 0 });
     const seen = await run(stores, async (tx) => {
       tx.write("k/b", one(2));
@@ -129,7 +131,7 @@ const CASES: Cases = {
     }
   },
 
-  "read committed reads what others commit meanwhile": async (stores) => {
+  "read committed reads concurrent commits": async (stores) => {
     await setUp(stores, { a: 1 });
     const seen: (number | undefined)[] = [];
     await interleave(stores, {
@@ -159,7 +161,7 @@ const CASES: Cases = {
     }
   },
 
-  "write skew is refused under serializable, and happens under repeatable read": async (stores) => {
+  "write skew is rejected under serializable, and happens under repeatable read": async (stores) => {
     for (const [isolation, expected] of [
       ["serializable", 2],
       ["repeatable-read", 1],
@@ -183,7 +185,7 @@ const CASES: Cases = {
     }
   },
 
-  "a key that comes to be in a scanned range, or that was read as absent, conflicts under serializable":
+  "a key that is inserted into a scanned range, or that was read as absent, conflicts under serializable":
     async (stores) => {
       for (const look of [
         async (tx: TransactionContext) => void (await keysOf(tx, { prefix: "p/" })),
@@ -203,7 +205,7 @@ const CASES: Cases = {
       }
     },
 
-  "a key that was deleted and written again is not unchanged": async (stores) => {
+  "a key that was deleted and written again counts as changed": async (stores) => {
     await setUp(stores, { a: 1 });
     let isWritten = false;
     const attempts = await interleave(stores, {
@@ -272,7 +274,7 @@ const CASES: Cases = {
     assert.deepEqual(seen?.map(([id]) => id).sort(), [0, 1, 2, 3, 4, 5]);
   },
 
-  "a function resolves a conflict with both sides at hand": async (stores) => {
+  "a resolver function receives both sides of a conflict": async (stores) => {
     await setUp(stores, { a: 1, c: 1 });
     const conflicts: unknown[] = [];
     await interleave(stores, {
@@ -292,25 +294,26 @@ const CASES: Cases = {
     assert.equal(await look(stores, "a"), 23);
   },
 
-  "a resolver that throws, or gives nonsense, is told by its code, and nothing changes": async (stores) => {
-    await setUp(stores, { a: 1, c: 1 });
-    const resolvers = [
-      () => {
-        throw new Error("no idea");
-      },
-      () => "nonsense" as never,
-    ];
-    for (const onConflict of resolvers) {
-      const failing = interleave(stores, {
-        before: async (tx) => void (await tx.read("a")),
-        other: (tx) => tx.write("a", one(2)),
-        after: (tx) => tx.write("a", one(3)),
-        options: { isolation: "repeatable-read", onConflict },
-      });
-      await rejectsWith(failing, "KHONSU_RESOLVER_FAILED");
-      assert.equal(await look(stores, "a"), 2);
-    }
-  },
+  "a resolver that throws or returns an invalid result fails with its error code, and nothing changes":
+    async (stores) => {
+      await setUp(stores, { a: 1, c: 1 });
+      const resolvers = [
+        () => {
+          throw new Error("no idea");
+        },
+        () => "nonsense" as never,
+      ];
+      for (const onConflict of resolvers) {
+        const failing = interleave(stores, {
+          before: async (tx) => void (await tx.read("a")),
+          other: (tx) => tx.write("a", one(2)),
+          after: (tx) => tx.write("a", one(3)),
+          options: { isolation: "repeatable-read", onConflict },
+        });
+        await rejectsWith(failing, "KHONSU_RESOLVER_FAILED");
+        assert.equal(await look(stores, "a"), 2);
+      }
+    },
 
   "under serializable a conflict on a key that was read cannot be resolved": async (stores) => {
     await setUp(stores, { a: 1 });
@@ -323,7 +326,7 @@ const CASES: Cases = {
     assert.equal(attempts, 2);
   },
 
-  "who resolved a conflict has read nothing outdated": async (stores) => {
+  "a transaction that resolves a conflict has no stale reads": async (stores) => {
     await setUp(stores, { x: 1, y: 1 });
     const attempts = await interleave(stores, {
       before: async (tx) => void (await tx.read("x")),
@@ -367,7 +370,7 @@ const CASES: Cases = {
     assert.equal(attempts, 2);
   },
 
-  "a nested transaction that throws undoes its writes, and only them": async (stores) => {
+  "a nested transaction that throws undoes its writes, and no others": async (stores) => {
     await run(stores, async (tx) => {
       tx.write("a", one(1));
       await assert.rejects(async () =>
@@ -402,7 +405,7 @@ const CASES: Cases = {
     );
   },
 
-  "orElse takes the second way when the first retries, with its writes undone": async (stores) => {
+  "orElse runs the second branch when the first retries, with its writes undone": async (stores) => {
     await setUp(stores, { a: 1 });
     const way = await run(stores, (tx) =>
       tx.orElse(
@@ -440,14 +443,14 @@ const CASES: Cases = {
     assert.equal(await look(stores, "a"), undefined);
   },
 
-  "a read-only transaction refuses writes": async (stores) => {
+  "a read-only transaction rejects writes": async (stores) => {
     await rejectsWith(
       run(stores, (tx) => tx.write("a", one(1)), { readOnly: true }),
       "KHONSU_READ_ONLY",
     );
   },
 
-  "rows whose schema does not fit are refused, and nothing changes": async (stores) => {
+  "rows whose schema does not fit are rejected, and nothing changes": async (stores) => {
     await setUp(stores, { a: 1, b: 1 });
     const other = one(1).select(["id"]);
     const failing = run(stores, (tx) => {
@@ -474,7 +477,7 @@ const CASES: Cases = {
     assert.deepEqual(calls, ["committed true", "rolled back"]);
   },
 
-  "keys and rows that cannot be are refused by their codes": async (stores) => {
+  "invalid keys and rows are rejected with their error codes": async (stores) => {
     await rejectsWith(
       run(stores, (tx) => tx.write("", one(1))),
       "KHONSU_INVALID_KEY",

@@ -1,6 +1,6 @@
 /**
- * Failure cases: a node does not exist, stops, comes back, or answers late or never. The caller must get a
- * rejection, and other questions must not be affected.
+ * Failure cases: a node does not exist, stops, restarts, or responds late or never. The caller must get a
+ * rejection, and other requests must not be affected.
  */
 import assert from "node:assert/strict";
 import { encodeShardResponse, type ShardResponse } from "@khonsu/cluster";
@@ -11,12 +11,12 @@ const same = (a: ShardResponse, b: ShardResponse) =>
   assert.deepEqual(Buffer.from(encodeShardResponse(a)), Buffer.from(encodeShardResponse(b)));
 
 export const FAILURE_CASES: Cases = {
-  "whoever is not there cannot be asked, and that is told": async (network) => {
+  "a request to an unknown node is rejected": async (network) => {
     const asking = await network.start(1, echo);
     await assert.rejects(asking.ask(2, 0, request(1)));
   },
 
-  "whoever has gone away cannot be asked, and can when it is back": async (network) => {
+  "a request to a stopped node is rejected, and succeeds after its restart": async (network) => {
     const asking = await network.start(1, echo);
     await network.start(2, echo);
     same(await asking.ask(2, 0, request(1)), responseTo(1));
@@ -26,7 +26,7 @@ export const FAILURE_CASES: Cases = {
     same(await eventually(() => asking.ask(2, 0, request(3))), responseTo(3));
   },
 
-  "a question to a node that goes away before it answers is rejected": async (network) => {
+  "a request to a node that stops before it responds is rejected": async (network) => {
     const asking = await network.start(1, echo);
     const arrived = gate();
     await network.start(2, async () => {
@@ -40,7 +40,7 @@ export const FAILURE_CASES: Cases = {
     await assert.rejects(asked);
   },
 
-  "a node that goes away takes no others with it": async (network) => {
+  "a node that stops does not affect other nodes": async (network) => {
     const asking = await network.start(1, echo);
     const isGone = gate();
     await network.start(2, echo);
@@ -55,7 +55,7 @@ export const FAILURE_CASES: Cases = {
     same(await slow, responseTo(3));
   },
 
-  "answers of a node's former life are not taken for those of its new one": async (network) => {
+  "responses from before a node's restart are not mistaken for later ones": async (network) => {
     const asking = await network.start(1, echo);
     const held = gate();
     const arrived = gate();
@@ -76,7 +76,7 @@ export const FAILURE_CASES: Cases = {
     }
   },
 
-  "a late answer does no harm, and others do not wait for it": async (network) => {
+  "a late response is harmless and does not delay others": async (network) => {
     const asking = await network.start(1, echo);
     const held = gate();
     await network.start(2, async (_shard, request) => {
@@ -97,14 +97,14 @@ export const FAILURE_CASES: Cases = {
     same(await late, responseTo(0));
   },
 
-  "what fails at the node that is asked is told, and it continues": async (network) => {
+  "a failure at the receiving node is reported, and the node keeps serving": async (network) => {
     const asking = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
       if (numberIn(request) === 0) throw new Error("the disk is on fire");
       return echo(shard, request);
     });
     const failed = await asking.ask(2, 0, request(0)).catch(() => undefined);
-    assert.ok(failed === undefined || failed.kind === "unavailable", "an answer out of nothing");
+    assert.ok(failed === undefined || failed.kind === "unavailable", "an unsolicited response");
     same(await asking.ask(2, 0, request(1)), responseTo(1));
   },
 };

@@ -3,14 +3,14 @@
  */
 import type { ShardRequest, ShardResponse, Transport } from "@khonsu/cluster";
 
-/** Answers a request to a shard. It never rejects, but may take any time. */
+/** Handles a request to a shard. It never rejects, but may take any time. */
 export type Serve = (shard: number, request: ShardRequest) => Promise<ShardResponse>;
 
 /** Nodes that can reach each other. The network starts empty, and nodes are numbered from 1. */
 export interface TransportNetwork {
   /** Starts a node. If it ran before, the others must find it again. */
   start(node: number, serve: Serve): Promise<Transport>;
-  /** Simulates that the process of a node is killed. Its transport is not used afterwards. */
+  /** Simulates killing the process of a node. Its transport is not used afterwards. */
   stop(node: number): Promise<void> | void;
   /**
    * Runs a case. A network under virtual time advances time until the case has settled. Default: awaits it.
@@ -25,7 +25,7 @@ export interface TransportSuiteOptions {
   readonly test: (name: string, body: () => Promise<void>) => void;
   readonly factory: () => Promise<TransportNetwork> | TransportNetwork;
   /**
-   * The size of the largest value that is sent, in bytes. Default: 2 MiB. An answer to a scan of a shard has
+   * The size of the largest value that is sent, in bytes. Default: 2 MiB. A response to a scan of a shard has
    * at most one page, which is 1 MiB.
    */
   readonly largestBytes?: number;

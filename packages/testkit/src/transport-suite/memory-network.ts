@@ -11,15 +11,15 @@ import type { Serve, TransportNetwork } from "./harness.ts";
 
 /** The faults that the transport can have. */
 export const FAULTS = [
-  "gives answers in the order of questions",
-  "never says that a node is not there",
-  "forgets those who wait when a node goes",
-  "fails all when one node goes",
+  "matches responses to requests by their order",
+  "never reports an unreachable node",
+  "drops pending requests when a node stops",
+  "fails all requests when one node stops",
   "cuts large messages",
   "mixes up shards",
-  "lets one question at a time through",
+  "allows only one request at a time",
   "stops at the first failure",
-  "keeps answers for the next of that number",
+  "delivers old responses to the next node with that number",
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];
@@ -54,8 +54,9 @@ export class MemoryNetwork implements TransportNetwork {
   stop(id: number): void {
     const node = this.#nodes.get(id)!;
     node.isStopped = true;
-    const others = this.#fault === "fails all when one node goes" ? [...this.#nodes.values()] : [node];
-    if (this.#fault !== "forgets those who wait when a node goes") {
+    const others =
+      this.#fault === "fails all requests when one node stops" ? [...this.#nodes.values()] : [node];
+    if (this.#fault !== "drops pending requests when a node stops") {
       for (const each of others) each.stop(new Error(`Node ${id} has gone away`));
     }
   }
@@ -63,14 +64,14 @@ export class MemoryNetwork implements TransportNetwork {
   async #ask(to: number, shard: number, request: Uint8Array) {
     const node = this.#nodes.get(to);
     if (node === undefined || node.isStopped || this.#isBroken) {
-      if (this.#fault === "never says that a node is not there") await new Promise(() => {});
+      if (this.#fault === "never reports an unreachable node") await new Promise(() => {});
       throw new Error(`Node ${to} is not there`);
     }
     const before = this.#queue;
     const responding = this.#respond(node, shard, request, before);
     this.#queue = Promise.allSettled([before, responding]);
     const response = await Promise.race([responding, node.gone]);
-    if (this.#fault === "gives answers in the order of questions") await before;
+    if (this.#fault === "matches responses to requests by their order") await before;
     return decodeShardResponse(response);
   }
 
@@ -80,13 +81,13 @@ export class MemoryNetwork implements TransportNetwork {
     request: Uint8Array,
     before: Promise<unknown>,
   ): Promise<Uint8Array> {
-    if (this.#fault === "lets one question at a time through") await before;
+    if (this.#fault === "allows only one request at a time") await before;
     await null;
     const isCut = this.#fault === "cuts large messages" && request.length > 65_536;
     const asked = decodeShardRequest(isCut ? request.slice(0, 65_536) : request);
     try {
       const response = await node.serve(this.#fault === "mixes up shards" ? 0 : shard, asked);
-      if (node.isStopped && this.#fault === "keeps answers for the next of that number") {
+      if (node.isStopped && this.#fault === "delivers old responses to the next node with that number") {
         const successor = [...this.#nodes.values()].at(-1)!;
         this.#nodes.set(2, { ...successor, serve: async () => response });
       }

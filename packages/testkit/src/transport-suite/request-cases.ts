@@ -1,6 +1,6 @@
 /**
- * Cases about questions and answers: they arrive unchanged, each answer belongs to its question, and many,
- * small and large ones work.
+ * Cases about requests and responses: they arrive unchanged, each response matches its request, and any
+ * number and size of messages works.
  */
 import assert from "node:assert/strict";
 import {
@@ -13,7 +13,7 @@ import type { CommitTimestamp } from "@khonsu/core";
 import type { Cases, Serve } from "./harness.ts";
 import { prepareOf, REQUESTS, RESPONSES, shardValueOf } from "./samples.ts";
 
-/** A question that contains a number, and the answer to it. */
+/** A request that contains a number, and its response. */
 export const request = (number: number): ShardRequest => ({ kind: "identities", keys: [`key/${number}`] });
 export const responseTo = (number: number): ShardResponse => ({
   kind: "identities",
@@ -38,7 +38,7 @@ const same = (a: ShardResponse, b: ShardResponse) =>
   assert.deepEqual(Buffer.from(encodeShardResponse(a)), Buffer.from(encodeShardResponse(b)));
 
 export const REQUEST_CASES: Cases = {
-  "requests and answers of every kind arrive as they were, at the right shard": async (network) => {
+  "requests and responses of every kind arrive unchanged, at the right shard": async (network) => {
     const asked: { shard: number; bytes: Buffer }[] = [];
     const asking = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
@@ -56,7 +56,7 @@ export const REQUEST_CASES: Cases = {
     }
   },
 
-  "nodes ask each other at the same time, also for the answer to what they are asked": async (network) => {
+  "nodes call each other concurrently, also from within a request handler": async (network) => {
     const transports: Record<number, Awaited<ReturnType<typeof network.start>>> = {};
     const forward =
       (to: number): Serve =>
@@ -72,7 +72,7 @@ export const REQUEST_CASES: Cases = {
     same(responses[1], responseTo(21));
   },
 
-  "answers find their questions, in whatever order they are given": async (network) => {
+  "responses match their requests, in any order": async (network) => {
     const asking = await network.start(1, echo);
     const gates = [gate(), gate(), gate()];
     await network.start(2, async (_shard, request) => {
@@ -93,7 +93,7 @@ export const REQUEST_CASES: Cases = {
     assert.deepEqual(told, [2, 0, 1]);
   },
 
-  "many questions are in progress at once, to several nodes": async (network) => {
+  "many requests are in flight at once, to several nodes": async (network) => {
     const asking = await network.start(1, echo);
     const isEnough = gate();
     let waiting = 0;
@@ -110,7 +110,7 @@ export const REQUEST_CASES: Cases = {
     for (const [number, response] of (await Promise.all(asked)).entries()) same(response, responseTo(number));
   },
 
-  "large messages arrive whole, either way, and small ones beside them": async (network, largestBytes) => {
+  "large messages arrive intact in both directions, alongside small ones": async (network, largestBytes) => {
     const asking = await network.start(1, echo);
     await network.start(2, async (_shard, request) => {
       if (request.kind === "identities") return echo(0, request);

@@ -1,4 +1,4 @@
-/** One request and one answer of every kind that shards have. */
+/** One request and one response of every kind that shards have. */
 import { type ShardRequest, type ShardResponse, ShardValue } from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 

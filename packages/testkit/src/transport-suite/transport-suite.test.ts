@@ -27,6 +27,6 @@ async function firstFailure(fault: Fault): Promise<string | undefined> {
 }
 
 // The cases run concurrently, because some hang until the time limit.
-test.concurrent.each(FAULTS)("a network that %s is found out", async (fault) => {
+test.concurrent.each(FAULTS)("a network that %s fails the suite", async (fault) => {
   expect(await firstFailure(fault)).toBeDefined();
 });

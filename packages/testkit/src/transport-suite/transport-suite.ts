@@ -1,7 +1,7 @@
 /**
- * Tests whether an implementation of `Transport` is correct. Each answer must belong to its question, a
- * question to an unreachable node must be rejected, and large or late messages must not affect others. The
- * suite works with any test runner.
+ * Tests whether an implementation of `Transport` is correct. Each response must match its request, a request
+ * to an unreachable node must be rejected, and large or late messages must not affect others. The suite works
+ * with any test runner.
  *
  *     transportSuite({ test, factory: () => new MyNetwork() });
  */

@@ -9,8 +9,8 @@ import { type Data, type DataType, type Dictionary, makeData, type Union, Vector
 import type { Random } from "./random.ts";
 
 /**
- * A value before it is Arrow: null, a boolean, the bytes of a scalar, the items of a list, fields, or a
- * variant.
+ * A value before its conversion to Arrow: null, a boolean, the bytes of a scalar, the items of a list,
+ * fields, or a variant.
  */
 export type Model =
   | null
@@ -86,7 +86,7 @@ interface Variant {
   readonly value: Model;
 }
 
-/** What stands where there is no value: null, unless the type cannot be null by itself. */
+/** The placeholder for a slot without a value: null, unless the type has no nulls of its own. */
 function filler(type: DataType): Model {
   const layout = layoutOf(type);
   return layout === "sparse-union" || layout === "dense-union"
@@ -171,7 +171,7 @@ function buildSparse(type: Union, models: readonly Variant[], random: Random): D
   return makeData({ type, length: models.length, typeIds: typeIdsOf(type, models), children } as never);
 }
 
-/** Children hold their values in reverse, after one that nothing refers to. */
+/** Children hold their values in reverse, after one unreferenced value. */
 function buildDense(type: Union, models: readonly Variant[], random: Random): Data {
   const valueOffsets = new Int32Array(models.length);
   const children = childTypes(type).map((child, i) => {
@@ -189,8 +189,8 @@ function buildDense(type: Union, models: readonly Variant[], random: Random): Da
 }
 
 /**
- * The dictionary holds the values, one of them twice perhaps, in one piece or two; nulls stand in the column,
- * or in the dictionary.
+ * The dictionary holds the values in one or two chunks, possibly with a duplicate. Nulls are stored in the
+ * column or in the dictionary.
  */
 function buildDictionary(type: Dictionary, models: readonly Model[], random: Random): Data {
   const distinct = new Map<string, Model>();

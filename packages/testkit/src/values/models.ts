@@ -66,8 +66,8 @@ function isText(type: DataType): boolean {
 }
 
 /**
- * Few distinct values, so that keys meet; apache-arrow reads 64-bit dates and timestamps only while they are
- * safe.
+ * Few distinct values, so that keys collide; apache-arrow reads 64-bit dates and timestamps only while they
+ * are safe.
  */
 function fixedModel(type: DataType, random: Random): Uint8Array {
   const bytes = new Uint8Array(widthOf(type));
@@ -81,9 +81,7 @@ function fixedModel(type: DataType, random: Random): Uint8Array {
   return bytes;
 }
 
-/**
- * Every row, read one by one through apache-arrow's own `get`, which fails over 64-bit dictionary indices.
- */
+/** Every row, read one by one through apache-arrow's own `get`, which fails on 64-bit dictionary indices. */
 export function rowsOf(data: Data): unknown[] {
   const vector = new Vector([data]);
   const get = (row: number) =>
@@ -95,7 +93,7 @@ export function rowsOf(data: Data): unknown[] {
   return Array.from({ length: data.length }, (_, row) => plain(get(row)));
 }
 
-/** A value as plain arrays, strings and numbers, in which what differs stays different. */
+/** A value as plain arrays, strings and numbers, such that different values stay different. */
 export function plain(value: unknown): unknown {
   if (value === null || value === undefined) return null;
   if (typeof value === "bigint") return `${value}n`;

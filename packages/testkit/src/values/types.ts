@@ -81,7 +81,9 @@ export const SCALAR_TYPES: Readonly<Record<string, readonly (() => DataType)[]>>
   DurationNanosecond: [() => new arrow.DurationNanosecond()],
 };
 
-/** Dictionary ids stay the same from run to run: apache-arrow counts them up by itself otherwise. */
+/**
+ * Dictionary ids stay the same from run to run: apache-arrow would otherwise increment them automatically.
+ */
 let nextDictionaryId = 1_000;
 
 /** Makes types whose dictionary ids do not depend on the types that were made before. */

@@ -9,7 +9,7 @@ export interface TransactionRunner {
    * results of reads and scans, and with the outcome.
    *
    * The outcome is `ok` only if the commit was acknowledged, and `fail` only if the transaction certainly had
-   * no effect. Otherwise it is `unknown`. A rejection is a fault of the runner itself and ends the recording.
+   * no effect. Otherwise it is `unknown`. A rejection is a bug in the runner itself and ends the recording.
    */
   transact(process: number, transaction: AbstractTransaction): Promise<TransactionReport>;
 }

@@ -10,7 +10,7 @@ function transactions(options: Partial<WorkloadOptions>, count = 2000): Abstract
 }
 
 describe("a workload", () => {
-  it("is the same for the same seed, and another for another (WL-1)", () => {
+  it("is the same for the same seed, and differs between seeds (WL-1)", () => {
     expect(transactions({})).toEqual(transactions({}));
     expect(transactions({})).not.toEqual(transactions({ seed: "other" }));
   });
@@ -24,7 +24,7 @@ describe("a workload", () => {
     }
   });
 
-  it("keeps to the mix, the length and the levels asked for", () => {
+  it("respects the requested mix, length and isolation levels", () => {
     const made = transactions({
       length: { min: 3, max: 5 },
       mix: { reads: 4, writes: 3, absentReads: 1, scans: 1, deletes: 1 },
@@ -45,7 +45,7 @@ describe("a workload", () => {
     expect(share(made.filter(({ isolation }) => isolation === "read-committed").length, made.length)).toBe(2);
   });
 
-  it("takes a fresh key after as many writes as asked for, and has so many in use at a time", () => {
+  it("replaces a key after the requested number of writes, and keeps the requested number of keys in use", () => {
     const writes = new Map<unknown, number>();
     for (const { ops } of transactions({ keys: 4, writesPerKey: 8 })) {
       for (const op of ops) if (op[0] === "append") writes.set(op[1], (writes.get(op[1]) ?? 0) + 1);
@@ -68,14 +68,14 @@ describe("Zipf's distribution", () => {
     }
   });
 
-  it("refuses what is no distribution", () => {
+  it("rejects invalid distribution parameters", () => {
     expect(() => new Zipf(0, 1)).toThrow(RangeError);
     expect(() => new Zipf(3, -1)).toThrow(RangeError);
   });
 });
 
 describe("a recorded history", () => {
-  it("has each process do one thing at a time, several processes at once, and as many operations as asked for", async () => {
+  it("has one operation per process at a time, concurrent processes, and the requested number of operations", async () => {
     let inFlight = 0;
     let most = 0;
     const history = await recordHistory(
@@ -100,7 +100,7 @@ describe("a recorded history", () => {
     }
   });
 
-  it("ends early when told to, and with the error of the runner", async () => {
+  it("ends early on request, or with the runner's error", async () => {
     const runner = { transact: async () => ({ outcome: "ok" as const, ops: [] }) };
     const options = { transactions: 100, processes: 2, onOperation: () => true };
     expect((await recordHistory(runner, new Workload({ seed: 1 }), options)).length).toBeLessThanOrEqual(2);

@@ -1,4 +1,4 @@
-// Generates abstract transactions for any store from a seed. They say what to read and write, without the
+// Generates abstract transactions for any store from a seed. They specify what to read and write, without the
 // results.
 //
 // - WL-1 Equal options give equal transactions.

@@ -1,5 +1,5 @@
 // The long-fork check (Sovran et al., SOSP 2011). In a long fork two transactions see two updates in opposite
-// orders: one sees only the first update, the other only the second. Snapshot isolation forbids it, and
+// orders: one sees only the first update, and the other only the second. Snapshot isolation forbids it, and
 // parallel snapshot isolation allows it.
 import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
@@ -16,7 +16,8 @@ interface Sight {
 
 /**
  * Checks that for any two keys that are read together, all reads fit into one order (AN-22). Versions are
- * known for lists, for registers that are written once, and where each writer read what it replaced.
+ * known for lists, for registers that are written once, and for registers whose writers read the value that
+ * they replaced.
  */
 export function checkLongFork(history: History): CheckResult {
   const judgement = new Judgement();

@@ -3,7 +3,7 @@ import { Prng } from "../../simulator/prng.ts";
 import { ConfigurationSet, LinearizedSet } from "./configuration-set.ts";
 
 describe("configurations", () => {
-  it("are told apart even where their hashes are equal, and known again", () => {
+  it("are distinguished even if their hashes are equal, and recognized when added again", () => {
     // Hashes random pairs of words. About ten of 300 000 pairs share a hash.
     const random = new Prng("configurations");
     const words = Array.from({ length: 300_000 }, () => [random.uint32() & ~1, random.uint32() | 1] as const);
@@ -19,7 +19,7 @@ describe("configurations", () => {
     expect(seen.size).toBe(words.length);
   });
 
-  it("are the same whatever the order in which calls came and went", () => {
+  it("are equal regardless of the order in which calls were added and removed", () => {
     const seen = new ConfigurationSet();
     const one = new LinearizedSet(100);
     for (let call = 0; call < 70; call++) one.add(call);

@@ -3,9 +3,9 @@
 //
 // A second visit to a configuration cannot help, so each one is explored once (Lowe's improvement of Wing &
 // Gong, Testing for linearizability, 2017). Calls are numbered by invocation, so the linearized ones are a
-// solid run and a few more. Only the part of the bit set after that run is stored, so that long histories fit
-// into memory. Configurations are compared exactly, because a hash alone could make a linearizable history
-// look refuted.
+// contiguous run and a few more. Only the part of the bit set after that run is stored, so that long
+// histories fit into memory. Configurations are compared exactly, because a hash alone could make a
+// linearizable history look refuted.
 
 /** The calls linearized so far. */
 export class LinearizedSet {

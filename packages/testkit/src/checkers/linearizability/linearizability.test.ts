@@ -19,7 +19,7 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     history: [op(0, 0, 1, ["w", "x", 1]), op(1, 2, 3, ["r", "x", null])],
   },
   {
-    name: "a read beside a write may see the old value",
+    name: "a read concurrent with a write may see the old value",
     valid: true,
     history: [op(0, 0, 3, ["w", "x", 1]), op(1, 2, 4, ["r", "x", null])],
   },
@@ -39,7 +39,7 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     history: [op(0, 0, 9, ["w", "x", 1]), op(1, 1, 2, ["r", "x", null]), op(2, 3, 4, ["r", "x", 1])],
   },
   {
-    name: "a write with unknown outcome shows long after its invocation",
+    name: "a write with unknown outcome becomes visible long after its invocation",
     valid: true,
     history: [
       op(0, 0, 1, ["w", "x", 1], "unknown"),
@@ -48,7 +48,7 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     ],
   },
   {
-    name: "a write with unknown outcome shows and is gone again",
+    name: "a write with unknown outcome becomes visible and then disappears",
     valid: false,
     history: [
       op(0, 0, 1, ["w", "x", 1], "unknown"),
@@ -72,17 +72,17 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     history: [op(0, 0, 5, ["cas", "x", null, 1]), op(1, 0, 5, ["cas", "x", null, 2])],
   },
   {
-    name: "one of two compare-and-sets is refused",
+    name: "one of two compare-and-sets fails",
     valid: true,
     history: [op(0, 0, 5, ["cas", "x", null, 1]), op(1, 0, 5, ["cas", "x", null, 2, false])],
   },
   {
-    name: "a compare-and-set is refused though the value was there all the time",
+    name: "a compare-and-set fails although the expected value was present throughout",
     valid: false,
     history: [op(0, 0, 1, ["cas", "x", null, 1]), op(1, 2, 5, ["cas", "x", 1, 2, false])],
   },
   {
-    name: "a refusal explained by a write with unknown outcome that nobody read",
+    name: "a failed compare-and-set is explained by an unread write with unknown outcome",
     valid: true,
     history: [op(0, 0, 1, ["w", "x", 5], "unknown"), op(1, 2, 5, ["cas", "x", null, 2, false])],
   },
@@ -115,7 +115,7 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     ],
   },
   {
-    name: "keys are objects of their own",
+    name: "keys are independent objects",
     valid: true,
     history: [op(0, 0, 1, ["w", "x", 1]), op(1, 2, 3, ["r", "y", null]), op(1, 4, 5, ["r", 1, null])],
   },
@@ -125,7 +125,7 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     history: [op(0, 0, 1, ["add", "s", 1]), op(1, 2, 3, ["contains", "s", 1, false])],
   },
   {
-    name: "an element is removed beside the question",
+    name: "an element is removed concurrently with the membership test",
     valid: true,
     history: [
       op(0, 0, 1, ["add", "s", 1]),
@@ -134,22 +134,22 @@ const histories: { name: string; valid: boolean; history: Operation[] }[] = [
     ],
   },
   {
-    name: "a whole read misses an element",
+    name: "a full read misses an element",
     valid: false,
     history: [op(0, 0, 1, ["add", "s", 1]), op(0, 2, 3, ["add", "s", 2]), op(1, 4, 5, ["r", "s", [2]])],
   },
   {
-    name: "a whole read in another order",
+    name: "a full read in another order",
     valid: true,
     history: [op(0, 0, 1, ["add", "s", 1]), op(0, 2, 3, ["add", "s", 2]), op(1, 4, 5, ["r", "s", [2, 1]])],
   },
   {
-    name: "a whole read with an element twice",
+    name: "a full read with a duplicate element",
     valid: false,
     history: [op(0, 0, 1, ["add", "s", 1]), op(1, 4, 5, ["r", "s", [1, 1]])],
   },
   {
-    name: "two whole reads beside two adds disagree on which came first",
+    name: "two full reads concurrent with two adds disagree on their order",
     valid: false,
     history: [
       op(0, 0, 9, ["add", "s", 1]),
@@ -167,7 +167,7 @@ describe("checkLinearizable", () => {
     });
   }
 
-  it("says which operation fits nowhere, and why", () => {
+  it("reports which operation cannot be linearized, and why", () => {
     const failure = checkLinearizable(histories[0]!.history).failures[0]!;
     expect(failure.blocked).toBe(1);
     expect(failure.longest).toEqual([0]);
@@ -187,7 +187,7 @@ describe("checkLinearizable", () => {
     expect(checkLinearizable(history, { initial: 0 }).valid).toBe(true);
   });
 
-  it("gives up after the configurations allowed, and says so", () => {
+  it("stops at the configuration limit and reports it", () => {
     const writes = Array.from({ length: 12 }, (_, i) => op(i, 0, 100, ["w", "x", i]));
     const result = checkLinearizable([...writes, op(20, 101, 102, ["r", "x", "none"])], {
       configurationsMax: 100,
@@ -196,7 +196,7 @@ describe("checkLinearizable", () => {
     expect(result.undecided).toEqual(["x"]);
   });
 
-  it("refuses operations that it cannot judge", () => {
+  it("rejects operations that it cannot check", () => {
     const two: Operation = {
       process: 0,
       invoke: 0,

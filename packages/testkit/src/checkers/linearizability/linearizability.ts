@@ -21,7 +21,7 @@ export interface LinearizabilityOptions {
   /** The value of each register before the first write. Default null. */
   readonly initial?: Value;
   /**
-   * How many configurations are explored for each object before its search is given up as undecided. Default
+   * How many configurations are explored for each object before its search is abandoned as undecided. Default
    * 5 000 000.
    */
   readonly configurationsMax?: number;
@@ -29,7 +29,7 @@ export interface LinearizabilityOptions {
 
 export interface LinearizabilityFailure {
   readonly key: Key;
-  /** The operation that fits nowhere (position in the history). */
+  /** The operation that cannot be linearized (position in the history). */
   readonly blocked: number;
   /** The longest order of operations that is possible (positions in the history). */
   readonly longest: readonly number[];
@@ -39,14 +39,14 @@ export interface LinearizabilityFailure {
 }
 
 export interface LinearizabilityResult {
-  /** `"unknown"` when nothing was refuted, but the search of some object was given up. */
+  /** `"unknown"` when nothing was refuted, but the search of some object was abandoned. */
   readonly valid: boolean | "unknown";
   readonly operations: number;
   /** The number of objects: keys, and elements of sets that are never read as a whole. */
   readonly objects: number;
   readonly configurations: number;
   readonly failures: readonly LinearizabilityFailure[];
-  /** Keys whose search was given up after `configurationsMax`. */
+  /** Keys whose search was abandoned after `configurationsMax`. */
   readonly undecided: readonly Key[];
 }
 
@@ -61,8 +61,8 @@ interface ObjectCalls {
  * moment between its invocation and its completion.
  *
  * Each operation has one micro-operation: `r`, `w`, `cas`, `delete` on registers; `add`, `remove`,
- * `contains`, `r`, `delete` on sets. A key is a set when the history adds to it, removes from it, asks it for
- * an element, or reads it as a list.
+ * `contains`, `r`, `delete` on sets. A key is a set when the history adds to it, removes from it, tests it
+ * for an element, or reads it as a list.
  *
  * @throws {TypeError} when an operation has more than one micro-operation, or a key is used as both register
  * and set
@@ -217,7 +217,7 @@ function isKnown(operation: Operation, op: MicroOp): boolean {
   return operation.outcome === "ok" || (op[0] !== "r" && op[0] !== "contains");
 }
 
-/** Leaves out calls by LN-5, and sorts the others by invocation. */
+/** Omits calls according to LN-5, and sorts the others by invocation. */
 function prepared(calls: readonly Call[]): Call[] {
   const seen = new Set<unknown>();
   let isRefusalSeen = false;

@@ -77,7 +77,7 @@ describe("the search for a linearization", () => {
     ];
     const spans: [number, number][] = [];
     for (let from = 0; from < 4; from++) for (let to = from + 1; to < 5; to++) spans.push([from, to]);
-    // Only the order of the times matters. If one is left out, others without a gap stand for the same order.
+    // Only the order of the times matters. An arrangement with gaps is equivalent to one without.
     const arrangements = [...tuples(spans, 3)].filter((times) => {
       const used = new Set(times.flat());
       return used.size === Math.max(...used) + 1;

@@ -1,7 +1,7 @@
 // Searches for a linearization of the calls on one object (Wing & Gong 1993, improved by Lowe 2017).
 //
 // Invocations and returns are in a doubly linked list, ordered by time. The search removes an invocation from
-// the list if the model allows the call as the next step. It steps back at a return whose call is not
+// the list if the model allows the call as the next step. It backtracks at a return whose call is not
 // linearized, because that call had to come earlier. A call with unknown outcome has no return, so it may be
 // linearized at any time or never.
 //
@@ -122,7 +122,7 @@ class StateNumbers<S> {
 /**
  * Searches for a linearization of `calls`, which are sorted by invocation.
  *
- * @param configurationsMax how many configurations to explore before the search is given up as `undecided`
+ * @param configurationsMax how many configurations to explore before the search is abandoned as `undecided`
  */
 export function linearize<S>(
   calls: readonly Call[],

@@ -1,6 +1,6 @@
 // Models of objects whose operations happen one at a time. A history is linearizable if its calls have an
-// order, compatible with real time, in which each call returned what this model says (Herlihy & Wing 1990,
-// §2).
+// order, compatible with real time, in which each call returned the result that this model specifies (Herlihy
+// & Wing 1990, §2).
 import { isList } from "../../history/describe.ts";
 import type { MicroOp, Value } from "../../history/operation.ts";
 
@@ -17,7 +17,7 @@ export interface SequentialModel<S> {
 }
 
 /**
- * A register with `r`, `w`, `cas` and `delete`, which writes null. A refused `cas` found another value than
+ * A register with `r`, `w`, `cas` and `delete`, which writes null. A failed `cas` found a value other than
  * the expected one.
  */
 export function registerModel(initial: Value = null): SequentialModel<Value> {

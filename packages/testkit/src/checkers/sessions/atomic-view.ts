@@ -1,4 +1,4 @@
-// Monotonic atomic view (Bailis et al. 2014): who sees a part of a transaction sees all of it.
+// Monotonic atomic view (Bailis et al. 2014): a reader that sees part of a transaction sees all of it.
 import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { type CheckResult, Judgement } from "../violation.ts";
@@ -12,7 +12,7 @@ interface Together {
   readonly index: number;
 }
 
-/** By key and by another key: the transactions that wrote both, in the order of the versions of the first. */
+/** For each pair of keys: the transactions that wrote both, in the version order of the first key. */
 type Pairs = Map<Key, Map<Key, Together[]>>;
 
 /**

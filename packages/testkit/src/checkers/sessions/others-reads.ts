@@ -2,7 +2,7 @@
 // and writes follow reads.
 //
 // A reader that sees a write also sees what the writing session had written or read before it. For the same
-// key the order of versions shows that, for other keys the other reads of the same transaction.
+// key, the version order shows this; for other keys, the other reads of the same transaction do.
 import { describeOperation, operationName } from "../../history/describe.ts";
 import type { History, Key } from "../../history/operation.ts";
 import { type CheckResult, Judgement } from "../violation.ts";

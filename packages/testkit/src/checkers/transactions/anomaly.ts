@@ -47,6 +47,6 @@ export interface Anomaly {
   /** The edges of a cycle, of which the last leads back to the first transaction; otherwise empty. */
   readonly cycle: readonly Dependency[];
   readonly key?: Key;
-  /** Several sentences, one a line. */
+  /** Several sentences, one per line. */
   readonly explanation: string;
 }

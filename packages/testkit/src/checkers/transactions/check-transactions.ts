@@ -24,7 +24,9 @@ export interface TransactionOptions {
   readonly initial?: Value;
   /** How many anomalies of each kind without a cycle are kept. The others are only counted. Default 10. */
   readonly examplesMax?: number;
-  /** How many edges the search for one kind of cycle may follow before it is given up. Default 20 000 000. */
+  /**
+   * How many edges the search for one kind of cycle may follow before it is abandoned. Default 20 000 000.
+   */
   readonly stepsMax?: number;
 }
 
@@ -41,7 +43,7 @@ export interface TransactionResult {
    * requested one are left out.
    */
   readonly notRuledOut: readonly Model[];
-  /** The kinds of cycles whose search was given up. Such a cycle, or a shorter one, may exist. */
+  /** The kinds of cycles whose search was abandoned. Such a cycle, or a shorter one, may exist. */
   readonly givenUp: readonly AnomalyKind[];
   readonly transactions: number;
   /** The number of nodes (transactions and helper nodes) and of edges. */

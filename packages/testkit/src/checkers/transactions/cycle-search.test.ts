@@ -118,7 +118,7 @@ describe("components", () => {
 });
 
 describe("the search for cycles", () => {
-  it("finds the shortest G0, G1c and G-single, no kind that there is not, and a cycle that rules out each model that one rules out", () => {
+  it("finds the shortest G0, G1c and G-single, no spurious kind, and a counterexample for each violated model", () => {
     const seen = new Map<string, number>();
     fc.assert(
       fc.property(randomGraph(6, 14), (random) => {
@@ -142,7 +142,7 @@ describe("the search for cycles", () => {
     expect([...seen.keys()].sort()).toEqual(["G-nonadjacent", "G-single", "G0", "G1c", "G2", "G2-item"]);
   });
 
-  it("is not led astray by shorter cycles whose ends are two rw in a row", () => {
+  it("is not misled by shorter cycles whose ends are two rw in a row", () => {
     // 0 -rw-> 1 -wr-> 2 -rw-> 3 -wr-> 0 is nonadjacent. From both of its rw edges a shorter way back exists
     // that is not.
     const { rw, wr } = EDGE;
@@ -165,7 +165,7 @@ describe("the search for cycles", () => {
     );
   });
 
-  it("knows that there is a cycle even when it may not take a step", () => {
+  it("detects a cycle even with a step limit of zero", () => {
     fc.assert(
       fc.property(randomGraph(6, 14), (random) => {
         const graph = built(random);

@@ -9,7 +9,7 @@
 // - CS-3 Real time needs no edges here. A path from v to w is a cycle if w completed before v was invoked.
 //   One such step is enough, because real time is an interval order: of two steps a → b, c → d either a → d
 //   or c → b holds too, and shortens the cycle.
-// - CS-4 A search that has followed `stepsMax` edges is given up and listed in `givenUp`. Whether there is
+// - CS-4 A search that has followed `stepsMax` edges is abandoned and listed in `givenUp`. Whether there is
 //   any cycle at all is known even then.
 import type { AnomalyKind, CycleKind } from "./anomaly.ts";
 import { CYCLE_KINDS } from "./anomaly.ts";
@@ -32,7 +32,7 @@ const BY_TIME = maskOf(EDGE.ww, EDGE.wr, EDGE.rw, EDGE.predicateRw) << BY_REAL_T
 const REALTIME = PROCESS | BY_TIME;
 const LIMITS = [2, 3, 4, 6, 8, 12, 16, 32, Number.POSITIVE_INFINITY];
 
-/** All edges that count at a level, including those of the line of completions. */
+/** All edges that count at a level, including those of the completion timeline. */
 export function edgesAt(level: OrderLevel): number {
   return level === "data" ? DATA : level === "process" ? PROCESS : REALTIME | maskOf(EDGE.time);
 }
@@ -89,7 +89,7 @@ class CycleSearch {
     this.walker = new CycleWalker(space, this.automaton, this.edges, this.components);
   }
 
-  /** Returns false if the search was given up without a result. */
+  /** Returns false if the search was abandoned without a result. */
   run(): boolean {
     if (!this.hasNeededEdge()) return true;
     for (const limit of LIMITS) {
@@ -148,7 +148,7 @@ class CycleSearch {
   }
 }
 
-/** Finds any cycle, for the case that every search was given up (CS-4). */
+/** Finds any cycle, in case every search was abandoned (CS-4). */
 function anyCycle(space: CycleSpace, edges: number, found: Map<AnomalyKind, readonly Step[]>): void {
   const { graph } = space;
   const { of, size } = stronglyConnected(graph, edges);
@@ -170,7 +170,7 @@ function anyCycle(space: CycleSpace, edges: number, found: Map<AnomalyKind, read
   for (const cycle of simpleCycles(joinedTime(withoutLinks(walk)))) keep(cycle, found);
 }
 
-/** Joins consecutive steps along the line of completions into one step between transactions. */
+/** Joins consecutive steps along the completion timeline into one step between transactions. */
 function joinedTime(walk: readonly Step[]): Step[] {
   const start = walk.findIndex((step, at) => step.code !== EDGE.time || walk.at(at - 1)!.code !== EDGE.time);
   const joined: Step[] = [];

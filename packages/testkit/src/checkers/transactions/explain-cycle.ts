@@ -10,9 +10,9 @@ import { BY_REAL_TIME, EDGE } from "./graph.ts";
 /** The meaning of each kind of cycle. Kinds with a suffix for their order use the text of those without. */
 const MEANING: Record<string, string> = {
   G0: "each overwrote the other: the writes of the transactions are interleaved (write cycle)",
-  G1c: "each would have to come after what it was read by: information flowed in a circle",
+  G1c: "each would have to come after a transaction that read from it: information flowed in a cycle",
   "G-single":
-    "one transaction missed a write of another that comes before it: it read from no one state, or overwrote what it had not seen (read skew)",
+    "one transaction missed a write of another that comes before it: it did not read a single state, or overwrote a version that it had not seen (read skew)",
   "G-single-process": "a process missed what it had done or seen before: a stale read, or a lost write",
   "G-single-realtime":
     "a transaction missed a write that was complete before it began: a stale read, or a lost write",

@@ -2,9 +2,9 @@
 // transactions that read a version and m that overwrite it, n·m edges would make the check quadratic.
 //
 // The targets are connected to two chains of helper nodes. In the first chain a helper leads to all targets
-// from its place on, in the second to all targets up to its place. A source that is no target enters the
-// first chain at its start. A source that is the i-th target enters the first chain after i and the second
-// before i, so that no path leads from it back to itself.
+// from its position on, in the second to all targets up to its position. A source that is not a target enters
+// the first chain at its start. A source that is the i-th target enters the first chain after i and the
+// second before i, so that no path leads from it back to itself.
 import { EDGE, type GraphBuilder } from "./graph.ts";
 
 /** Adds the edges source → target for all pairs of different transactions, in O(sources + targets). */

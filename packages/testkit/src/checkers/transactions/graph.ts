@@ -1,8 +1,8 @@
 // The dependency graph, built for millions of edges. Edges are collected in growing typed arrays and then
 // sorted by their source (compressed sparse rows), so that a search reads neighbouring memory.
 //
-// Nodes 0 to n-1 are the transactions. Further nodes stand for sets of transactions or moments in time. An
-// edge to or from them is no dependency of its own, and does not count in the length of a cycle.
+// Nodes 0 to n-1 are the transactions. Further nodes represent sets of transactions or moments in time. An
+// edge to or from them is not a dependency itself, and does not count in the length of a cycle.
 
 export const EDGE = {
   ww: 0,
@@ -13,7 +13,7 @@ export const EDGE = {
   /** An edge that leaves a helper node. */
   link: 5,
   /**
-   * An edge to, along or from the line of completions. The search uses times instead (see `cycle-search.ts`).
+   * An edge to, along or from the completion timeline. The search uses times instead (see `cycle-search.ts`).
    */
   time: 6,
 } as const;

@@ -8,8 +8,8 @@ import { HistoryError } from "../../history/history-error.ts";
 import type { History, Key, MicroOp, Value } from "../../history/operation.ts";
 
 /**
- * The writes and reads of one list, in parallel arrays. Reads have the own appends of their transaction
- * removed.
+ * The writes and reads of one list, in parallel arrays. A transaction's own appends are removed from its
+ * reads.
  */
 export class ListHistory {
   readonly kind = "list";
@@ -59,7 +59,7 @@ export class ListHistory {
   }
 }
 
-/** Stands for writes of a register that have the same value. */
+/** Marks a value that was written to a register more than once. */
 export const AMBIGUOUS = -2;
 
 export class RegisterHistory {
@@ -92,7 +92,7 @@ export class RegisterHistory {
     return this.readValues.push(value) - 1;
   }
 
-  /** The first write of a transaction. Transactions must be asked for in the order of the history. */
+  /** The first write of a transaction. Transactions must be requested in history order. */
   firstWriteOf(transaction: number): number {
     while (this.writtenBy[this.cursor]! < transaction) this.cursor++;
     return this.cursor;

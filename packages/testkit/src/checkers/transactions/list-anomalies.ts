@@ -73,7 +73,7 @@ function findIntermediateReads(order: ListOrder, history: History, findings: Fin
     findings.add(
       "G1b",
       [reader, writer],
-      `${operationName(reader)} saw ${JSON.stringify(list.key)} = ${describeObserved(list.lists[read])}, which ends with ${JSON.stringify(list.elements[append])}; but ${operationName(writer)}, which appended that, went on appending to the key: an intermediate read.`,
+      `${operationName(reader)} saw ${JSON.stringify(list.key)} = ${describeObserved(list.lists[read])}, which ends with ${JSON.stringify(list.elements[append])}; but ${operationName(writer)}, which appended that, appended to the key again: an intermediate read.`,
       list.key,
     );
   }

@@ -18,7 +18,7 @@ import type { Findings } from "./findings.ts";
 import { EDGE, type GraphBuilder } from "./graph.ts";
 import type { ListHistory } from "./key-history.ts";
 
-/** Stands for an append or a transaction if none committed. */
+/** The placeholder for an append or a transaction if none committed. */
 export const NOBODY = -1;
 
 /** One sequence of versions of a list. */
@@ -72,7 +72,7 @@ export class ListOrder {
       findings.add(
         "incompatible-order",
         [a, b],
-        `${operationName(a)} saw ${JSON.stringify(key)} = ${describeObserved(list)} and ${operationName(b)} saw ${describeObserved(this.elements)}: neither begins with the other, so no one order of the appends gave both.`,
+        `${operationName(a)} saw ${JSON.stringify(key)} = ${describeObserved(list)} and ${operationName(b)} saw ${describeObserved(this.elements)}: neither begins with the other, so no single order of the appends explains both.`,
         key,
       );
       return false;
@@ -81,7 +81,7 @@ export class ListOrder {
   }
 }
 
-/** The version orders of a list. A key that was deleted has one for each life. */
+/** The version orders of a list. A key that was deleted has one for each incarnation. */
 export function listOrders(list: ListHistory, findings: Findings): ListOrder[] {
   const all = list.lists.map((_, read) => read);
   if (!list.hasDelete) return [new ListOrder(list, all, true, findings)];

@@ -4,7 +4,7 @@ import type { Value } from "../../history/operation.ts";
 import { EDGE } from "./graph.ts";
 import { type ListOrder, NOBODY } from "./list-order.ts";
 
-/** The reason for the edge, in whichever life of the key it arose. */
+/** The reason for the edge, in whichever incarnation of the key it arose. */
 export function explainListEdge(
   orders: readonly ListOrder[],
   from: number,

@@ -58,7 +58,7 @@ const DEFINITIONS: Record<Model, Definition> = {
 export function modelNamed(name: string): Model {
   if (name === "repeatable-read") return "snapshot-isolation";
   const found = MODELS.find((model) => model === name);
-  if (found === undefined) throw new RangeError(`No model is called ${name}; there are ${MODELS.join(", ")}`);
+  if (found === undefined) throw new RangeError(`Unknown model ${name}; the models are ${MODELS.join(", ")}`);
   return found;
 }
 
@@ -76,7 +76,7 @@ export function proscribedBy(model: Model): ReadonlySet<AnomalyKind> {
 }
 
 /**
- * The models that none of the found anomalies rules out, weakest first. Models that need other orders than
+ * The models that none of the found anomalies rules out, weakest first. Models that need orders other than
  * those of `level` are left out.
  */
 export function modelsNotRuledOut(found: Iterable<AnomalyKind>, level: OrderLevel): Model[] {

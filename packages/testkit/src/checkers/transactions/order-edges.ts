@@ -3,8 +3,8 @@
 // - OE-1 a → b by process: one process completed a with outcome ok before it invoked b.
 // - OE-2 a → b by real time: a completed with outcome ok strictly before b was invoked. An unknown outcome
 //   gives no such edge, since it may take effect at any later time.
-// - OE-3 O(n) edges are enough. The completions form a line. Each completed transaction leads into it at its
-//   time, and the line leads to each invocation at its time.
+// - OE-3 O(n) edges are enough. The completions form a timeline. Each completed transaction leads into it at
+//   its time, and the timeline leads to each invocation at its time.
 
 import { HistoryError } from "../../history/history-error.ts";
 import type { History, Operation } from "../../history/operation.ts";
@@ -56,7 +56,7 @@ export function completionOf(operation: Operation): number {
   return operation.outcome === "ok" ? (operation.complete ?? operation.invoke) : Number.POSITIVE_INFINITY;
 }
 
-/** Adds the line of completions and the edges to and from it (OE-2, OE-3). */
+/** Adds the completion timeline and the edges to and from it (OE-2, OE-3). */
 export function addTimeEdges(graph: GraphBuilder, history: History, committed: Uint8Array): void {
   const completed = Float64Array.from(history, completionOf);
   const times = distinctSorted(

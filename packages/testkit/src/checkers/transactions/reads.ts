@@ -170,7 +170,7 @@ class TransactionWalk {
   }
 
   private unrepeated(op: MicroOp, key: Key, before: string, now: string): void {
-    const explanation = `${operationName(this.index)} did "${describeMicroOp(op)}" and saw ${now} of others in ${JSON.stringify(key)}, where it had seen ${before} before: its reads are not of one state.`;
+    const explanation = `${operationName(this.index)} did "${describeMicroOp(op)}" and saw ${now} of others in ${JSON.stringify(key)}, where it had seen ${before} before: its reads do not come from a single state.`;
     this.findings.add("non-repeatable-read", [this.index], explanation, key);
   }
 

@@ -8,7 +8,7 @@
 //   cycle of ww and wr, G1c.)
 // - RO-3 For real time only: u is before v if the write of u, or a read of it, had completed before the write
 //   of v was invoked.
-// - RO-4 The resulting edges are sound, but not complete. To decide the serializability of registers is
+// - RO-4 The resulting edges are sound, but not complete. Deciding the serializability of registers is
 //   NP-complete (Papadimitriou 1979), so a history of blind writes can pass although it has no serial order.
 import type { History } from "../../history/operation.ts";
 import { addFan } from "./fan.ts";
@@ -16,7 +16,7 @@ import { BY_REAL_TIME, EDGE, type GraphBuilder } from "./graph.ts";
 import { AMBIGUOUS, type RegisterHistory } from "./key-history.ts";
 import { completionOf } from "./order-edges.ts";
 
-/** Stand for a write: the version before all writes, and a version whose write is unknown. */
+/** Placeholders for a write: the initial version, and a version whose write is unknown. */
 export const INITIAL = -1;
 export const UNKNOWN = -3;
 

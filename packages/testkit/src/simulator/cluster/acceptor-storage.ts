@@ -1,5 +1,5 @@
 // The simulated storage of a replica behind the interface that drivers use. A process that has ended gets no
-// more answers from it.
+// more responses from it.
 
 import { type AcceptorStorage, PaxosError } from "@khonsu/paxos";
 import type { DiskError } from "../disk.ts";
@@ -26,7 +26,7 @@ export function openAcceptorStorage(storage: ReplicaStorage, process: NodeProces
     readImage: async (slot, offset, length) => {
       const checkpointData = storage.readImage(slot);
       if (checkpointData === "io-error")
-        throw new PaxosError("KHONSU_STORAGE_FAILED", `Cannot read the image at ${slot}`);
+        throw new PaxosError("KHONSU_STORAGE_FAILED", `Cannot read the checkpoint at ${slot}`);
       return checkpointData?.slice(offset, offset + length);
     },
     close: async () => {},

@@ -1,6 +1,6 @@
 /**
- * Tests transactions on all nodes that need the same keys. They take turns (TX-33), also while nodes that
- * hold a turn are lost.
+ * Tests transactions on all nodes that need the same keys. They use advisory locks (TX-33), even if nodes
+ * that hold a lock are lost.
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { describe, expect, test } from "vitest";
@@ -47,8 +47,8 @@ async function totals(cluster: TestCluster, node: number): Promise<number[]> {
   return cluster.runtime.settle(session.transact(read, { readOnly: true }));
 }
 
-describe("many who want the same keys", () => {
-  test("come through one after the other, with few attempts each, and none waits for long", () =>
+describe("transactions that contend for the same keys", () => {
+  test("commit one after the other, with few attempts and short waits", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       const [callers, times] = [24, 5];
       const { attempts, longest } = await contend(cluster, [1, 2, 3], callers, times);
@@ -64,7 +64,7 @@ describe("many who want the same keys", () => {
       }
     }));
 
-  test("continue when a node is lost that had turns, as soon as those run out", () =>
+  test("continue after a node that holds locks is lost, as soon as the locks expire", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
       const leader = cluster.leaderOf(0)!;
@@ -79,7 +79,7 @@ describe("many who want the same keys", () => {
       expect(await totals(cluster, leader)).toEqual([16, 16]);
     }));
 
-  test("continue when the leader is lost that gives the turns", () =>
+  test("continue after the leader that grants the locks is lost", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
       const leader = cluster.leaderOf(0)!;
@@ -94,8 +94,8 @@ describe("many who want the same keys", () => {
 });
 
 test.each([
-  ["who may run again yields to those whose turn it is", {}, 2],
-  ["who may not goes on all the same", { maxRetries: 0 }, 1],
+  ["a transaction that can retry yields to the lock holders", {}, 2],
+  ["a transaction that cannot retry proceeds anyway", { maxRetries: 0 }, 1],
 ])("%s", (_, options, attempts) =>
   inCluster({}, async (cluster) => {
     const node = cluster.node(1);
@@ -114,7 +114,7 @@ test.each([
 test.each([
   ["waits", (): Promise<void> => new Promise(() => {})],
   ["returns", () => undefined],
-])("whose body %s when it is aborted in its turn has given that back", (_, end) =>
+])("whose body %s when it is aborted while holding a lock has released the lock", (_, end) =>
   inCluster({}, async (cluster) => {
     await cluster.until(() => cluster.leaderOf(0) !== undefined);
     const node = cluster.node(1);
@@ -138,7 +138,7 @@ test.each([
   }),
 );
 
-test("a turn that is asked of a replica that does not lead is denied", () =>
+test("a follower denies a lock request", () =>
   inCluster({}, async (cluster) => {
     await cluster.until(() => cluster.leaderOf(0) !== undefined);
     const follower = cluster.ids.find((id) => id !== cluster.leaderOf(0))!;

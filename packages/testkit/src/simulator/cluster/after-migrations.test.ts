@@ -1,4 +1,4 @@
-/** Tests that reads which are not strict keep their promises when keys have changed their shard. */
+/** Tests that non-strict reads keep their guarantees after keys have migrated to another shard. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, migration, numberIn, ODD, outsideSession } from "./in-cluster.ts";
@@ -34,7 +34,7 @@ function read(
   return cluster.runtime.settle(reading);
 }
 
-test("a client catches up with a shard that it has not heard of", () =>
+test("a client catches up with a shard unknown to it", () =>
   inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
     const session = outsideSession(cluster);
     await migration(cluster, { kind: "split", shard: 0 });
@@ -44,7 +44,7 @@ test("a client catches up with a shard that it has not heard of", () =>
     expect(await read(cluster, session, [key], "snapshot")).toEqual([7]);
   }));
 
-test("a transaction that is open for long keeps its snapshot at a shard that it has not heard of", () =>
+test("a long-running transaction keeps its snapshot on a shard unknown to it", () =>
   inCluster({ shards: 1, retention: { snapshotMs: 12_000, everyMs: 1000 } }, async (cluster) => {
     const session = outsideSession(cluster);
     await write(cluster, [EVEN, ODD], 1);
@@ -58,7 +58,7 @@ test("a transaction that is open for long keeps its snapshot at a shard that it 
     expect(numberIn(await cluster.runtime.settle(tx.read(ODD)))).toBe(1);
   }));
 
-test("a reader without a majority follows a division that it has not heard of", () =>
+test("a reader without a majority follows a split unknown to it", () =>
   inCluster({ shards: 1, isOnTime: true }, async (cluster) => {
     const session = outsideSession(cluster);
     await write(cluster, [EVEN, ODD], 1);
@@ -67,14 +67,14 @@ test("a reader without a majority follows a division that it has not heard of", 
     expect(await read(cluster, session, [EVEN, ODD], "available")).toEqual([2, 2]);
   }));
 
-test("SH-14: a commit whose part has moved is shown whole or not at all beside a replica that lags", () =>
+test("SH-14: a commit with a migrated part is visible atomically despite a lagging replica", () =>
   inCluster({ shards: 3, isOnTime: true, checkpointEntries: 10_000 }, async (cluster) => {
     const keys = [keyOf(cluster, 1), keyOf(cluster, 2)];
     await write(cluster, keys, 1);
     await cluster.runtime.elapse(3000);
     const leader = cluster.leaderOf(2)!;
     const lagging = (leader % 3) + 1;
-    // The replica of shard 2 on one node hears nothing more.
+    // The replica of shard 2 on one node receives no more messages.
     cluster.logOf(lagging, 2)!.receive = () => {};
     await write(cluster, keys, 2, leader);
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });

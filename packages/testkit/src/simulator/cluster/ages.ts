@@ -1,5 +1,5 @@
-// Checks the age that readers without a majority are told (TX-35): they show every append that was
-// acknowledged so long ago or earlier. The times are those of the simulation, not of the nodes.
+// Checks the staleness reported to readers without a majority (TX-35): their reads include every append that
+// was acknowledged at least that long ago. The times are those of the simulation, not of the nodes.
 
 import type { Operation, Value } from "../../history/index.ts";
 import { ensure } from "../failure.ts";
@@ -11,12 +11,12 @@ interface Dated {
 
 export class Ages {
   readonly #acknowledged: Dated[] = [];
-  /** The reads, and up to when each of them has everything. */
+  /** The reads, each with the time up to which it is complete. */
   readonly #reads: Dated[] = [];
 
   /**
    * @param beganUs when the operation began; it has ended at `nowUs`
-   * @param ageMs what the operation was told of the age of its data; undefined if nothing
+   * @param ageMs the staleness reported to the operation; undefined if there was none
    */
   note(operation: Operation, beganUs: number, nowUs: number, ageMs: number | undefined): void {
     if (operation.outcome !== "ok") return;
@@ -37,7 +37,7 @@ export class Ages {
           missed === undefined,
           "age",
           () =>
-            `client ${operation.process} misses ${missed?.[2]} in ${JSON.stringify(op)}, though it was told that it has everything up to ${atUs / 1000} ms`,
+            `client ${operation.process} misses ${missed?.[2]} in ${JSON.stringify(op)}, although its data was reported as complete up to ${atUs / 1000} ms`,
         );
       }
     }

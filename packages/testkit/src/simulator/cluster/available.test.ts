@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
-/** Reads both shards, and tells the age of what was read. */
+/** Reads both shards, and returns the age of the data. */
 async function look(cluster: TestCluster, session: ClusterSession, maxAge?: number) {
   return cluster.runtime.settle(
     session.transact(
@@ -25,7 +25,7 @@ const write = (cluster: TestCluster, session: ClusterSession, value: number, key
   );
 
 describe('consistency: "available"', () => {
-  test("shows what was committed just before, with an age of next to nothing", () =>
+  test("returns the latest commit, with an age near zero", () =>
     inCluster({}, async (cluster) => {
       const session = cluster.node(1).session();
       for (let value = 1; value <= 5; value++) {
@@ -36,7 +36,7 @@ describe('consistency: "available"', () => {
       }
     }));
 
-  test("a node that is alone shows what it has, and its age", () =>
+  test("an isolated node returns its local data with its age", () =>
     inCluster({}, async (cluster) => {
       await write(cluster, cluster.node(1).session(), 1);
       await cluster.runtime.elapse(1000);
@@ -58,7 +58,7 @@ describe('consistency: "available"', () => {
       expect((await look(cluster, session, 1000)).found).toEqual([2, 2]);
     }));
 
-  test("a node that starts again alone has what was committed a while before", () =>
+  test("a node that restarts in isolation has the earlier commits", () =>
     inCluster({}, async (cluster) => {
       for (let value = 1; value <= 3; value++) {
         await write(cluster, cluster.node(1).session(), value);
@@ -74,7 +74,7 @@ describe('consistency: "available"', () => {
       }
     }));
 
-  test("a session is refused what is older than it has seen, and takes its position to other nodes", () =>
+  test("a session rejects data older than it has seen, and carries its position to other nodes", () =>
     inCluster({}, async (cluster) => {
       const writer = cluster.node(1).session();
       await write(cluster, writer, 1);
@@ -94,7 +94,7 @@ describe('consistency: "available"', () => {
       expect((await look(cluster, near)).found).toEqual([2, 1]);
     }));
 
-  test("a token of another session brings idle shards up to it", () =>
+  test("a token from another session advances idle shards to its position", () =>
     inCluster({}, async (cluster) => {
       const writer = cluster.node(1).session();
       await write(cluster, writer, 1);
@@ -104,7 +104,7 @@ describe('consistency: "available"', () => {
       expect((await look(cluster, reader)).found).toEqual([5, 1]);
     }));
 
-  test("a node that began with a checkpoint shows a busy shard beside an idle one", () =>
+  test("a node that started from a checkpoint reads a busy shard together with an idle one", () =>
     inCluster({ checkpointEntries: 10 }, async (cluster) => {
       const writer = cluster.node(1).session();
       await write(cluster, writer, 1);
@@ -142,7 +142,7 @@ describe('consistency: "available"', () => {
   test.each([
     ["a transaction that writes", { readOnly: false }],
     ["another isolation", { isolation: "read-committed" }],
-    ["an age that is no number", { maxAge: Number.NaN }],
+    ["an age that is not a number", { maxAge: Number.NaN }],
   ] as const)("refuses %s", (_, options) =>
     inCluster({}, async (cluster) => {
       const begin = () =>

@@ -65,7 +65,7 @@ async function withAccounts(seed: number): Promise<TestCluster> {
 }
 
 describe("a backup", () => {
-  test("BK-3: a value that is larger than a transaction may be comes back whole, also on another try", async () => {
+  test("BK-3: a value above the transaction size limit is restored completely, also on a retry", async () => {
     const cluster = await TestCluster.open({ seed: 5, nodes: 3, shards: 4 });
     const session = cluster.node(1).session();
     const rows = (from: number) =>
@@ -82,7 +82,7 @@ describe("a backup", () => {
     const commit = target.transact.bind(target);
     target.transact = ((body: never, options: never) => {
       sizes.push(0);
-      // The large value is committed, and its answer is lost.
+      // The large value is committed, and the response is lost.
       if (sizes.length === 2) return commit(body, options).then(() => Promise.reject(new Error("in doubt")));
       return commit(body, options);
     }) as typeof target.transact;
@@ -100,7 +100,7 @@ describe("a backup", () => {
     other.close();
   });
 
-  test("BK-1: is one state, however many transfers commit meanwhile, and comes back in a cluster of another shape", async () => {
+  test("BK-1: is consistent under concurrent transfers, and restores into a cluster with another topology", async () => {
     const cluster = await withAccounts(1);
     const { runtime } = cluster;
     let isOver = false;
@@ -153,7 +153,7 @@ describe("a backup", () => {
     other.close();
   });
 
-  test("BK-2: whatever is cut, changed, repeated or missing is found, and nothing is written", async () => {
+  test("BK-2: truncated, changed, repeated or missing data is detected, and nothing is written", async () => {
     const cluster = await withAccounts(3);
     const sink = new MemorySink();
     await cluster.runtime.settle(backup(cluster.node(1).session(), sink, { frameBytes: 4000 }));
@@ -192,7 +192,7 @@ describe("a backup", () => {
     other.close();
   });
 
-  test("BK-3: goes into an empty cluster only, unless an earlier restore is gone on with", async () => {
+  test("BK-3: restores only into an empty cluster, unless an earlier restore is resumed", async () => {
     const cluster = await withAccounts(5);
     const session = cluster.node(1).session();
     const sink = new MemorySink();
@@ -210,7 +210,7 @@ describe("a backup", () => {
     cluster.close();
   });
 
-  test("of an empty cluster is whole, and is restored to nothing", async () => {
+  test("of an empty cluster is complete, and restores no keys", async () => {
     const cluster = await TestCluster.open({ seed: 6, nodes: 1, shards: 2, replicas: 1 });
     const sink = new MemorySink();
     const session = cluster.node(1).session();

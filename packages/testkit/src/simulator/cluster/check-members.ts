@@ -1,4 +1,4 @@
-// Checks members and replicas after all faults are healed and the cluster is at rest
+// Checks members and replicas after all faults are healed and the cluster is quiescent
 // (docs/internals/spec/placement.md).
 
 import { isDeepStrictEqual } from "node:util";
@@ -28,7 +28,7 @@ export function isSettled(cluster: TestCluster): boolean {
   return [...first.members.values()].every(({ state }) => state !== "leaving");
 }
 
-/** Checks a cluster that is at rest. @throws SimulationFailure of safety */
+/** Checks a cluster that is quiescent. @throws SimulationFailure of safety */
 export function checkMembers(cluster: TestCluster): void {
   const states = cluster.members.map(({ directory }) => directory.state!);
   for (const state of states) {
@@ -42,8 +42,8 @@ export function checkMembers(cluster: TestCluster): void {
 }
 
 /**
- * Checks that a node has the replicas that the directory gives it and no others, in its record and on its
- * disk.
+ * Checks that a node has the replicas that the directory assigns to it and no others, in its record and on
+ * its disk.
  */
 function checkRecord(node: number, cluster: TestCluster): void {
   const given = [...cluster.directory.state!.groups.values()].filter(({ replicas }) =>
@@ -54,13 +54,13 @@ function checkRecord(node: number, cluster: TestCluster): void {
   ensure(
     JSON.stringify(recorded.sort((a, b) => a - b)) === JSON.stringify(expected),
     "PL-10",
-    () => `node ${node} remembers ${recorded}, given are ${expected}`,
+    () => `node ${node} has recorded ${recorded}, but is assigned ${expected}`,
   );
   const stored = cluster.groupsOnDisk(node);
   ensure(
     JSON.stringify(stored) === JSON.stringify(expected),
     "PL-10",
-    () => `node ${node} has data of ${stored}, given are ${expected}`,
+    () => `node ${node} has data of ${stored}, but is assigned ${expected}`,
   );
 }
 
@@ -71,7 +71,7 @@ function checkRecord(node: number, cluster: TestCluster): void {
 export function checkShards(cluster: TestCluster): void {
   for (let shard = 0; shard < cluster.placement.shardCount; shard++) {
     const hashes = new Map<number, number>();
-    // A move may have begun since the cluster was at rest, and its new replica has nothing yet.
+    // A move may have begun since the cluster became quiescent, and its new replica has nothing yet.
     const listed = cluster.directory.state!.groups.get(shard)?.replicas ?? [];
     for (const { node, record } of cluster.members) {
       if (!listed.some((replica) => replica.node === record.current.node)) continue;
@@ -97,14 +97,14 @@ export function checkShards(cluster: TestCluster): void {
   }
 }
 
-/** Checks that a shard has its own keys alone, and that it knows the same map of keys as the directory. */
+/** Checks that a shard has only its own keys, and the same key map as the directory. */
 function checkKeys(machine: ShardStateMachine, cluster: TestCluster): void {
   const { shard, shifting, versions } = machine;
   const { keys } = cluster.placement;
   ensure(
     shifting.edition === keys!.editionOf(shard),
     "SH-1",
-    () => `shard ${shard} is at edition ${shifting.edition}, the directory at ${keys!.editionOf(shard)}`,
+    () => `shard ${shard} is at epoch ${shifting.edition}, the directory at ${keys!.editionOf(shard)}`,
   );
   const everything = { low: "", high: undefined, isHighIncluded: false };
   for (const { key, newest } of versions.chainsIn(everything)) {

@@ -1,6 +1,6 @@
 /**
- * Tests members that come and go during other faults: the node that moves replicas crashes at each step,
- * founding nodes crash, disks are lost.
+ * Tests members that join and leave during other faults: the node that moves replicas crashes at each step,
+ * bootstrap nodes crash, disks are lost.
  */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
@@ -12,7 +12,7 @@ import { TestCluster } from "./test-cluster.ts";
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;
 
-/** Waits until the cluster is at rest, and checks it. */
+/** Waits until the cluster is quiescent, and checks it. */
 async function settle(cluster: TestCluster, limitMs = 120_000): Promise<void> {
   await cluster.until(() => isSettled(cluster), limitMs);
   checkMembers(cluster);
@@ -58,8 +58,8 @@ async function killingTheMover(cluster: TestCluster, step: number, isDone: () =>
 /** Only one in this many steps is tested. */
 const STRIDE = howMany(4, 1);
 
-describe("PL-6: the mover dies", () => {
-  test("at each step of a move from one node to another, and the move comes to its end", async () => {
+describe("PL-6: the node that moves replicas crashes", () => {
+  test("at each step of a move from one node to another, and the move completes", async () => {
     let steps = 1;
     for (let hasMore = true; hasMore; steps += STRIDE) {
       const cluster = await TestCluster.open({ seed: `mover-${steps}`, nodes: 3, shards: 1 });
@@ -86,7 +86,7 @@ describe("PL-6: the mover dies", () => {
     expect(steps).toBeGreaterThan(10);
   });
 
-  test("at each step of the replacement of what was on a lost disk", async () => {
+  test("at each step of replacing the replicas of a lost disk", async () => {
     let steps = 1;
     for (let hasMore = true; hasMore; steps += STRIDE) {
       const cluster = await TestCluster.open({ seed: `wiped-${steps}`, nodes: 3, shards: 1 });
@@ -112,8 +112,8 @@ describe("PL-6: the mover dies", () => {
   });
 });
 
-describe("PL-8: a cluster is founded once", () => {
-  test("whichever founders crash or lose their disks at whatever moment", async () => {
+describe("PL-8: a cluster is bootstrapped once", () => {
+  test("whichever bootstrap nodes crash or lose their disks, at any time", async () => {
     for (let seed = 1; seed <= howMany(3, 6); seed++) {
       const cluster = TestCluster.withoutNodes({
         seed: `founding-${seed}`,
@@ -149,7 +149,7 @@ describe("PL-8: a cluster is founded once", () => {
   });
 
   /**
-   * Starts three founding nodes, and stops when node 1 has written the founding state and no other node has
+   * Starts three bootstrap nodes, and stops when node 1 has written the bootstrap state and no other node has
    * it.
    */
   async function drawnUp(seed: string): Promise<TestCluster> {
@@ -162,10 +162,10 @@ describe("PL-8: a cluster is founded once", () => {
     return cluster;
   }
 
-  test("by a founder that crashes before anybody has fetched the founding, and comes back to tell", async () => {
+  test("by a bootstrap node that crashes before any other has fetched the bootstrap state, and then restarts", async () => {
     const cluster = await drawnUp("tells-later");
     const { clusterId } = cluster.member(1).record.current.cluster!;
-    // The founding state is on the disk of node 1 by then.
+    // The bootstrap state is on the disk of node 1 by then.
     await cluster.runtime.elapse(3);
     for (const id of [2, 3]) cluster.crash(id);
     cluster.crash(1);
@@ -177,7 +177,7 @@ describe("PL-8: a cluster is founded once", () => {
     cluster.close();
   });
 
-  test("also for a founder that hears of it late, and then has its votes", async () => {
+  test("also for a bootstrap node that learns of it late, which then votes", async () => {
     const cluster = await drawnUp("late-founder");
     cluster.crash(3);
     await cluster.until(() => (cluster.directory.state?.version ?? 0) >= 1 && cluster.isServing(2));
@@ -204,7 +204,7 @@ describe("PL-8: a cluster is founded once", () => {
   });
 });
 
-describe("hard case 12 and the life of members", () => {
+describe("hard case 12 and the member lifecycle", () => {
   test("random joins, departures, lost disks, crashes and partitions lose nothing", async () => {
     for (const seed of isLong ? [6, 9] : [6]) {
       const churn = await Churn.open(`churn-${seed}`, {

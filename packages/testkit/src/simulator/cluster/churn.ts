@@ -1,5 +1,5 @@
-// A cluster whose members come and go at random, with a workload that detects lost data. Clients transfer
-// amounts between accounts, and each client has a register that only rises.
+// A cluster whose members join and leave at random, with a workload that detects lost data. Clients transfer
+// amounts between accounts, and each client has a register that only increases.
 
 import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
@@ -27,7 +27,7 @@ const TROUBLES = [
   "isolate-mover",
 ] as const;
 
-/** Keys shift from shard to shard, and nodes that take part in it crash. */
+/** Keys migrate between shards, and nodes that take part in a migration crash. */
 export const MIGRATIONS = [
   "split",
   "split",
@@ -45,7 +45,7 @@ export class Churn {
   readonly cluster: TestCluster;
   /** The last value of each client that was acknowledged. */
   readonly #acknowledged = CLIENTS.map(() => 0);
-  /** How often each kind of trouble happened. */
+  /** How often each kind of fault happened. */
   readonly counts: Record<string, number> = {};
   transfers = 0;
   #isOver = false;
@@ -72,7 +72,7 @@ export class Churn {
    * Causes `troubles` faults and membership changes, one after the other, while clients continue. Then heals
    * the cluster and starts all nodes.
    *
-   * @param others further kinds of trouble
+   * @param others further kinds of faults
    */
   async run(troubles: number, others: readonly Trouble[] = []): Promise<void> {
     const { cluster } = this;
@@ -110,7 +110,8 @@ export class Churn {
       ensure(
         registers[client]! >= this.#acknowledged[client]!,
         "durability",
-        () => `client ${client} was told of ${this.#acknowledged[client]} and finds ${registers[client]}`,
+        () =>
+          `client ${client} got an acknowledgement for ${this.#acknowledged[client]} but reads ${registers[client]}`,
       );
     }
   }
@@ -141,7 +142,7 @@ export class Churn {
           this.transfers += 1;
           this.#acknowledged[client] = next;
         },
-        // The transaction was refused, is in doubt, or has run out of retries. All of this is expected here.
+        // The transaction was rejected, is in doubt, or has run out of retries. All of this is expected here.
         () => {},
       );
       await Promise.race([told, runtime.sleep(15_000)]);
@@ -186,7 +187,7 @@ export class Churn {
     if (state === undefined) return;
     const shards = shardsOf(state);
     const [shard, into] = [choices.pick(shards), choices.pick(shards)];
-    // A new shard for each division would be more than a run can serve.
+    // A new shard for each split would be more than a run can serve.
     if (kind === "split" && shards.length > 5) return;
     const change = kind === "cancel" ? { kind } : kind === "merge" ? { kind, shard, into } : { kind, shard };
     const asked = member.changeShards(change).then(

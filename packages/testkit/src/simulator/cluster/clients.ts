@@ -24,7 +24,7 @@ import { RealValues } from "./values/real-values.ts";
 
 type TransactionOperation = Extract<ClusterOperation, { kind: "transaction" }>;
 
-/** How long a client waits for an answer before it counts the outcome as unknown, in milliseconds. */
+/** How long a client waits for a response before it counts the outcome as unknown, in milliseconds. */
 const TIMEOUT_MS = 10_000;
 /** Process numbers from here on belong to no client. */
 const OTHERS_FROM = 1_000;
@@ -33,7 +33,7 @@ export class Clients {
   readonly history: Operation[] = [];
   /** The operations that read a snapshot of any replica. */
   readonly snapshots = new Set<Operation>();
-  /** The operations that read what their node had. */
+  /** The operations that were stale reads from the local node. */
   readonly nearby = new Set<Operation>();
   readonly ages = new Ages();
   readonly counts = { transfers: 0, audits: 0 };
@@ -41,7 +41,7 @@ export class Clients {
   readonly #cluster: TestCluster;
   readonly #setup: ClusterSetup;
   /**
-   * Rises with every invocation and completion, so that the history shows which operations ended before
+   * Increases with every invocation and completion, so that the history shows which operations ended before
    * another began.
    */
   #stamp = 0;
@@ -49,7 +49,7 @@ export class Clients {
   /** The token of each client's last session, and the highest of all tokens. */
   readonly #tokens = new Map<number, CommitTimestamp>();
   #latest = 0 as CommitTimestamp;
-  /** What each client has seen, in profiles whose readers take what their node has. */
+  /** The position of each client, in profiles with stale reads. */
   readonly #positions = new Map<number, SessionPosition>();
   readonly #maps = new Map<number, LiveKeyMap>();
 
@@ -195,7 +195,9 @@ export class Clients {
     });
   }
 
-  /** Amid shifts every second client is outside the nodes, and learns of shifts from answers alone. */
+  /**
+   * During migrations every second client is outside the nodes, and learns of migrations only from responses.
+   */
   #shardsFor(process: number, { router }: ClusterNode): ShardAccess {
     if (!this.#setup.isDuringMigrations || process % 2 === 0) return router;
     const placement = this.#maps.get(process) ?? new LiveKeyMap(router.placement.keys!);

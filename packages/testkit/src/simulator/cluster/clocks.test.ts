@@ -1,5 +1,6 @@
 /**
- * Tests wrong clocks: the cluster serves while one clock is wrong, and has no after-effects once it is right.
+ * Tests clock errors: the cluster stays available while one clock is wrong, and recovers fully once it is
+ * correct.
  */
 import { expect, test } from "vitest";
 import { someOf } from "../../../../../tools/properties/src/how-many.ts";
@@ -52,7 +53,7 @@ const WRONG = [
 ] as const;
 
 test.each(someOf(WRONG, 3))(
-  "a clock that is %s stops nothing, at any node, then or once it is right",
+  "a clock that is %s blocks no node, neither then nor after its correction",
   (_, byUs) =>
     inCluster({ retention }, async (cluster) => {
       await serve(cluster, 1);

@@ -1,17 +1,17 @@
-// A client that sends its commit twice, because its node was lost before the answer came. It sends the same
-// bytes under the same id through another node, while the first attempt may still be running. All answers
-// must agree (TX-1, TX-31).
+// A client that sends its commit twice, because its node was lost before the response arrived. It sends the
+// same bytes under the same id through another node, while the first attempt may still be running. All
+// responses must agree (TX-1, TX-31).
 
 import type { CommitCoordinator, CommitResult } from "@khonsu/cluster";
 import { ensure } from "../failure.ts";
 
 export interface SecondCommit {
   /**
-   * Returns the coordinators of another node when the second attempt is due; undefined if that node does not
-   * run then.
+   * Returns the coordinators of another node when the second attempt is due; undefined if that node is not
+   * running then.
    */
   readonly through: () => Promise<CommitCoordinator | undefined>;
-  /** Runs a check, and records the failure if the two answers contradict each other. */
+  /** Runs a check, and records the failure if the two responses contradict each other. */
   readonly observe: (check: () => void) => void;
 }
 
@@ -42,7 +42,7 @@ function compare(one: CommitResult, other: CommitResult | undefined): void {
   ensure(
     told(one) === told(other),
     "told-differently",
-    () => `one was told ${told(one)}, the other ${told(other)}`,
+    () => `one attempt got ${told(one)}, the other ${told(other)}`,
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Concurrent transactions read ranges and race for unique values while nodes crash and shards are split and
- * merged. Replayed one by one in the order of their commit timestamps, they must read what they did read.
+ * merged. Replayed one by one in the order of their commit timestamps, they must read the same values.
  */
 import { shardsOf } from "@khonsu/cluster";
 import { isKhonsuError, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
@@ -32,7 +32,7 @@ interface Seats {
   delete(id: number): Promise<void>;
 }
 
-/** Returns what it has read. Kind 0 takes a ticket unread, so only the unique index protects it. */
+/** Returns the values read. Kind 0 takes a ticket without reading, so only the unique index protects it. */
 async function book(seats: Seats, { kind, id, room, ticket }: Request): Promise<unknown> {
   if (kind === 0) return seats.put({ id, room: -1, ticket });
   const [ids, holder] = [await seats.inRoom(room), await seats.holderOf(ticket)];
@@ -83,7 +83,7 @@ test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and spl
       for (const table of TABLES) await tx.defineTable(table, Seat);
     });
 
-    // Each attempt writes a key of its own. The key's version tells whether and when it has committed.
+    // Each attempt writes a key of its own. The key's version shows whether and when it has committed.
     const attempts: { request: Request; read: unknown; isAcknowledged?: true }[] = [];
     let isOver = false;
     const client = async (): Promise<void> => {
@@ -147,7 +147,7 @@ test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and spl
   }),
 );
 
-test("a watch gets the deleted composite keys, and one of an earlier release gets whole tables", () =>
+test("a watch gets the deleted composite keys, and a watch from an earlier release gets whole tables", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const { runtime } = cluster;
     const Pair = rowType({ a: new Int32(), b: new Int32() }, { key: ["a", "b"] });

@@ -17,7 +17,7 @@ export interface ExecutedOnCluster {
   /** The timestamps of the snapshot and of the commit; undefined if there was none or it is unknown. */
   readonly snapshot?: number | undefined;
   readonly timestamp?: number | undefined;
-  /** How old the data may be that was read, in milliseconds, if the transaction was told. */
+  /** The maximum age of the data read, in milliseconds, if it was reported to the transaction. */
   readonly ageMs?: number | undefined;
 }
 

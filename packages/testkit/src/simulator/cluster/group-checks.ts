@@ -1,5 +1,5 @@
 // Checks every step of every replica of one group. It uses the checks of the Paxos simulation on disks and
-// messages. It also compares the answers of a shard's state machines to each entry, and the hashes of their
+// messages. It also compares the responses of a shard's state machines to each entry, and the hashes of their
 // states.
 
 import { type Applied, type LogApplication, ShardStateMachine, stateHash } from "@khonsu/cluster";
@@ -34,7 +34,7 @@ export class GroupChecks {
   /**
    * Watches one run of a replica through its application.
    *
-   * @param isRestoring asked after each entry: whether the replica starts again from its own checkpoint.
+   * @param isRestoring called after each entry: whether the replica restarts from its own checkpoint.
    */
   watch(replica: number, application: LogApplication, isRestoring: () => boolean): ReplicaWatch {
     this.#replicas.started(replica);
@@ -42,7 +42,7 @@ export class GroupChecks {
   }
 
   /**
-   * Checks that all replicas give the same answer to an entry (TX-2), whatever they have purged and however
+   * Checks that all replicas give the same response to an entry (TX-2), whatever they have purged and however
    * they reached their state.
    */
   answered(replica: number, slot: number, applied: Applied, machine: ShardStateMachine): void {
@@ -51,7 +51,7 @@ export class GroupChecks {
     ensure(
       other === undefined || other === response,
       "answer",
-      () => `to slot ${slot} replica ${replica} answers ${response}, another one ${other}`,
+      () => `replica ${replica} responds to slot ${slot} with ${response}, another one with ${other}`,
     );
     this.#responses[slot] = response;
     ensure(machine.clock <= TIMESTAMP_MAX, "limit", () => `a shard's clock is at ${machine.clock} (TX-4)`);
@@ -89,7 +89,7 @@ export class ReplicaWatch implements LogApplication {
   /** The last slot that was delivered, and the last slot whose command the state machine has applied. */
   #delivered = 0;
   #applied = 0;
-  /** The slot of the image that is about to be restored. */
+  /** The slot of the checkpoint that is about to be restored. */
   #restoresAt = 0;
 
   constructor(replica: number, application: LogApplication, isRestoring: () => boolean, checks: GroupChecks) {
@@ -138,7 +138,7 @@ export class ReplicaWatch implements LogApplication {
     this.restored();
   }
 
-  /** As a node does it: from pieces, if the application takes them. `restored` is to be called next. */
+  /** Restores as a node does: in chunks, if the application accepts them. `restored` must be called next. */
   async restoreFrom(pieces: AsyncIterable<Uint8Array>): Promise<void> {
     const application = this.#application;
     if (application.restoreFrom !== undefined) {

@@ -1,4 +1,4 @@
-/** Tests that shards which grow beyond their limit are divided by themselves, and merged when they shrink. */
+/** Tests that shards which grow beyond their limit are split automatically, and merged when they shrink. */
 import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { TestCluster } from "./test-cluster.ts";
 
 const batch = tableFromArrays({ text: ["x".repeat(500)] }).batches[0]!;
 
-test("large shards are divided until each is small enough, unless one prefix has most of the data", async () => {
+test("large shards are split until each is small enough, unless one prefix has most of the data", async () => {
   const cluster = await TestCluster.open({
     seed: "growth",
     nodes: 3,

@@ -9,7 +9,7 @@ import { groupsOf } from "./surface.ts";
 import type { TestCluster } from "./test-cluster.ts";
 import { compareContents } from "./values/compare-contents.ts";
 
-/** The cluster must be at rest after this much virtual time, in milliseconds. */
+/** The cluster must be quiescent after this much virtual time, in milliseconds. */
 const LIMIT_MS = 60_000;
 
 export async function checkHealed(cluster: TestCluster): Promise<void> {
@@ -23,7 +23,7 @@ export async function checkHealed(cluster: TestCluster): Promise<void> {
   for (const id of cluster.ids) if (cluster.isRunning(id)) await checkServes(cluster, id);
 }
 
-/** A description of what is not at rest yet; undefined if everything is. */
+/** Describes why the cluster is not quiescent yet; undefined if it is. */
 function unrest(cluster: TestCluster): string | undefined {
   const groups = groupsOf(cluster);
   if (groups.length === 0) return "the directory is not known";
@@ -47,7 +47,7 @@ function unrest(cluster: TestCluster): string | undefined {
   return undefined;
 }
 
-/** Compares the states of replicas, whether they came from entries or from an image (hard case 29). */
+/** Compares the states of replicas, whether they came from entries or from a checkpoint (hard case 29). */
 function checkStates(cluster: TestCluster): void {
   for (const { group, nodes } of groupsOf(cluster)) {
     if (group === DIRECTORY_GROUP) continue;
@@ -74,7 +74,7 @@ async function checkServes(cluster: TestCluster, id: number): Promise<void> {
       );
     } catch (error) {
       if (!isKhonsuError(error)) throw error;
-      // After timestamps reach their limit, writes are refused with this code (TX-4).
+      // After timestamps reach their limit, writes are rejected with this code (TX-4).
       if (String(error.code) === "KHONSU_TIMESTAMP_LIMIT") return;
       last = error;
     }

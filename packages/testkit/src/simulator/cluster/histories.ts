@@ -1,7 +1,7 @@
 // Checks the history of a run against the isolation that its profile promises. Strict transactions must be
 // strictly serializable. Together with readers of snapshots they must be serializable. Read committed has its
-// own model, and must see all writes that were acknowledged before the transaction began. Readers that take
-// what their node has see each transaction whole or not at all, and never go back.
+// own model, and must see all writes that were acknowledged before the transaction began. Stale reads see
+// each transaction atomically, and are monotonic.
 
 import {
   checkAtomicView,
@@ -18,7 +18,7 @@ export interface Seen {
   readonly history: History;
   /** The operations that read a snapshot of any replica. */
   readonly snapshots: ReadonlySet<Operation>;
-  /** The operations that read what their node had. */
+  /** The operations that were stale reads from the local node. */
   readonly nearby: ReadonlySet<Operation>;
 }
 

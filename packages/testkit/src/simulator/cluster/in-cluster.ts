@@ -26,7 +26,7 @@ export async function inCluster(
   }
 }
 
-/** Divides or merges shards, and waits until all nodes know that it is done. */
+/** Splits or merges shards, and waits until all nodes know that it is done. */
 export async function migration(cluster: TestCluster, change: ShardChange): Promise<void> {
   const done = () => migrationsOf(cluster.directory.state!).done.length;
   const before = done();
@@ -34,7 +34,7 @@ export async function migration(cluster: TestCluster, change: ShardChange): Prom
   await cluster.until(() => done() > before && isSettled(cluster));
 }
 
-/** The session of a client outside the cluster. It learns of later shifts from answers alone. */
+/** The session of a client outside the cluster. It learns of later migrations only from responses. */
 export function outsideSession(cluster: TestCluster): ClusterSession {
   const { clock, coordinators: coordinator, router } = cluster.node(1);
   const shards = { placement: new LiveKeyMap(router.placement.keys!), ask: router.ask.bind(router) };

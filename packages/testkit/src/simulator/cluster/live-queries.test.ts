@@ -75,7 +75,7 @@ test("LQ-2: every result over several shards is one snapshot, and the last one i
   expect(firsts.at(-1)).toBe(30);
 });
 
-test("LQ-6: queries outlast the loss of a majority, also if they start during it, and report it", async () => {
+test("LQ-6: queries survive the loss of a majority, even if they start during it, and report it", async () => {
   const { cluster, pass, commit } = await open(1);
   await commit((tx) => tx.write("a", one(1)));
   const before = follow(cluster.node(1).session(), (tx) => numberAt(tx, "a"));

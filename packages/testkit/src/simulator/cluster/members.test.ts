@@ -42,7 +42,7 @@ function replicas(cluster: TestCluster): Map<number, number[]> {
   );
 }
 
-test("a cluster is founded, and its nodes agree on the directory", async () => {
+test("a cluster is bootstrapped, and its nodes agree on the directory", async () => {
   const cluster = await TestCluster.open({ seed: 1, nodes: 3, shards: 4 });
   await write(cluster, 1, 7);
   expect(await read(cluster, 3)).toEqual(new Set([7]));
@@ -99,7 +99,7 @@ test("a node that lost its disk comes back under a higher incarnation, and gets 
   cluster.close();
 });
 
-test("all nodes are killed at once, and continue where they were", async () => {
+test("all nodes are killed at once, and resume with their previous state", async () => {
   const cluster = await TestCluster.open({ seed: 4, nodes: 5, shards: 4 });
   await cluster.runtime.settle(cluster.start(6));
   await write(cluster, 6, 5);
@@ -114,7 +114,7 @@ test("all nodes are killed at once, and continue where they were", async () => {
   cluster.close();
 });
 
-test("a node that is down holds up its own moves and nobody else's", async () => {
+test("a node that is down delays only its own moves", async () => {
   const cluster = await TestCluster.open({ seed: 5, nodes: 3, shards: 12 });
   await cluster.runtime.settle(cluster.start(4));
   const moving = () =>
@@ -140,7 +140,7 @@ test("a node that is down holds up its own moves and nobody else's", async () =>
   cluster.close();
 });
 
-test("a node that has left does not come back on its old disk, and does on an empty one", async () => {
+test("a removed node cannot rejoin with its old disk, but can with an empty one", async () => {
   const cluster = await TestCluster.open({ seed: 6, nodes: 4, shards: 2 });
   await cluster.runtime.settle(cluster.member(1).directory.change({ kind: "remove", node: 4 }));
   await cluster.until(() => cluster.member(4).isRetired);
@@ -154,7 +154,7 @@ test("a node that has left does not come back on its old disk, and does on an em
   cluster.close();
 });
 
-test("changes are refused with a reason, wherever they are asked for", async () => {
+test("invalid changes are rejected with a reason, on any node", async () => {
   const cluster = await TestCluster.open({ seed: 7, nodes: 3, shards: 2 });
   await cluster.runtime.settle(cluster.start(4));
   await cluster.until(() => isSettled(cluster));
@@ -174,7 +174,7 @@ test("changes are refused with a reason, wherever they are asked for", async () 
   cluster.close();
 });
 
-test("a replica whose data is gone, on a node that has the rest, is given up and replaced", async () => {
+test("a replica that lost its data on an otherwise intact node is abandoned and replaced", async () => {
   const cluster = await TestCluster.open({ seed: 8, nodes: 3, shards: 2 });
   await write(cluster, 1, 1);
   cluster.crash(3);
@@ -191,7 +191,7 @@ test("a replica whose data is gone, on a node that has the rest, is given up and
   cluster.close();
 });
 
-test("before a planned stop a node leads nothing any more, and is not given leadership again", async () => {
+test("before a planned stop a node transfers all its leaderships and receives no new ones", async () => {
   const cluster = await TestCluster.open({ seed: 9, nodes: 3, shards: 6 });
   // By then every node leads its share of the groups.
   await cluster.runtime.elapse(3000);
@@ -206,7 +206,7 @@ test("before a planned stop a node leads nothing any more, and is not given lead
   cluster.close();
 });
 
-test("a member of more weight takes more, and of another number of replicas all have it", async () => {
+test("a member with a higher weight gets more replicas, and a new replica count applies to all shards", async () => {
   const cluster = await TestCluster.open({ seed: 10, nodes: 4, shards: 8, replicas: 2 });
   const heldBy = (node: number) =>
     [...replicas(cluster)].filter(([group, nodes]) => group !== DIRECTORY_GROUP && nodes.includes(node))

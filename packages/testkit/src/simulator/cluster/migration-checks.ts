@@ -1,21 +1,21 @@
-// Checks every shift at the entries that change the owner of its keys. The target shard may own them only
-// after the source shard has given them, and then has the newest version of each and no other key (PL-1,
-// SH-8).
+// Checks every key migration at the entries that change the owner of its keys. The target shard may own them
+// only after the source shard has released them, and then has the newest version of each and no other key
+// (PL-1, SH-8).
 
 import { isDeepStrictEqual } from "node:util";
 import { KeyMap, type ShardStateMachine } from "@khonsu/cluster";
 import { ensure } from "../failure.ts";
 
 export class MigrationChecks {
-  /** The highest edition that any replica has reached, by shard. */
+  /** The highest shard epoch that any replica has reached, by shard. */
   readonly #epochs = new Map<number, number>();
-  /** What the source shard had, by shift. */
+  /** The contents of the source shard, by migration. */
   readonly #given = new Map<number, readonly unknown[]>();
 
-  /** The feature version of the source shard when it gave the keys, by shift. */
+  /** The feature version of the source shard when it released the keys, by migration. */
   readonly #versions = new Map<number, number>();
 
-  /** Is called after each entry that a replica applies. */
+  /** Called after each entry that a replica applies. */
   applied({ rules, shard, shifting, versions }: ShardStateMachine): void {
     const { edition } = shifting;
     if (edition <= (this.#epochs.get(shard) ?? 0)) return;
@@ -33,7 +33,7 @@ export class MigrationChecks {
     ensure(
       given !== undefined,
       "PL-1",
-      () => `shards ${giver} and ${shard} own the keys of shift ${edition}`,
+      () => `shards ${giver} and ${shard} own the keys of migration ${edition}`,
     );
     const version = this.#versions.get(edition)!;
     ensure(
@@ -41,6 +41,10 @@ export class MigrationChecks {
       "TX-38",
       () => `shard ${shard} has feature version ${rules}, its source ${version}`,
     );
-    ensure(isDeepStrictEqual(found, given), "SH-8", () => `shift ${edition} gave ${given} and took ${found}`);
+    ensure(
+      isDeepStrictEqual(found, given),
+      "SH-8",
+      () => `migration ${edition} released ${given} but received ${found}`,
+    );
   }
 }

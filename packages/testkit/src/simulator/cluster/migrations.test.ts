@@ -1,5 +1,5 @@
 /**
- * Tests that shards are divided, merged and removed while members come and go, disks are lost, nodes crash
+ * Tests that shards are split, merged and removed while members join and leave, disks are lost, nodes crash
  * and messages are lost (docs/internals/spec/key-migration.md).
  */
 import { migrationsOf, spareShards } from "@khonsu/cluster";
@@ -19,7 +19,7 @@ test.each(seeds)("seed %i: nothing is lost, and each key has one owner", async (
   });
   const { cluster } = churn;
   const done = () => migrationsOf(cluster.directory.state!).done;
-  // Chance may pick no shift in a round, or cancel them all.
+  // A round may randomly pick no migration, or cancel them all.
   for (let round = 0; round < 3 && (round === 0 || done().length === 0); round++) {
     await churn.run(14, [...MIGRATIONS, ...MIGRATIONS]);
     await cluster.until(

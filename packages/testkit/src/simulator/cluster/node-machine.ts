@@ -58,7 +58,7 @@ export class NodeMachine {
     this.#monotonic.drift(driftPpm);
   }
 
-  /** Sets the clocks to the right time and rate. */
+  /** Sets the clocks to the correct time and rate. */
   setRight(): void {
     this.drift(0);
     this.wall.jump(this.scheduler.nowUs - this.wall.nowUs);

@@ -17,7 +17,7 @@ test("a transaction fails half a minute after the majority is gone, and names th
     expect(tookMs).toBeLessThan(60_000);
   }));
 
-test("a timeout may be longer than that, and who waits for a change waits on", () =>
+test("a timeout may be longer than that, and a wait for a change continues", () =>
   inCluster({}, async (cluster) => {
     const session = cluster.node(3).session();
     const waiting = session.transact(async (tx) => {

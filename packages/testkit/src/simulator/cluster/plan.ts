@@ -1,6 +1,6 @@
 // Draws the plan of a cluster run: the transactions of a seeded workload, and faults of all layers with their
-// times. Each transaction has a client, a node and a manner of execution. Each run uses a random selection of
-// the kinds of faults, at random rates. `profiles.ts` has the probabilities.
+// times. Each transaction has a client, a node and an execution mode. Each run uses a random selection of the
+// kinds of faults, at random rates. `profiles.ts` has the probabilities.
 
 import { Workload } from "../../workloads/index.ts";
 import type { FaultEvent } from "../fault.ts";
@@ -34,9 +34,9 @@ export interface ClusterSetup {
   readonly profile: ProfileName;
   readonly nodes: number;
   readonly shards: number;
-  /** Whether shards are divided and merged all the time, and clients have maps of keys of their own. */
+  /** Whether shards are split and merged continuously, and clients have their own key maps. */
   readonly isDuringMigrations?: true;
-  /** Whether shards are split or merged a few times, beside the faults of the profile. */
+  /** Whether shards are split or merged a few times, in addition to the faults of the profile. */
   readonly hasShifts: boolean;
   /** The largest entry of a log, in bytes. */
   readonly messageBytes: number;
@@ -46,7 +46,7 @@ export interface ClusterSetup {
   readonly network: NetworkQuality;
   readonly syncMeanUs: number;
   readonly checkpointEntries: number;
-  /** The maximal age of a snapshot, and how long outcomes are kept, in milliseconds. */
+  /** The maximum age of a snapshot, and how long outcomes are kept, in milliseconds. */
   readonly snapshotMs: number;
   readonly outcomeMs: number;
   /** The true time when the run begins, in milliseconds since 1970. */
@@ -69,7 +69,7 @@ const EPOCH_MS = 1_700_000_000_000;
 /** The time when timestamps reach their limit, 2^53 - 2^32. */
 const LIMIT_MS = 2 ** 42 - 2 ** 21;
 
-/** A seed of this profile takes any other profile, and adds one shift after the other to it. */
+/** A seed of this profile takes any other profile, and adds continuous key migrations to it. */
 export const DURING_MIGRATIONS = "amid-shifts";
 
 export function planCluster(seed: string): ClusterPlan {
@@ -77,7 +77,7 @@ export function planCluster(seed: string): ClusterPlan {
   const name =
     (profileOf(seed, PROFILES) as ProfileName | undefined) ?? prng.split("profile").pick(PROFILE_NAMES);
   const isDuringMigrations = seed.startsWith(`${DURING_MIGRATIONS}:`);
-  // A shift takes some hundred milliseconds, and transactions are to meet each of them.
+  // A migration takes a few hundred milliseconds, and transactions should overlap each one.
   const longer = { faultsMs: [2000, 4000], thinkMs: undefined, mayLose: false } as const;
   const values = drawValues(prng.split("values"));
   // A new shard needs all nodes.
@@ -156,7 +156,7 @@ function drawFaults(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup, profile:
   });
 }
 
-/** Shifts, and changes of leaders, so that copiers take over from each other. */
+/** Migrations and leader changes, so that copiers take over from each other. */
 function drawMigrations(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup): FaultEvent[] {
   return planFaults(prng, {
     nodes: Array.from({ length: nodes }, (_, index) => index + 1),

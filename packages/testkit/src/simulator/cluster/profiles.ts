@@ -34,10 +34,10 @@ export interface Profile {
   readonly faultsMs: Span;
   readonly shapes: readonly (readonly [weight: number, shape: ShapeName])[];
   readonly manner: MannerOdds;
-  /** How long snapshots and outcomes are kept, and how often their floors are raised, in milliseconds. */
+  /** How long snapshots and outcomes are kept, and how often their GC thresholds advance, in milliseconds. */
   readonly retention: { readonly snapshotMs: Span; readonly outcomeMs: Span; readonly everyMs: number };
   readonly checkpointEntries: readonly number[];
-  /** The probability that a replica starts again from its own checkpoint after an entry. */
+  /** The probability that a replica restarts from its own checkpoint after an entry. */
   readonly restores: number;
   /** The length of a tick of coordinators and of recovery, in milliseconds. */
   readonly tickMs: number;
@@ -115,7 +115,7 @@ const BROAD: Profile = {
 
 const CONTENDED: Profile = {
   ...BROAD,
-  about: "serializable, many clients at few keys, one transaction after the other",
+  about: "serializable, many clients on few keys, back-to-back transactions",
   processes: [6, 12],
   transactions: [150, 300],
   keys: [2, 3],
@@ -137,7 +137,7 @@ const RACES: Profile = {
 /** Slow clients, and snapshots and outcomes that are kept only briefly. */
 const FLOORS: Profile = {
   ...CONTENDED,
-  about: "serializable, slow clients and little retention, so that snapshots grow too old (TX-3, TX-18)",
+  about: "serializable, slow clients and short retention, so that snapshots grow too old (TX-3, TX-18)",
   kind: "register",
   faults: DELAYS,
   keys: [3, 6],
@@ -151,14 +151,14 @@ const FLOORS: Profile = {
   manner: { ...PLAIN, slow: 0.5, pauseMs: 50, snapshot: 0.5, token: 0.6 },
   retention: { snapshotMs: [20, 150], outcomeMs: [300_000, 300_000], everyMs: 20 },
   restores: 0.03,
-  // Replicas purge at every tick, so they differ in the versions that they keep below the floor.
+  // Replicas purge at every tick, so they differ in the versions that they keep below the GC threshold.
   tickMs: 40,
 };
 
-/** Registers that are rows of tables in several shards, with replicas that start again. */
+/** Registers that are rows of tables in several shards, with replicas that restart. */
 const ROWS: Profile = {
   ...RACES,
-  about: "serializable, registers are rows of tables, which are read by key and whole (TX-37, TX-39)",
+  about: "serializable, registers are rows of tables, which are read by key and in full (TX-37, TX-39)",
   kind: "register",
   isInTables: true,
   faults: { ...DELAYS, partition: 2 },
@@ -190,7 +190,7 @@ const TABLE = {
     kind: "bank",
   },
   snapshot: { ...BROAD, about: "repeatable read, lists are appended to", isolation: "repeatable-read" },
-  calm: { ...BROAD, about: "serializable, no faults: what only conflicts bring about", faults: {} },
+  calm: { ...BROAD, about: "serializable, no faults, only conflicts", faults: {} },
   contended: CONTENDED,
   floors: FLOORS,
   aged: {
@@ -215,7 +215,7 @@ const TABLE = {
   },
   shifts: {
     ...BROAD,
-    about: "serializable, lists are appended to, while shards are divided and merged and nodes come and go",
+    about: "serializable, lists are appended to, while shards are split and merged and nodes join and leave",
     faults: { ...ALL_FAULTS, target: 8 },
     targetFaults: { transfer: 1, join: 1, leave: 1, shift: 6 },
     mayLose: false,
@@ -233,7 +233,7 @@ const TABLE = {
   },
   skew: {
     ...RACES,
-    about: "serializable, each reads what another writes, in several shards (TX-5, TX-7)",
+    about: "serializable, each transaction reads keys that another writes, in several shards (TX-5, TX-7)",
     shardsMin: 3,
     processes: [3, 5],
     keys: [2, 3],
@@ -247,7 +247,8 @@ const TABLE = {
   },
   ranges: {
     ...RACES,
-    about: "serializable, each scans, wholly or from one end, what another writes (TX-5, TX-7, TX-18)",
+    about:
+      "serializable, each transaction scans, fully or from one end, keys that another writes (TX-5, TX-7, TX-18)",
     processes: [2, 4],
     // Several keys are in one shard, so that pages of a scan end between them.
     keys: [3, 7],
@@ -260,7 +261,7 @@ const TABLE = {
   },
   readers: {
     ...RACES,
-    about: "writers of several shards, and readers of all kinds amid them (TX-18, TX-21)",
+    about: "multi-shard writers, and concurrent readers of all kinds (TX-18, TX-21)",
     shardsMin: 3,
     // A lost decision leaves a committed transaction prepared for a while.
     loss: [0.03, 0.15],
@@ -294,8 +295,7 @@ const TABLE = {
   },
   gaps: {
     ...RACES,
-    about:
-      "serializable, few clients, and decisions that are long in coming where something is prepared (TX-7, TX-21)",
+    about: "serializable, few clients, and delayed decisions for prepared transactions (TX-7, TX-21)",
     loss: [0.1, 0.2],
     faults: { clog: 2, network: 1 },
     shardsMin: 3,
@@ -330,7 +330,7 @@ const TABLE = {
   },
   committed: {
     ...RACES,
-    about: "read committed, which sees what was acknowledged before it began (TX-24)",
+    about: "read committed, which sees all writes acknowledged before it began (TX-24)",
     isolation: "read-committed",
     keys: [2, 4],
     shapes: [
@@ -342,7 +342,7 @@ const TABLE = {
   },
   updates: {
     ...RACES,
-    about: "read committed, each overwrites what it has read, and no update is lost (TX-25)",
+    about: "read committed, read-modify-write transactions, and no update is lost (TX-25)",
     kind: "register",
     isolation: "read-committed",
     processes: [3, 6],
@@ -351,7 +351,7 @@ const TABLE = {
   },
   doubt: {
     ...CONTENDED,
-    about: "commits that are sent twice, and little patience with what is in doubt (TX-1, TX-9, TX-12)",
+    about: "commits that are sent twice, and a short timeout for in-doubt transactions (TX-1, TX-9, TX-12)",
     faults: { ...DELAYS, crash: 6, pause: 6 },
     loss: [0.02, 0.1],
     keys: [2, 8],
@@ -370,7 +370,7 @@ const TABLE = {
   },
   forgetful: {
     ...CONTENDED,
-    about: "outcomes that are soon forgotten, and commits that come late (TX-10, TX-16, TX-17)",
+    about: "outcomes that expire quickly, and late commits (TX-10, TX-16, TX-17)",
     faults: { ...DELAYS, crash: 6 },
     loss: [0.02, 0.1],
     keys: [4, 10],
@@ -390,7 +390,7 @@ const TABLE = {
   },
   resolved: {
     ...RACES,
-    about: "conflicts that are resolved, own writes read back, replicas that start again (TX-2, TX-6, TX-26)",
+    about: "conflicts that are resolved, own writes read back, replicas that restart (TX-2, TX-6, TX-26)",
     kind: "register",
     keys: [2, 4],
     shapes: [
@@ -406,7 +406,7 @@ const TABLE = {
   },
   nearby: {
     ...BROAD,
-    about: "readers that take what their node has, also while it is alone (TX-34 to TX-36)",
+    about: "stale reads from the local node, even while it is isolated (TX-34 to TX-36)",
     faults: { partition: 8, clog: 3, crash: 3, pause: 2, network: 2, clock: 1 },
     mayLose: false,
     shardsMin: 2,
@@ -426,19 +426,19 @@ const TABLE = {
   rows: ROWS,
   "row-floors": {
     ...ROWS,
-    about: "serializable rows of tables, little retention and late decisions (TX-3, TX-39)",
+    about: "serializable rows of tables, short retention and late decisions (TX-3, TX-39)",
     retention: { snapshotMs: [20, 150], outcomeMs: [300_000, 300_000], everyMs: 20 },
     tickMs: 40,
   },
   "row-updates": {
     ...ROWS,
-    about: "read committed, each overwrites rows that it has read, and no update is lost (TX-25, TX-39)",
+    about: "read committed, read-modify-write transactions on rows, and no update is lost (TX-25, TX-39)",
     isolation: "read-committed",
     shapes: [[1, "skew"]],
   },
   limit: {
     ...RACES,
-    about: "serializable, timestamps come to their limit (TX-4)",
+    about: "serializable, timestamps reach their limit (TX-4)",
     reachesLimit: true,
     faultsMs: [1000, 2000],
     thinkMs: 20,

@@ -1,31 +1,37 @@
-// Seeds of the cluster simulation that found a fault, each with the fault. A seed repeats the same run only
-// as long as the code that draws plans does not change. Each seed still covers a case that once mattered.
+// Seeds of the cluster simulation that found a bug, each with a description of it. A seed repeats the same
+// run only as long as the code that draws plans does not change. Each seed still covers a case that once
+// mattered.
 
 export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found: string }[] = [
-  { seed: "bank:a-1", found: "a founder that was not given the founding joined, and never voted" },
+  {
+    seed: "bank:a-1",
+    found: "a bootstrap node that did not receive the bootstrap state joined, and never voted",
+  },
   {
     seed: "rq3-6",
     found:
-      "a reader of one shard waited for a decision, and read below it though it was there when the reader began",
+      "a reader of one shard waited for a decision, and read below it although it existed when the reader began",
   },
   {
     seed: "contended:mutant-40",
-    found: "of three nodes one was left down while another had damaged records",
+    found: "one of three nodes was left down while another had damaged records",
   },
   {
     seed: "ci-30",
-    found:
-      "a node waited for a deadline by timers too short for its clock to show, and no time went by any more",
+    found: "a node waited for a deadline with timers below its clock's resolution, so time stopped advancing",
   },
   {
     seed: "forgetful:mutant-19",
     found:
-      "a validation met something prepared that its home had forgotten, and asked again without end and without a pause",
+      "a validation met a prepared transaction that its home had forgotten, and retried forever without a delay",
   },
   {
     seed: "amid-shifts:a-425",
-    found: "a late copier compared its keys with a target shard that had given them on",
+    found: "a late copier compared its keys with a target shard that had already migrated them onward",
   },
-  { seed: "amid-shifts:b-135", found: "the last check looked at a replica that had just begun to join" },
-  { seed: "amid-shifts:d-83", found: "the simulated operator left a node down that was fenced in its start" },
+  { seed: "amid-shifts:b-135", found: "the final check inspected a replica that had just begun to join" },
+  {
+    seed: "amid-shifts:d-83",
+    found: "the simulated operator left a node down that was fenced during startup",
+  },
 ];

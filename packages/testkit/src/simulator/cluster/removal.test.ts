@@ -1,4 +1,6 @@
-/** Tests that a shard without keys goes away, and that clients who have not heard of it go on (SH-16). */
+/**
+ * Tests that a shard without keys is removed, and that clients that are unaware of this keep working (SH-16).
+ */
 import { migrationsOf, shardsOf } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
@@ -15,7 +17,7 @@ async function removeShard1(cluster: TestCluster): Promise<void> {
   await cluster.until(() => shardsOf(cluster.directory.state!).length === 1 && isSettled(cluster));
 }
 
-test("SH-16: whatever a client with an old map does first, it finds the keys", () =>
+test("SH-16: a client with an old map finds the keys, whatever its first operation", () =>
   inCluster(SOON, async (cluster) => {
     const { runtime } = cluster;
     const sessions = Array.from({ length: 10 }, () => outsideSession(cluster));
@@ -32,7 +34,7 @@ test("SH-16: whatever a client with an old map does first, it finds the keys", (
         expect(changes.map(({ key }) => key)).toEqual([ODD]);
         break;
       }
-      // The removed shard is the home of the one, and another participant of the other.
+      // The removed shard is the home of one transaction, and a plain participant of the other.
       for (const keys of [
         [ODD, EVEN],
         [EVEN, ODD],

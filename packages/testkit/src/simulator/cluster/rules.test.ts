@@ -43,7 +43,7 @@ function write(cluster: TestCluster, node: number, values: Readonly<Record<strin
   return cluster.runtime.settle(writing);
 }
 
-test("TX-19: a leader that was cut off serves no read that misses what another has committed since", () =>
+test("TX-19: a partitioned leader serves no read that misses a later commit by the new leader", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     await write(cluster, 1, { [ODD]: 1 });
     const old = cluster.leaderOf(0)!;
@@ -82,7 +82,7 @@ test("TX-19, TX-20: a shard whose clock is behind the snapshot advances by an en
     expect(decided()).toBeGreaterThan(before);
   }));
 
-test("TX-22: a reader of one shard in one request takes no entry, and sees what was acknowledged before it began", () =>
+test("TX-22: a single-request read of one shard needs no log entry, and sees all earlier acknowledged commits", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     await write(cluster, 1, { [ODD]: 7 });
     const leader = cluster.leaderOf(0)!;
@@ -96,7 +96,7 @@ test("TX-22: a reader of one shard in one request takes no entry, and sees what 
     expect(cluster.logOf(leader, 0)!.status().applied).toBe(before);
   }));
 
-test("TX-23: a snapshot reader reads at its session's token, and is not restarted by what comes later", () =>
+test("TX-23: a snapshot reader reads at its session's token, and is not restarted by later commits", () =>
   inCluster({}, async (cluster) => {
     const writer = cluster.node(1).session();
     await cluster.runtime.settle(
@@ -141,7 +141,7 @@ test("TX-27: of two writers that scan all shards and insert into different ones,
     for (const { requests } of [...sent, ...second.sent]) expect([...requests.keys()].sort()).toEqual([0, 1]);
   }));
 
-test("TX-30, TX-31: what a resolver function makes goes out under a new id, with the version that it saw as a checked read", () =>
+test("TX-30, TX-31: a resolver's result is sent under a new id, with the version that it saw as a checked read", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     await write(cluster, 1, { [ODD]: 1 });
     const { session, sent } = spiedSession(cluster, 1);
@@ -167,7 +167,7 @@ test("TX-30, TX-31: what a resolver function makes goes out under a new id, with
     expect(await cluster.runtime.settle(reading)).toBe(15);
   }));
 
-test("TX-31: a request that is repeated under its id is answered with its outcome, and a body that runs again has a new one", () =>
+test("TX-31: a request repeated under its id returns its outcome, and a retried body gets a new id", () =>
   inCluster({}, async (cluster) => {
     const { session, sent } = spiedSession(cluster, 1);
     let runs = 0;
@@ -197,7 +197,7 @@ test("TX-31: a request that is repeated under its id is answered with its outcom
     expect(await cluster.runtime.settle(reading)).toEqual([11, 2]);
   }));
 
-test("TX-38: rows go into the log once all nodes know them, and whole tables before that", () => {
+test("TX-38: row changes are logged once all nodes support them, and whole tables until then", () => {
   const upgraded = new Set([1, 2]);
   const rulesOf = (node: number) => (upgraded.has(node) ? 2 : 1);
   return inCluster({ rulesOf }, async (cluster) => {
@@ -230,7 +230,7 @@ test("TX-38: rows go into the log once all nodes know them, and whole tables bef
     await cluster.until(() => cluster.isServing(3));
     await runtime.elapse(6000);
     expect(await change(1, 3)).toEqual(["rows"]);
-    // The log says so from now on, whoever is there.
+    // The log now records the feature version, whichever nodes are up.
     cluster.crash(2);
     expect(await change(3, 4)).toEqual(["rows"]);
     for (const node of [1, 3]) expect(await rows(node)).toEqual([[4, 5]]);
@@ -238,9 +238,7 @@ test("TX-38: rows go into the log once all nodes know them, and whole tables bef
 });
 
 describe("a body that throws", () => {
-  /**
-   * A new session reads both shards at the clock of the first one, which lies before the write to the other.
-   */
+  /** A new session reads both shards at the clock of the first one, which precedes the write to the other. */
   async function readAbsent(cluster: TestCluster, consistency: "strict" | "snapshot") {
     const writer = cluster.node(1).session();
     await cluster.runtime.settle(writer.transact((tx) => tx.write(ODD, batch(1))));
@@ -264,12 +262,12 @@ describe("a body that throws", () => {
     return { message, runs };
   }
 
-  test("TX-32: on what was out of date runs again, and its caller hears what it throws of what is current", () =>
+  test("TX-32: on stale data is retried, and its caller gets the error that it throws on current data", () =>
     inCluster({}, async (cluster) => {
       expect(await readAbsent(cluster, "strict")).toEqual({ message: "found 2", runs: 2 });
     }));
 
-  test("of a snapshot that need not be current is not run again", () =>
+  test("on a snapshot that need not be current is not retried", () =>
     inCluster({}, async (cluster) => {
       expect(await readAbsent(cluster, "snapshot")).toEqual({ message: "absent", runs: 1 });
     }));

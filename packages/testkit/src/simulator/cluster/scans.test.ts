@@ -25,7 +25,7 @@ function counted(shards: ShardAccess): { shards: ShardAccess; fetched: () => num
   };
 }
 
-test("a scan with a limit gives the first keys in order, and fetches about as many over all shards, not as many from each", () =>
+test("a scan with a limit returns the first keys in order, and fetches about that many in total, not per shard", () =>
   inCluster({ shards: SHARDS }, async (cluster) => {
     const { runtime } = cluster;
     const node = cluster.node(1);

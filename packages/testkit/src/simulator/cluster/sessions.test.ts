@@ -11,8 +11,8 @@ describe("snapshots that are too old", () => {
   const retention = { snapshotMs: 5000, outcomeMs: 300_000, everyMs: 250 };
 
   /**
-   * Writes to one shard only. The clock of the other one stands still, and so do the snapshots that it
-   * offers.
+   * Writes to one shard only. The clock of the other one does not advance, and neither do the snapshots that
+   * it offers.
    */
   async function leaveIdle(cluster: TestCluster): Promise<void> {
     const session = cluster.node(1).session();
@@ -31,7 +31,7 @@ describe("snapshots that are too old", () => {
   }
 
   for (const consistency of ["strict", "snapshot"] as const) {
-    test(`a ${consistency} reader that begins at an idle shard gets to a busy one`, () =>
+    test(`a ${consistency} reader that begins at an idle shard can read a busy one`, () =>
       inCluster({ retention }, async (cluster) => {
         await leaveIdle(cluster);
         let runs = 0;
@@ -50,7 +50,7 @@ describe("snapshots that are too old", () => {
       }));
   }
 
-  test("a snapshot that grows too old while it is read is told so, and not restarted", () =>
+  test("a snapshot that grows too old while it is read fails with that error, and is not restarted", () =>
     inCluster({ retention }, async (cluster) => {
       await leaveIdle(cluster);
       let runs = 0;
@@ -123,7 +123,7 @@ describe("a strict reader that is restarted", () => {
 });
 
 /** A backup relies on this rule: it must contain what another session committed just before. */
-test("a session that has caught up sees in its snapshots what others committed before", () =>
+test("a session that has caught up sees earlier commits of other sessions in its snapshots", () =>
   inCluster({ shards: 3 }, async (cluster) => {
     const { runtime } = cluster;
     for (let i = 1; i <= 20; i++) {
@@ -138,7 +138,7 @@ test("a session that has caught up sees in its snapshots what others committed b
   }));
 
 describe('consistency: "snapshot"', () => {
-  test("is one state, however long it is read and whatever is committed meanwhile, in one run", () =>
+  test("is consistent without a retry, however long it is read and whatever commits meanwhile", () =>
     inCluster({ shards: 3 }, async (cluster) => {
       const keys = Array.from({ length: 600 }, (_, index) => `account/${index}`);
       const writer = cluster.node(1).session();
@@ -174,7 +174,7 @@ describe('consistency: "snapshot"', () => {
       expect([runs, transfers]).toEqual([1, 12]);
     }));
 
-  test("follows the session, and comes from a follower that has lost touch with the leader", () =>
+  test("follows the session, and comes from a follower that has lost contact with the leader", () =>
     inCluster({ shards: 1 }, async (cluster) => {
       const writer = cluster.node(1).session();
       await cluster.runtime.settle(writer.transact((tx) => tx.write("a", batch(7))));
@@ -185,7 +185,8 @@ describe('consistency: "snapshot"', () => {
       const read = () =>
         reader.transact(async (tx) => numberIn(await tx.read("a")), { consistency: "snapshot" });
       expect(await cluster.runtime.settle(read())).toBe(7);
-      // The follower knows what is decided. It still asks the leader first, which does not answer in time.
+      // The follower knows the decided entries. It still asks the leader first, which does not respond in
+      // time.
       await cluster.runtime.elapse(300);
       cluster.isolate(follower);
       expect(await cluster.runtime.settle(read(), 3000)).toBe(7);
@@ -193,7 +194,7 @@ describe('consistency: "snapshot"', () => {
       await expect(cluster.runtime.settle(strict)).rejects.toMatchObject({ code: "KHONSU_TIMEOUT" });
     }));
 
-  test("refuses writes, and what contradicts it", () =>
+  test("rejects writes and contradictory options", () =>
     inCluster({}, async (cluster) => {
       const session = cluster.node(1).session();
       const writing = session.transact((tx) => tx.write("a", batch(1)), { consistency: "snapshot" });
@@ -214,7 +215,7 @@ describe("a commit whose outcome is not known", () => {
     return new ClusterSession({ shards: router, coordinator, clock, runtime: cluster.runtime });
   }
 
-  test("is told so when time is up in the middle of it, with its id, and runs no hooks", () =>
+  test("is reported with its id if the timeout expires during the commit, and runs no hooks", () =>
     inCluster({}, async (cluster) => {
       const sent: unknown[] = [];
       const session = sessionWith(cluster, (id) => {
@@ -239,7 +240,7 @@ describe("a commit whose outcome is not known", () => {
       expect(calls).toEqual([]);
     }));
 
-  test("is told so when the coordinator fails, and not when nothing was sent", () =>
+  test("is reported if the coordinator fails, but not if nothing was sent", () =>
     inCluster({}, async (cluster) => {
       const failures = [new Error("the connection broke"), new ClusterError("KHONSU_UNAVAILABLE", "no")];
       const codes = ["KHONSU_IN_DOUBT", "KHONSU_UNAVAILABLE"];
@@ -253,7 +254,7 @@ describe("a commit whose outcome is not known", () => {
       }
     }));
 
-  test("a reader that is certified like a writer runs again, since nothing of it can take effect late", () =>
+  test("a reader that is certified like a writer is retried, since it can have no late effect", () =>
     inCluster({}, async (cluster) => {
       const { coordinators } = cluster.node(1);
       const other = cluster.node(2).session();
@@ -264,7 +265,7 @@ describe("a commit whose outcome is not known", () => {
       const reading = session.transact(async (tx) => {
         runs++;
         await tx.read(EVEN);
-        // Three failed validations bring the certification about.
+        // Three failed validations trigger the certification.
         if (runs <= 3) await other.transact((writer) => writer.write(EVEN, batch(runs)));
         return (await tx.read(ODD)) === undefined;
       });
@@ -272,7 +273,7 @@ describe("a commit whose outcome is not known", () => {
       expect([runs, commits]).toEqual([5, 2]);
     }));
 
-  test("a resolver's second round is not sent once nobody waits any more", () =>
+  test("a resolver's second round is not sent after the caller has stopped waiting", () =>
     inCluster({}, async (cluster) => {
       const { coordinators } = cluster.node(1);
       const other = cluster.node(2).session();

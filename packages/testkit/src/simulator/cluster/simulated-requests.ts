@@ -1,10 +1,10 @@
-// Sends questions and answers over the simulated network as bytes. Both may be lost, repeated or late. An
-// answer that comes too late is ignored.
+// Sends requests and responses over the simulated network as bytes. Both may be lost, duplicated or delayed.
+// A response that arrives too late is ignored.
 
 import type { NodeName } from "../network.ts";
 import type { NodeProcess } from "./node-machine.ts";
 
-/** A question to a shard, or to the directory of a node. */
+/** A request to a shard, or to the directory of a node. */
 export type SimulatedRequest =
   | { readonly channel: "shard"; readonly shard: number }
   | { readonly channel: "directory" };
@@ -49,7 +49,7 @@ export class SimulatedRequests {
     });
   }
 
-  /** Answers a question at `node`, in `process`. */
+  /** Handles a request at `node`, in `process`. */
   serve(
     node: number,
     process: NodeProcess,

@@ -14,7 +14,7 @@ const categorical = (id: number, city: string) =>
   new Table({ id: vectorFromArray([id], new Int32()), city: vectorFromArray([city], CITY) });
 const NODES = [1, 2, 3];
 
-/** Starts a comparison on each node. Those in `released` refuse its requests. */
+/** Starts a comparison on each node. Those in `released` reject its requests. */
 function compare(cluster: TestCluster, released: readonly number[] = []) {
   const findings: (ReplicaMismatch | unknown)[] = [];
   const comparisons: ReplicaComparison[] = NODES.map(
@@ -129,7 +129,7 @@ test("RC-2: a replica with the same rows in other bytes is not reported", () =>
     expect([findings, slices() > 0]).toEqual([[], true]);
   }));
 
-test("SH-21: a migration that fails at the same piece again and again is reported with the cause", () =>
+test("SH-21: a migration that repeatedly fails at the same piece is reported with the cause", () =>
   inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const large = Row.toBatch([{ id: 1, city: "x".repeat(300_000) }]);

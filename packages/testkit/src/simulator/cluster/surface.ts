@@ -1,6 +1,6 @@
 // Connects the fault injector to a cluster, and limits the damage that it may do. The fault atlas keeps the
-// copies of every entry whole on a majority of nodes, and an entry is damaged only if all other replicas hold
-// it. So any loss of data is a fault of the product.
+// copies of every entry intact on a majority of nodes, and an entry is damaged only if all other replicas
+// hold it. So any loss of data is a bug in the product.
 
 import { DIRECTORY_GROUP, shardsOf } from "@khonsu/cluster";
 import { replicaId } from "@khonsu/paxos";
@@ -133,10 +133,10 @@ function join(cluster: TestCluster, start: (node: number) => void): boolean {
   return true;
 }
 
-/** The most shards. A new one for each division would be more than a run can serve. */
+/** The maximum number of shards. A new one for each split would be more than a run can serve. */
 const SHARDS_MAX = 5;
 
-/** Divides a shard, merges two, or gives up the shift that is in progress. */
+/** Splits a shard, merges two, or cancels the migration in progress. */
 function migration(cluster: TestCluster, argument: number): boolean {
   const [member] = cluster.members;
   if (member?.directory.state === undefined) return false;

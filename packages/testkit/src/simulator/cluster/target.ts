@@ -25,7 +25,7 @@ import { TableClients } from "./values/table-clients.ts";
 
 /** How long an operator takes to notice a fenced node and restart it, in milliseconds. */
 const OPERATOR_MS = 300;
-/** The faults after which a node cannot tell how old its data is. */
+/** The faults after which a node cannot determine how old its data is. */
 const AGES_NEED_NONE = ["clock", "crash", "crash-all"];
 /** The errors that may stop a replica when disks fail or are lost, and when members are replaced. */
 const EXPECTED_PROBLEMS: ReadonlySet<unknown> = new Set([
@@ -39,11 +39,11 @@ const EXPECTED_PROBLEMS: ReadonlySet<unknown> = new Set([
 
 export const clusterTarget: Target<ClusterPart, ClusterPlan> = {
   name: "cluster",
-  description: "three nodes with sharded, replicated transactions, and whatever can break",
+  description: "three nodes with sharded, replicated transactions, and faults in all layers",
   profiles: {
     ...Object.fromEntries(Object.entries(PROFILES).map(([name, { about }]) => [name, about])),
     [DURING_MIGRATIONS]:
-      "any other profile, amid shifts whose leaders change, with clients whose maps of keys are old",
+      "any other profile, during key migrations with leader changes, and clients with old key maps",
   },
   plan: planCluster,
   run,
@@ -70,7 +70,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     tickMs,
     inDoubtMs,
     restores,
-    // The age of data is told by dates where a commit is hidden that is in the log already.
+    // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
   });
@@ -148,12 +148,12 @@ class ClusterSimulation {
     await this.#during(this.#checkPresent());
     this.#requireNoFailure();
     checkHistory(PROFILES[setup.profile], this.#clients);
-    // A node that starts again tells the age by its date, which may be wrong.
+    // A restarted node computes the age from its wall clock, which may be wrong.
     const { counts } = this.#injector;
     if (AGES_NEED_NONE.every((fault) => counts[fault] === undefined)) this.#clients.ages.check();
   }
 
-  /** Switches the shards to the latest feature version, which takes all nodes, before faults begin. */
+  /** Switches the shards to the latest feature version, which requires all nodes, before faults begin. */
   async #switchShards(): Promise<void> {
     const { router } = this.#cluster.node(1);
     for (let shard = 0; shard < this.#plan.setup.shards; ) {
@@ -267,10 +267,11 @@ class ClusterSimulation {
     const { process } = this.#cluster.machine(node);
     void this.#cluster.runtime.sleep(OPERATOR_MS).then(() => {
       if (process?.isOver !== false) return;
-      // A replica that has moved away needs no restart. One during the last checks would end their client.
+      // A replica that has moved away needs no restart. A restart during the final checks would stop their
+      // client.
       if (this.#isHealed && code === "KHONSU_REPLICA_RETIRED") return;
       this.#cluster.crash(node);
-      // The process may not have finished its start.
+      // The process may not have finished starting.
       this.#starting.delete(node);
       this.#restart(node);
     });

@@ -36,7 +36,7 @@ import { VirtualRuntime } from "./virtual-runtime.ts";
 
 export interface TestClusterOptions {
   readonly seed: string | number;
-  /** The number of founding nodes, which are 1 to this. */
+  /** The number of bootstrap nodes. Their ids start at 1. */
   readonly nodes: number;
   readonly shards: number;
   /** The number of replicas of a shard. Default 3. */
@@ -54,17 +54,17 @@ export interface TestClusterOptions {
   readonly tickMs?: number;
   /** The true time when the run begins, in milliseconds since 1970. Default: in November 2023. */
   readonly epochMs?: number;
-  /** Whether the dates of all nodes are right at the start. Default: each is wrong by some seconds. */
+  /** Whether the wall clocks of all nodes are correct at the start. Default: each is off by a few seconds. */
   readonly isOnTime?: boolean;
   /**
-   * The probability that a replica starts again from its own checkpoint after an entry, until `settleDown`.
+   * The probability that a replica restarts from its own checkpoint after an entry, until `settleDown`.
    * Default 0.
    */
   readonly restores?: number;
   readonly delimiter?: string;
-  /** The highest version of transactions that a node knows, asked when it starts. Default: all. */
+  /** The highest feature version that a node supports, requested when it starts. Default: all. */
   readonly rulesOf?: (node: number) => number;
-  /** A shard with more bytes than this is divided. Default: none is. */
+  /** A shard with more bytes than this is split. Default: no limit. */
   readonly shardBytesMax?: number;
   /** The number of entries between two checkpoints of a group. Default 50. */
   readonly checkpointEntries?: number;
@@ -189,7 +189,7 @@ export class TestCluster {
     return this.#options.messageBytes ?? 2 ** 20;
   }
 
-  /** TX-42: the product would take the refusal of a large entry for a shard that is unavailable. */
+  /** TX-42: the product would mistake the rejection of a large entry for an unavailable shard. */
   #checkProposals(log: ReplicatedLog, group: number): void {
     const propose = log.propose.bind(log);
     log.propose = (command, ...rest) => {
@@ -249,8 +249,8 @@ export class TestCluster {
   }
 
   /**
-   * Starts a node with its existing disk. A node that is no founder joins the cluster. Resolves once the node
-   * is a member or has crashed.
+   * Starts a node with its existing disk. A node that is not a bootstrap node joins the cluster. Resolves
+   * once the node is a member or has crashed.
    */
   async start(id: number): Promise<void> {
     if (!this.ids.includes(id)) this.ids.push(id);
@@ -311,7 +311,7 @@ export class TestCluster {
     try {
       await member.join();
     } catch (error) {
-      // The cluster refuses the node, so its process ends.
+      // The cluster rejects the node, so its process ends.
       if (!process.isOver) {
         this.#ends.delete(id);
         this.crash(id);
@@ -460,7 +460,7 @@ export class TestCluster {
         throw new SimulationFailure(
           "liveness",
           "until",
-          `It did not come within ${limitMs} virtual milliseconds: ${holds}`,
+          `The condition did not hold within ${limitMs} virtual milliseconds: ${holds}`,
         );
       }
       await this.runtime.elapse(20);

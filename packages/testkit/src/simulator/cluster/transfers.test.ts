@@ -12,7 +12,7 @@ const numberIn = (found: RecordBatch | undefined): number | undefined => {
   return typeof value === "number" ? value : undefined;
 };
 
-test("what is written through one node is read through another, also over several shards", async () => {
+test("a write through one node is readable through another, also across shards", async () => {
   const cluster = await TestCluster.open({ seed: 1, nodes: 3, shards: 4 });
   const { runtime } = cluster;
   const keys = ["a", "b", "c", "d", "e"];
@@ -47,7 +47,7 @@ test("what is written through one node is read through another, also over severa
   cluster.close();
 });
 
-test("concurrent transfers over shards keep the total, whoever crashes or is cut off", async () => {
+test("concurrent cross-shard transfers keep the total under crashes and partitions", async () => {
   for (let seed = 1; seed <= howMany(1, 5); seed++) {
     const cluster = await TestCluster.open({
       seed,
@@ -101,7 +101,7 @@ test("concurrent transfers over shards keep the total, whoever crashes or is cut
             snapshots++;
           });
         } catch {
-          // The transaction was refused, is in doubt, or has run out of retries. All of this is expected
+          // The transaction was rejected, is in doubt, or has run out of retries. All of this is expected
           // here.
         }
       }

@@ -22,7 +22,7 @@ async function take(events: AsyncIterator<ClusterCommitEvent>, count: number): P
 const flat = (events: readonly ClusterCommitEvent[]) =>
   events.flatMap(({ changes }) => changes.map((change) => [change.key, change.kind, valueIn(change.batch)]));
 
-test("a watch tells what is committed afterwards, in the order of each shard, and resumes from a timestamp", async () => {
+test("a watch reports later commits in the order of each shard, and resumes from a timestamp", async () => {
   const cluster = await TestCluster.open({ seed: 3, nodes: 3, shards: 2 });
   const { runtime } = cluster;
   const session = cluster.node(1).session();
@@ -60,7 +60,7 @@ test("a watch tells what is committed afterwards, in the order of each shard, an
   cluster.close();
 });
 
-test("a watch from below the floor, or aborted, ends with an error that says so", async () => {
+test("a watch that starts below the GC threshold, or is aborted, ends with the matching error", async () => {
   const cluster = await TestCluster.open({
     seed: 4,
     nodes: 3,
@@ -84,7 +84,7 @@ test("a watch from below the floor, or aborted, ends with an error that says so"
   cluster.close();
 });
 
-test("a watch continues where another one was: nothing is told twice, nothing is left out", async () => {
+test("a watch resumes from the position of another, without duplicates or gaps", async () => {
   const cluster = await TestCluster.open({ seed: 5, nodes: 3, shards: 3 });
   const { runtime } = cluster;
   const session = cluster.node(1).session();
@@ -107,7 +107,7 @@ test("a watch continues where another one was: nothing is told twice, nothing is
   told.push(...(await runtime.settle(take(second, 11))));
   const values = flat(told).map(([, , value]) => Number(value));
   expect([...values].sort((a, b) => a - b)).toEqual(Array.from({ length: 16 }, (_, index) => index));
-  // The position advances also while nothing is written, so that it does not become too old.
+  // The position advances even while nothing is written, so that it does not become too old.
   const before = second.position!;
   await runtime.settle(
     session.transact((tx) => {
@@ -124,7 +124,7 @@ test("a watch continues where another one was: nothing is told twice, nothing is
   cluster.close();
 });
 
-test("where to continue from is checked before anything is asked", async () => {
+test("the resume position is validated before any request is sent", async () => {
   const cluster = await TestCluster.open({ seed: 6, nodes: 1, shards: 2 });
   const session = cluster.node(1).session();
   const invalid = expect.objectContaining({ code: "KHONSU_INVALID_OPTION" });
@@ -137,7 +137,7 @@ test("where to continue from is checked before anything is asked", async () => {
   cluster.close();
 });
 
-test("a watch tells the rows that a commit has changed, with the whole table", async () => {
+test("a watch reports the rows that a commit has changed, with the whole table", async () => {
   const cluster = await TestCluster.open({ seed: 3, nodes: 3, shards: 1 });
   const { runtime } = cluster;
   const session = cluster.node(1).session();
@@ -164,7 +164,7 @@ test("a watch tells the rows that a commit has changed, with the whole table", a
     [[[3, 3]], [1]],
     [[[2, 4]], []],
     undefined,
-    // The first change by key of a table that was written whole writes it whole.
+    // If a table was written as a whole, the first change by key rewrites the whole table.
     undefined,
     [[], [5]],
   ]);

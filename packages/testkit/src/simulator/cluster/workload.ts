@@ -1,5 +1,5 @@
 // The transactions that clients run against a cluster. They have a few shapes, use the keys of a seeded
-// workload, and are executed in different manners.
+// workload, and are executed in different modes.
 
 import type { Key, MicroOp } from "../../history/index.ts";
 import type { Workload } from "../../workloads/index.ts";
@@ -32,14 +32,14 @@ export interface Manner {
   readonly again: { readonly node: number; readonly afterMs: number } | undefined;
 }
 
-/** The probability of each manner of executing a transaction. */
+/** The probability of each execution mode of a transaction. */
 export interface MannerOdds {
   /** The client pauses before some steps and before the commit, for `pauseMs` on average. */
   readonly slow: number;
   readonly pauseMs: number;
   /** A reader uses a snapshot of any replica. */
   readonly snapshot: number;
-  /** A reader takes what its node has. Default 0. */
+  /** A reader does a stale read from its node. Default 0. */
   readonly available?: number;
   /**
    * The session starts with the token of the client's last transaction, or with the latest of all clients.

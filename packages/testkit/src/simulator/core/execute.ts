@@ -20,7 +20,7 @@ export interface StepValues {
 /** One row with the number alone. */
 export const PLAIN_VALUES: StepValues = { rows, observed };
 
-/** Executes one step, and returns it with what it has read. */
+/** Executes one step, and returns it with its result. */
 export type ExecuteStep = (tx: TransactionContext, op: MicroOp) => Promise<MicroOp>;
 
 /**
@@ -53,7 +53,7 @@ export async function execute(
 }
 
 /**
- * Executes one step in a transaction of an embedded store or of a cluster. Awaiting a value that is no
+ * Executes one step in a transaction of an embedded store or of a cluster. Awaiting a value that is not a
  * promise is harmless.
  *
  * @param isList whether keys hold lists with appended elements; otherwise they hold registers.

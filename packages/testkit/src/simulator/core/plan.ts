@@ -9,7 +9,7 @@ import { type Plan, profileOf } from "../target.ts";
 export const PROFILES = {
   serializable: "all transactions are serializable, lists are appended to",
   snapshot: "all transactions are repeatable read",
-  mixed: "all levels side by side, for crashes and for what every level must keep",
+  mixed: "all isolation levels together, for crashes and the guarantees that all levels share",
   registers: "serializable, registers are overwritten and deleted",
   contended: "serializable, two keys and many clients",
   rows: "serializable, the lists are rows of one table, which is also written as a whole",
@@ -30,7 +30,7 @@ export interface CorePlan extends Plan<CorePart> {
     readonly keys: number;
     /** The mean duration of a write, in microseconds. */
     readonly writeUs: number;
-    /** The write at which the disk fails for good; 0 for never. */
+    /** The write at which the disk fails permanently; 0 for never. */
     readonly failsAtWrite: number;
   };
 }

@@ -1,5 +1,5 @@
 // Executes the steps of a workload on the rows of one table: each key of the workload is a row, and its list
-// stands in a column. To the checkers a row is a key like any other.
+// is stored in a column. To the checkers a row is a key like any other.
 
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Utf8 } from "apache-arrow";
@@ -8,7 +8,7 @@ import type { MicroOp, Observed } from "../../history/index.ts";
 const TABLE = "rows";
 const List = rowType({ key: new Utf8(), elements: new Utf8() }, { key: "key" });
 
-/** One append in so many writes the table as a whole, and another one adds a batch of rows. */
+/** One in this many appends writes the table as a whole, and another one adds a batch of rows. */
 const WHOLE_WRITE_EVERY = 12;
 
 /** As `executeStep`. A list grows by a read and a write of its row. */

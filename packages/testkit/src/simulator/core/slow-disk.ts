@@ -1,5 +1,5 @@
-// A disk for the embedded store under virtual time. Writes take time, and the disk may fail for good at one
-// of them.
+// A disk for the embedded store under virtual time. Writes take time, and the disk may fail permanently at
+// one of them.
 
 import {
   type CommitRecord,

@@ -1,6 +1,6 @@
 // Simulates the embedded store. Clients interleave at every await, and the disk is slow and may fail. Their
 // histories are checked from outside. After the run the disk is opened again: it must contain every
-// acknowledged commit, and no commit in part.
+// acknowledged commit, and no partial commit.
 
 import { Khonsu, type Runtime } from "@khonsu/core";
 import { checkTransactions, type Model } from "../../checkers/index.ts";
@@ -139,7 +139,7 @@ async function checkDisk(plan: CorePlan, disk: SlowDisk, history: readonly Opera
     ensure(
       outcome !== "ok" || isThere,
       "durability",
-      () => `${JSON.stringify(ops)} was acknowledged and is gone`,
+      () => `${JSON.stringify(ops)} was acknowledged but is lost`,
     );
     ensure(isThere || !found.some(Boolean), "atomicity", () => `${JSON.stringify(ops)} is there in part`);
     ensure(

@@ -1,5 +1,5 @@
 // The messages between the clients and the nodes of the simulation. They travel over the same kind of network
-// as the protocol under test, so requests and answers can be lost, repeated and late.
+// as the protocol under test, so requests and responses can be lost, duplicated and delayed.
 
 import type { RegisterResponse } from "./register-machine.ts";
 

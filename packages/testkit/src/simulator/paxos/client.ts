@@ -1,10 +1,10 @@
 // A client process of the workload. It issues its operations one after the other. It repeats each one with
-// the same command id, at one node after another, until it gets an answer. It records the results in a
+// the same command id, at one node after another, until it gets a response. It records the results in a
 // history for the linearizability checker.
 //
 // Several processes may share a session, which numbers their commands. So a session can have several
-// unanswered commands. Attempt numbers separate a late answer to an earlier operation from an answer to the
-// current one.
+// unanswered commands. Attempt numbers separate a late response to an earlier operation from a response to
+// the current one.
 
 import type { Operation } from "../../history/index.ts";
 import { ensure } from "../failure.ts";
@@ -18,7 +18,7 @@ import { encodeCommand, type RegisterCommand } from "./register-machine.ts";
 export interface Session {
   readonly client: number;
   lastSequence: number;
-  /** Commands without an answer. The next command must stay within the session's window of the oldest. */
+  /** Commands without a response. The next command must stay within the session's window of the oldest. */
   readonly unanswered: Set<number>;
 }
 
@@ -34,13 +34,13 @@ export interface ClientOptions {
   readonly session: Session;
   readonly nodes: readonly number[];
   /**
-   * Whether the client asks only these nodes, even if they are broken. The run does not wait for such a
+   * Whether the client contacts only these nodes, even if they are broken. The run does not wait for such a
    * client.
    */
   readonly isPinned: boolean;
   readonly scheduler: Scheduler;
   readonly prng: Prng;
-  /** The mean time to wait for an answer before the client tries another node, in microseconds. */
+  /** The mean time to wait for a response before the client tries another node, in microseconds. */
   readonly retryMeanUs: number;
   readonly send: (node: number, request: ClientRequest) => void;
   readonly newSession: () => Session;
@@ -193,7 +193,7 @@ export class Client {
   #onRefused(reply: Extract<ClientReply, { kind: "refused" }>): void {
     // A stopped replica does not help, but another node may.
     const mayRetry = reply.retryable || reply.code === "KHONSU_REPLICA_STOPPED";
-    ensure(mayRetry, "refused-for-good", () => `A live command was refused with ${reply.code}`);
+    ensure(mayRetry, "refused-for-good", () => `A live command was rejected with ${reply.code}`);
     if (reply.attempt !== this.#attempt) return;
     this.#retry?.cancel();
     const { prng, retryMeanUs, scheduler } = this.#options;
@@ -230,7 +230,7 @@ export class Client {
     else if (op[0] === "cas" && op[4] === true) this.#seen.set(String(op[1]), op[3] as string);
   }
 
-  /** Gives up an operation. Its outcome stays unknown, and its number in the session is not used again. */
+  /** Abandons an operation. Its outcome stays unknown, and its number in the session is not used again. */
   #abandon(pending: Pending): void {
     const { newSession } = this.#options;
     if (this.#pending !== pending) return;

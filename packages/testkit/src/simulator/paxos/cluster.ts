@@ -43,7 +43,7 @@ export class PaxosCluster {
   readonly clients: Client[] = [];
   readonly history: Operation[] = [];
   readonly genesis: Configuration;
-  /** The latest invocation time among the answered operations. */
+  /** The latest invocation time among the completed operations. */
   lastServedUs = -1;
   readonly #proposed = new Map<string, string>();
   readonly #lateCopies: LateCopies;
@@ -86,7 +86,7 @@ export class PaxosCluster {
     return node;
   }
 
-  /** Starts the founding nodes. */
+  /** Starts the bootstrap nodes. */
   found(): void {
     for (const node of this.nodes.slice(0, this.setup.voters)) {
       node.begin({ kind: "found", configuration: this.genesis });

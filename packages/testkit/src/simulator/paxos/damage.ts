@@ -1,12 +1,12 @@
 // Decides which records may be damaged without losing data. The fault atlas sets the limits. Because members
-// change, the remaining whole copies are checked as well.
+// change, the remaining intact copies are checked as well.
 
 import type { PaxosCluster } from "./cluster.ts";
 import { CHECKPOINT_DATA, damagedSlots, isDiskLost } from "./damaged-slots.ts";
 import type { SimulatedNode } from "./node.ts";
 import { slotOf } from "./stored-frame.ts";
 
-/** Whether `node` holds the chosen entry of `slot` durably and whole, as an entry or within a checkpoint. */
+/** Whether `node` holds the chosen entry of `slot` durably and intact, as an entry or within a checkpoint. */
 export function holdsWhole(cluster: PaxosCluster, node: SimulatedNode, slot: number): boolean {
   if (isDiskLost(node)) return false;
   const view = cluster.acceptorCheck.view(node.self);
@@ -16,8 +16,8 @@ export function holdsWhole(cluster: PaxosCluster, node: SimulatedNode, slot: num
 }
 
 /**
- * Whether the record `key` may be damaged now. The group must have at least as many voters as at its
- * founding, because the atlas assumes that size.
+ * Whether the record `key` may be damaged now. The group must have at least as many voters as at bootstrap,
+ * because the atlas assumes that size.
  */
 export function mayDamage(cluster: PaxosCluster, node: SimulatedNode, key: string): boolean {
   const frame = node.disk.durable.get(key);
@@ -52,7 +52,7 @@ export function mayLoseDisk(cluster: PaxosCluster, node: SimulatedNode): boolean
 
 /**
  * Whether a majority without `node` holds every chosen entry up to `through`. Then nothing depends on the
- * image of `node`.
+ * checkpoint of `node`.
  */
 function isHeldByMajority(cluster: PaxosCluster, node: SimulatedNode, through: number): boolean {
   const { voters } = cluster.chosen.configuration;

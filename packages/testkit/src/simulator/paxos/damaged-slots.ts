@@ -2,7 +2,7 @@
 import type { SimulatedNode } from "./node.ts";
 import { slotOf } from "./stored-frame.ts";
 
-/** Stands for the image of a checkpoint in a set of damaged slots. */
+/** Represents the checkpoint data in a set of damaged slots. */
 export const CHECKPOINT_DATA = -1;
 
 /** The slots whose record on the disk of `node` is damaged. */

@@ -1,5 +1,5 @@
 // Formats the inputs and effects of replicas as short trace lines, with the details that help to find a
-// protocol fault.
+// protocol bug.
 
 import {
   type Ballot,

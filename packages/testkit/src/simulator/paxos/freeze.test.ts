@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { deepFreeze } from "./freeze.ts";
 
-test("all that a value holds is frozen, bytes excepted", () => {
+test("everything in a value is frozen, except byte arrays", () => {
   const value = deepFreeze({ list: [{ deep: 1 }], bytes: Uint8Array.of(1) });
   expect(() => {
     (value.list[0] as { deep: number }).deep = 2;

@@ -31,7 +31,7 @@ const promise = (round: number) =>
   });
 
 describe("late copies", () => {
-  test("a promise of an earlier ballot comes again with the next prepare for the same slots", () => {
+  test("a promise of an earlier ballot is redelivered with the next prepare for the same slots", () => {
     const copies = new LateCopies(new Prng(1), 1);
     expect(copies.onSend(prepare(1))).toBeUndefined();
     const old = promise(1);
@@ -41,7 +41,7 @@ describe("late copies", () => {
     expect(copies.onSend(prepare(2))).toBe(old);
   });
 
-  test("an accept comes again when its receiver learns something else for the slot", () => {
+  test("an accept is redelivered when its receiver learns another entry for the slot", () => {
     const copies = new LateCopies(new Prng(1), 1);
     const old = toTwo({
       kind: "accept",
@@ -57,7 +57,7 @@ describe("late copies", () => {
     expect(copies.onSend(learn(2))).toBe(old);
   });
 
-  test("nothing comes again unless it is asked for", () => {
+  test("nothing is redelivered unless enabled", () => {
     const copies = new LateCopies(new Prng(1), 0);
     copies.onSend(promise(1));
     expect(copies.onSend(prepare(2))).toBeUndefined();

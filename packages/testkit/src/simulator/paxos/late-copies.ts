@@ -1,7 +1,7 @@
-// Delivers very late copies of old messages at the moment when they can do harm. Two examples are an answer
-// to an earlier ballot while its receiver asks under the next one, and an accept of a replaced leader while
-// its receiver learns another entry for that slot. A datagram network can do this, but it would rarely happen
-// by chance.
+// Delivers very late copies of old messages at the moment when they can do harm. Two examples are a response
+// to an earlier ballot while its receiver sends requests under the next one, and an accept of a replaced
+// leader while its receiver learns another entry for that slot. A datagram network can do this, but it would
+// rarely happen by chance.
 
 import type { Envelope, Message, MessageOf } from "@khonsu/paxos";
 import { compareBallots } from "@khonsu/paxos";
@@ -10,7 +10,7 @@ import type { Prng } from "../prng.ts";
 /** How many messages of one kind to one receiver are remembered. */
 const KEPT = 64;
 /**
- * The copy is picked from this many of the latest harmful messages. Much older ones are refused for other
+ * The copy is picked from this many of the latest harmful messages. Much older ones are rejected for other
  * reasons.
  */
 const LATEST = 4;
@@ -75,7 +75,7 @@ function isOlder(
   return compareBallots(old.ballot, ballot) < 0;
 }
 
-/** Whether an accept has another entry for a slot than the decided one. */
+/** Whether an accept has an entry for a slot that differs from the decided one. */
 function contradicts({ first, entries }: MessageOf<"accept">, learned: MessageOf<"learn">): boolean {
   return entries.some((entry, i) => {
     const decided = learned.entries[first + i - learned.first];

@@ -1,6 +1,6 @@
 // The second phase of a run. A connected majority is healed, and all other nodes stay broken. From then on,
-// the majority must answer all waiting clients, all its replicas must catch up, and damage must be repaired.
-// Each of its nodes must serve a linearizable read.
+// the majority must respond to all waiting clients, all its replicas must catch up, and damage must be
+// repaired. Each of its nodes must serve a linearizable read.
 
 import type { Configuration } from "@khonsu/paxos";
 import { SimulationFailure } from "../failure.ts";
@@ -19,7 +19,7 @@ import type { Operator } from "./operator.ts";
 const LIMIT_US = 60_000_000;
 /** How long after the healing earlier faults may still fence nodes. */
 const GRACE_US = 2_000_000;
-/** How long the cluster then rests. The leader must stay the same in that time. */
+/** How long the cluster is then idle. The leader must stay the same in that time. */
 const REST_US = 1_000_000;
 
 export function runLivenessPhase(
@@ -57,8 +57,8 @@ export function runLivenessPhase(
 }
 
 /**
- * Restarts nodes whose image has rotted while they ran, so that they check it. Otherwise a leader could not
- * bring other replicas up to date, because it does not notice the damage. A storage that checks each read
+ * Restarts nodes whose checkpoint has rotted while they ran, so that they check it. Otherwise a leader could
+ * not bring other replicas up to date, because it does not notice the damage. A storage that checks each read
  * would fence the node instead.
  */
 function restartRotten(core: readonly SimulatedNode[]): void {
@@ -82,7 +82,7 @@ function restartFenced(cluster: PaxosCluster, core: readonly SimulatedNode[]): v
   round();
 }
 
-/** Evaluates the condition at most once a virtual millisecond, because it costs more than an event. */
+/** Evaluates the condition at most once per virtual millisecond, because it costs more than an event. */
 function everyMillisecond(cluster: PaxosCluster, condition: () => boolean): () => boolean {
   let nextUs = 0;
   return () => {
@@ -126,7 +126,7 @@ function hasQuorums(nodes: readonly SimulatedNode[], { voters, quorums }: Config
 
 /**
  * Whether the damage can be repaired: for each damaged slot, the other nodes form the quorums, or one of them
- * has the decided entry whole.
+ * has the decided entry intact.
  */
 function isRecoverable(cluster: PaxosCluster, core: readonly SimulatedNode[]): boolean {
   return core.every((node) =>
@@ -146,7 +146,8 @@ function isToldBy(cluster: PaxosCluster, others: readonly SimulatedNode[], slot:
 }
 
 /**
- * Whether `node` holds everything that the damaged image of `damaged` contained, as entries or in an image.
+ * Whether `node` holds everything that the damaged checkpoint of `damaged` contained, as entries or in a
+ * checkpoint.
  */
 function holdsAllOf(cluster: PaxosCluster, node: SimulatedNode, damaged: SimulatedNode): boolean {
   const { checkpoint } = cluster.acceptorCheck.view(damaged.self);

@@ -1,8 +1,8 @@
 // A simulated node. It feeds inputs to one replica, and carries out the effects one by one on a disk and a
 // network that fail. The node can stop between any two effects, and can pause while its inputs wait.
 //
-// The node keeps the duties that the package has for drivers. It takes one input at a time, and carries out
-// all its effects before the next. Ticks missed in a pause are fed first and at once.
+// The node fulfils the package's contract for drivers. It takes one input at a time, and carries out all its
+// effects before the next. Ticks missed in a pause are fed first and at once.
 
 import {
   crc32c,
@@ -89,7 +89,7 @@ export class SimulatedNode {
   #inbox: (() => void)[] = [];
   #effectsUntilCrash: number | undefined;
   #onCrash: () => void = () => {};
-  /** Rises at each start, so that work of an earlier life is ignored. */
+  /** Incremented at each start, so that work from an earlier run is ignored. */
   #life = 0;
   #lastReadId = 0;
   readonly #reads = new Map<number, PendingRead>();
@@ -229,7 +229,7 @@ export class SimulatedNode {
     if (checkpoint === undefined) return new RegisterMachine();
     const checkpointData = this.#storage.readImage(checkpoint.slot);
     if (checkpointData === undefined || checkpointData === "io-error")
-      throw new Error(`Cannot restore the image at ${checkpoint.slot}`);
+      throw new Error(`Cannot restore the checkpoint at ${checkpoint.slot}`);
     return RegisterMachine.fromCheckpointData(checkpointData.subarray(checkpoint.prefaceSize));
   }
 
@@ -251,7 +251,7 @@ export class SimulatedNode {
     else input();
   }
 
-  /** Returns a callback that does the same as `#feed`, for work that ends later in this life of the node. */
+  /** Returns a callback that does the same as `#feed`, for work that ends later in this run of the node. */
   #later(input: () => void): () => void {
     const life = this.#life;
     return () => {
@@ -282,7 +282,7 @@ export class SimulatedNode {
     }
   }
 
-  /** Checks that the disk is really damaged when a replica gives it up. */
+  /** Checks that the disk is really damaged when a replica reports it as lost. */
   #requireLoss(message: string): void {
     if (!this.#environment.isDiskLost(this.node))
       throw new SimulationFailure("crash", "disk-given-up", message);
@@ -409,7 +409,7 @@ export class SimulatedNode {
     });
   }
 
-  /** Refuses a repeated command that is older than its client's window. No better answer is possible. */
+  /** Rejects a repeated command that is older than its client's window. No better response is possible. */
   #refuseExpired({ client, sequence }: { client: number; sequence: number }): void {
     this.#refuse(client, sequence, {
       code: "KHONSU_SESSION_EXPIRED",
@@ -418,7 +418,9 @@ export class SimulatedNode {
     });
   }
 
-  /** Answers the process that waits here for a command, with the result that the state machine remembers. */
+  /**
+   * Responds to the process that waits here for a command, with the result that the state machine remembers.
+   */
   #respond(client: number, sequence: number): void {
     const waiting = this.#proposals.get(`${client}.${sequence}`);
     if (waiting === undefined) return;
@@ -428,7 +430,7 @@ export class SimulatedNode {
       throw new SimulationFailure(
         "safety",
         "answer-lost",
-        `Command ${client}.${sequence} is decided and has no answer`,
+        `Command ${client}.${sequence} is decided and has no response`,
       );
     }
     const { process, attempt } = waiting;
@@ -474,7 +476,7 @@ export class SimulatedNode {
       throw new SimulationFailure(
         "safety",
         "checkpoint-index",
-        `Asked for an image at ${slot}, applied is ${this.#machine.index}`,
+        `A checkpoint at ${slot} was requested, but the applied index is ${this.#machine.index}`,
       );
     }
     const state = this.#machine.image();
@@ -520,9 +522,9 @@ export class SimulatedNode {
       ensure(
         this.#storage.isCheckpointDamaged(checkpoint.slot),
         "image-wrong",
-        () => `the image at ${checkpoint.slot} became current here, and is not the one that was offered`,
+        () => `the checkpoint at ${checkpoint.slot} became current here, and is not the one that was offered`,
       );
-      this.#step({ kind: "storageFailed", message: "the image to restore cannot be read" });
+      this.#step({ kind: "storageFailed", message: "the checkpoint to restore cannot be read" });
       return;
     }
     this.#machine = RegisterMachine.fromCheckpointData(checkpointData.subarray(checkpoint.prefaceSize));

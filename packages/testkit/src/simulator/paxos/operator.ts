@@ -1,6 +1,6 @@
 // Simulates the operator of a cluster. The operator restarts fenced nodes, replaces nodes that lost their
 // disk, and carries out the membership changes of a plan, one at a time. It sends each request to the current
-// leader, again and again until it sees the result.
+// leader, and repeats it until it sees the result.
 
 import { type Configuration, type MembershipChange, type ReplicaId, replicaId } from "@khonsu/paxos";
 import type { PaxosCluster } from "./cluster.ts";
@@ -63,7 +63,7 @@ export class Operator {
   }
 
   /**
-   * Makes a voter leave, either for good or to come back under a new incarnation. Not possible while any
+   * Makes a voter leave, either permanently or to rejoin under a new incarnation. Not possible while any
    * record of a voter is damaged.
    */
   remove(node: SimulatedNode, rejoins: boolean): boolean {

@@ -43,7 +43,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     targetFaults: { transfer: 1 },
   },
   "late-copies": {
-    description: "hard cases 1, 5: messages of an earlier ballot come once more when they can do harm",
+    description: "hard cases 1, 5: messages of an earlier ballot are redelivered when they can do harm",
     setup: (prng) => ({
       voters: prng.pick([3, 3, 5]),
       lateCopies: prng.pick([0.05, 0.3]),
@@ -68,7 +68,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     weights: { crash: 8, "crash-all": 3, "disk-slow": 2, "disk-error": 1, partition: 1 },
   },
   "damaged-log": {
-    description: "hard case 11: a torn tail against a corrupt entry that was acknowledged",
+    description: "hard case 11: a torn tail versus a corrupt entry that was acknowledged",
     setup: (prng) => ({
       voters: prng.pick([3, 5]),
       spares: 0,
@@ -134,7 +134,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     ],
   },
   "membership-churn": {
-    description: "hard case 15: members come and go while leaders fail",
+    description: "hard case 15: members join and leave while leaders fail",
     setup: (prng) => ({ voters: prng.pick([3, 4, 5]), spares: 2, quorums: "majority" }),
     weights: { target: 8, crash: 3, partition: 3, pause: 1, damage: 1 },
     targetFaults: { add: 3, remove: 2, replace: 2, transfer: 1 },
@@ -170,7 +170,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     operations: 3,
   },
   "returning-leader": {
-    description: "hard case 17: a leader comes back, cut off from the next one alone, and serves a read",
+    description: "hard case 17: a leader comes back, cut off only from its successor, and serves a read",
     setup: () => ({
       ...calm,
       voters: 3,
@@ -205,7 +205,7 @@ export const profiles: Readonly<Record<string, Profile>> = {
     operations: 2,
   },
   "client-retries": {
-    description: "hard case 19: forwarded, repeated and given up proposals are applied once",
+    description: "hard case 19: forwarded, repeated and abandoned proposals are applied once",
     setup: (prng) => ({
       forward: true,
       processesPerSession: prng.integer(1, 3),
@@ -236,7 +236,8 @@ export const profiles: Readonly<Record<string, Profile>> = {
     operations: 2,
   },
   "rotten-image": {
-    description: "hard case 9: an image has rotted under the leader when somebody who was cut off fetches it",
+    description:
+      "hard case 9: the leader's checkpoint has rotted when a previously partitioned follower fetches it",
     setup: (prng) => ({
       ...calm,
       voters: 5,
@@ -269,8 +270,8 @@ export const profiles: Readonly<Record<string, Profile>> = {
 };
 
 /**
- * Cuts a follower off until the log that it lacks is trimmed. Just before it comes back, the image of the
- * leader rots.
+ * Cuts a follower off until the log that it lacks is trimmed. Just before it comes back, the leader's
+ * checkpoint rots.
  */
 function rotBeforeReturn(prng: Prng, atUs: number): FaultEvent[] {
   const durationUs = 1_000_000;

@@ -1,17 +1,17 @@
-// The state machine of the simulated replicas: registers with write and compare-and-set. It keeps the answers
-// to the last commands of each client, so that a command that is decided twice has one answer. It also hashes
-// its whole history, and replicas at equal indexes must have equal hashes.
+// The state machine of the simulated replicas: registers with write and compare-and-set. It keeps the
+// responses to the last commands of each client, so that a command that is decided twice has one response. It
+// also hashes its whole history, and replicas at equal indexes must have equal hashes.
 
 export type RegisterCommand =
   | { readonly kind: "write"; readonly key: string; readonly value: string }
   | { readonly kind: "cas"; readonly key: string; readonly expected: string | null; readonly value: string };
 
-/** The answer to a command: whether it took effect. A write always does. */
+/** The response to a command: whether it took effect. A write always does. */
 export interface RegisterResponse {
   readonly applied: boolean;
 }
 
-/** How many of a client's last answers are kept. It equals the `sessionWindow` of the replicas. */
+/** How many of a client's last responses are kept. It equals the `sessionWindow` of the replicas. */
 const RESPONSES_WINDOW = 64;
 
 const encoder = new TextEncoder();
@@ -45,7 +45,7 @@ export class RegisterMachine {
     return this.#registers.get(key) ?? null;
   }
 
-  /** The answer to a command that was applied, if it is still kept. */
+  /** The response to a command that was applied, if it is still kept. */
   answer(client: number, sequence: number): RegisterResponse | undefined {
     return this.#responses.get(client)?.get(sequence);
   }
@@ -107,8 +107,8 @@ export class RegisterMachine {
   #remember(client: number, sequence: number, response: RegisterResponse): void {
     const kept = this.#responses.get(client) ?? new Map<number, RegisterResponse>();
     this.#responses.set(client, kept.set(sequence, response));
-    // Answers are dropped by sequence, not by age, because the commands of a client may be decided in another
-    // order.
+    // Responses are dropped by sequence, not by age, because the commands of a client may be decided in
+    // another order.
     const newest = Math.max(...kept.keys());
     for (const old of kept.keys()) if (old <= newest - RESPONSES_WINDOW) kept.delete(old);
   }

@@ -1,5 +1,6 @@
 // Compares the simulated storage with the package's own `recover`. After any crash the storage must return
-// what `recover` makes of a prefix of the written records, with at least all that were reported as durable.
+// the result of `recover` for a prefix of the written records, with at least all that were reported as
+// durable.
 
 import { type Ballot, type DurableRecord, type Entry, recover, replicaId, slot } from "@khonsu/paxos";
 import * as fc from "fast-check";
@@ -22,8 +23,8 @@ const entry = (sequence: number): Entry => ({
 });
 
 /**
- * A stream of records as a replica writes it. Promises rise, entries overwrite each other, and the decided
- * index follows.
+ * A stream of records as a replica writes it. Promises increase, entries overwrite each other, and the
+ * decided index follows.
  */
 function drawRecords(prng: Prng): DurableRecord[] {
   const records: DurableRecord[] = [
@@ -108,7 +109,7 @@ describe("replica storage", () => {
     );
   });
 
-  test("a damaged entry keeps its slot and ballot, a lost promise ends the life of the disk", () => {
+  test("a damaged entry keeps its slot and ballot, and a lost promise makes the disk unusable", () => {
     const { scheduler, disk } = setup(1);
     const storage = new ReplicaStorage(disk);
     storage.open();
@@ -131,7 +132,7 @@ describe("replica storage", () => {
     );
   });
 
-  test("a misdirected read returns another entry under this slot, for the entry's own checksum to notice", () => {
+  test("a misdirected read returns another entry under this slot, which only the entry's checksum detects", () => {
     const { scheduler, disk } = setup(2);
     const storage = new ReplicaStorage(disk);
     storage.open();
@@ -149,7 +150,7 @@ describe("replica storage", () => {
     ]);
   });
 
-  test("a read misdirected to a torn record is damage, and not the end of the log: the promise behind it stays", () => {
+  test("a read misdirected to a torn record is damage, and not the end of the log: the promise after it is kept", () => {
     const { scheduler, disk } = setup(3);
     const storage = new ReplicaStorage(disk);
     storage.open();

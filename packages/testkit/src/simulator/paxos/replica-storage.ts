@@ -39,7 +39,7 @@ export class ReplicaStorage {
   readonly #singles = new Map<string, string>();
   #chunks: { key: string; slot: number; offset: number; bytes: Uint8Array }[] = [];
   readonly #checkpointSlots = new Set<number>();
-  /** The slots of images that this run has saved. */
+  /** The slots of checkpoints that this run has saved. */
   readonly #savedSlots = new Set<number>();
 
   constructor(disk: Disk<StoredFrame>) {
@@ -102,14 +102,14 @@ export class ReplicaStorage {
     this.#disk.write([{ kind: "put", key: checkpointKey(slot), value }], done);
   }
 
-  /** The image at `slot` as the disk returns it; `undefined` if there is none. */
+  /** The checkpoint data at `slot` as the disk returns it; `undefined` if there is none. */
   readImage(slot: number): Uint8Array | "io-error" | undefined {
     const read = this.#disk.read(checkpointKey(slot));
     if (read.kind === "io-error") return "io-error";
     return read.kind === "value" && read.value.kind === "image" ? read.value.bytes : undefined;
   }
 
-  /** Whether the disk has damaged the image at `slot` since it was written. */
+  /** Whether the disk has damaged the checkpoint data at `slot` since it was written. */
   isCheckpointDamaged(slot: number): boolean {
     return this.#disk.damagedKeys.has(checkpointKey(slot));
   }
@@ -138,8 +138,8 @@ export class ReplicaStorage {
 
   /**
    * The state of a record after a misdirected read. If the read returned another entry, the frame counts as
-   * whole, and only the checksum of the entry can reveal the fault. The record itself was not cut short, so
-   * it is no torn tail, and the records after it stay.
+   * intact, and only the checksum of the entry can reveal the fault. The record itself was not cut short, so
+   * it is not a torn tail, and the records after it stay.
    */
   #misread(stored: RecordFrame, body: RecordFrame): RecordFrame["state"] {
     const passes = slotOf(stored) !== undefined && body.entry !== undefined && body.state === "whole";
@@ -224,7 +224,7 @@ export class ReplicaStorage {
     return dropped.map(checkpointKey);
   }
 
-  /** Stores an image that was received in pieces, together with the record that makes it current. */
+  /** Stores checkpoint data that was received in chunks, together with the record that makes it current. */
   #assembleCheckpointData({ slot, size }: Checkpoint, batch: DiskOperation<StoredFrame>[]): void {
     const chunks = this.#chunks.filter((chunk) => chunk.slot === slot);
     const received = chunks.reduce((sum, { bytes }) => sum + bytes.length, 0);

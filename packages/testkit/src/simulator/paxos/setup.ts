@@ -4,7 +4,7 @@ import type { Expectation } from "./expectation.ts";
 
 /** The settings of a run. Its faults and operations are in the plan (`plan.ts`). */
 export interface PaxosSetup {
-  /** Founding voters. Nodes are numbered from 1. */
+  /** The number of bootstrap voters. Nodes are numbered from 1. */
   readonly voters: number;
   /** Nodes that may join later. */
   readonly spares: number;

@@ -1,6 +1,6 @@
 // The contents of a replica's simulated disk: one frame for each durable record, with at most one entry, and
-// the images of checkpoints. The header has the slot, the ballot and the write. It is kept apart from the
-// body, as in stores that have a checksum for each.
+// checkpoint data. The header has the slot, the ballot and the write. It is kept apart from the body, as in
+// stores that have a checksum for each.
 
 import type { Ballot, DurableRecord, Entry, StoredRecord } from "@khonsu/paxos";
 import type { DiskCodec } from "../disk.ts";
@@ -13,7 +13,7 @@ export interface RecordFrame {
   /** The record without its entries. */
   readonly header: DurableRecord;
   readonly entry: Entry | undefined;
-  /** `torn`: cut short by a crash. `rotten`: complete, but its checksum does not hold. */
+  /** `torn`: cut short by a crash. `rotten`: complete, but its checksum does not match. */
   readonly state: "whole" | "torn" | "rotten";
 }
 

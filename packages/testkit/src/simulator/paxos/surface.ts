@@ -1,5 +1,5 @@
 // Connects the fault injector to a Paxos cluster. It adds the faults that only this cluster has: transfers of
-// leadership at bad moments, members that come and go, and images that rot while their node runs.
+// leadership at bad moments, members that join and leave, and checkpoints that rot while their node runs.
 
 import { replicaId } from "@khonsu/paxos";
 import type { FaultSurface } from "../fault-injector.ts";
@@ -81,8 +81,8 @@ function targetFault(
 }
 
 /**
- * Damages the image of a running node. The node has checked the image at its start, and now sends pieces of
- * it to replicas that lag.
+ * Damages the checkpoint data of a running node. The node verified it at startup, and now sends chunks of it
+ * to lagging replicas.
  */
 function rotCheckpoint(cluster: PaxosCluster, operator: Operator, { disk, node }: SimulatedNode): boolean {
   const key = disk.keys().find((name) => disk.durable.get(name)?.kind === "image");

@@ -17,7 +17,7 @@ import { watchExpectations } from "./watch-expectations.ts";
 
 export const paxosTarget: Target<PaxosPart, PaxosPlan> = {
   name: "paxos",
-  description: "replicas of @khonsu/paxos, a register workload, and whatever can break",
+  description: "replicas of @khonsu/paxos, a register workload, and faults in all layers",
   profiles: Object.fromEntries(
     Object.entries(profiles).map(([name, { description }]) => [name, description ?? ""]),
   ),

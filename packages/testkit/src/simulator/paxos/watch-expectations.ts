@@ -74,7 +74,7 @@ function watch(cluster: PaxosCluster, expectation: Expectation): void {
 
 function watchLeader(cluster: PaxosCluster, expected: string, untilUs: number): void {
   const now = leaderName(cluster);
-  if (now !== expected) fail("leader-stays", `${expected} was healthy and gave way to ${now}`);
+  if (now !== expected) fail("leader-stays", `${expected} was healthy but was replaced by ${now}`);
   if (cluster.scheduler.nowUs + SAMPLE_US < untilUs) {
     cluster.scheduler.after(SAMPLE_US, () => watchLeader(cluster, expected, untilUs));
   }

@@ -18,7 +18,7 @@ import {
 } from "./orders.ts";
 
 export const CONSTRAINT_CASES: Cases = {
-  "TB-6: insert refuses a key or a unique value that is taken, and names it": async (stores) => {
+  "TB-6: insert rejects a key or a unique value that is taken, and names it": async (stores) => {
     await openOrders(stores, [order(1)]);
     await assert.rejects(
       run(stores, (tx) => ordersOf(tx).insert(order(1, 1, "other"))),
@@ -146,7 +146,7 @@ export const CONSTRAINT_CASES: Cases = {
     assert.equal((await run(stores, (tx) => ordersOf(tx).by("byNumber").get("n1")))?.id, 2);
   },
 
-  "TB-7: a refused insert or update changes nothing, and the transaction continues": async (stores) => {
+  "TB-7: a rejected insert or update changes nothing, and the transaction continues": async (stores) => {
     await openOrders(stores, [order(1), order(2)]);
     await run(stores, async (tx) => {
       assert.equal(await codeOfCall(() => ordersOf(tx).insert(order(3, 1, "n1"))), VIOLATED);

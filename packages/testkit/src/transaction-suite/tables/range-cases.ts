@@ -138,7 +138,7 @@ export const RANGE_CASES: Cases = {
     assert.ok(await conflicts(stores, pageOf(4), insert));
   },
 
-  "TB-8: write skew through a range is refused": async (stores) => {
+  "TB-8: write skew through a range is rejected": async (stores) => {
     await openOrders(stores, [order(1, 1)]);
     let count = 0;
     await interleave(stores, {
@@ -197,7 +197,7 @@ export const RANGE_CASES: Cases = {
     );
   },
 
-  "an unknown option, index or cursor is refused": async (stores) => {
+  "an unknown option, index or cursor is rejected": async (stores) => {
     await openOrders(stores, SAMPLE);
     const calls: Step[] = [
       (tx) => ordersOf(tx).page({ offset: 2 } as never),

@@ -1,5 +1,5 @@
-// Compares the rows that the replicas of a shard hold, with each other and with what a restart would decode
-// (TX-41). The state hash covers only the bytes that were logged.
+// Compares the rows that the replicas of a shard hold, with each other and with the rows that a restart would
+// decode (TX-41). The state hash covers only the bytes that were logged.
 
 import { type ShardStateMachine, ShardValue } from "@khonsu/cluster";
 import { toBatch } from "@khonsu/core/values";

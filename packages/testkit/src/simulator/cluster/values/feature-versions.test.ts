@@ -28,7 +28,7 @@ async function restart(cluster: TestCluster, node: number): Promise<void> {
   await cluster.runtime.elapse(6000);
 }
 
-test("a shard refuses a full dictionary while an older node is a member, and widens it afterwards", () => {
+test("a shard rejects a full dictionary while an older node is a member, and widens it afterwards", () => {
   let oldest = 2;
   return inCluster({ shards: 1, rulesOf: (node) => (node === 3 ? oldest : 3) }, async (cluster) => {
     const add = (table: Table) =>
@@ -76,7 +76,7 @@ test.each([2, 3])("a transaction that read a row before a split commits after it
   }),
 );
 
-test("a client with an old map of keys asks the new owner for its feature version", () =>
+test("a client with an old key map asks the new owner for its feature version", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const stale = outsideSession(cluster);
     await migration(cluster, SPLIT);

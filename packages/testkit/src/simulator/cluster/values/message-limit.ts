@@ -1,4 +1,4 @@
-// Refuses a transaction that does not fit into a log entry before it is sent, as the process of a node does.
+// Rejects a transaction that does not fit into a log entry before it is sent, as the process of a node does.
 
 import { ClusterError, type CommitCoordinator, encodeCommand } from "@khonsu/cluster";
 

@@ -53,7 +53,7 @@ const MISFITS: readonly string[] = [
 
 export function drawTableOperations(prng: Prng, { faultsUntilUs, nodes }: TableSetup): TableOperation[] {
   const count = prng.integer(15, 50);
-  // Clients that hardly pause meet each other, and the others meet faults.
+  // Clients with short pauses conflict with each other, and the others encounter faults.
   const thinkMeanMs = prng.pick([0.05, 0.5, 1]) * (faultsUntilUs / 1000 / count) * PROCESSES;
   return Array.from({ length: count }, (_, stamp): TableOperation => {
     const process = prng.integer(0, PROCESSES - 1);
@@ -106,7 +106,7 @@ export class TableClients {
     await Promise.all(processes);
   }
 
-  /** Checks that each row has its last acknowledged value or one of unknown outcome, and no refused one. */
+  /** Checks that each row has its last acknowledged value or one of unknown outcome, and no rejected one. */
   async check(through: number): Promise<void> {
     const { runtime } = this.#cluster;
     const read = (tx: TransactionContext) => Promise.all(TABLES.map((_, table) => this.#read(tx, table)));
@@ -122,7 +122,7 @@ export class TableClients {
     ensure(
       refused === undefined,
       "refused-commit",
-      () => `rows of the refused transaction ${refused} were read`,
+      () => `rows of the rejected transaction ${refused} were read`,
     );
   }
 

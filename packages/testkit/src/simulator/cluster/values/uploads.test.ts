@@ -127,7 +127,7 @@ test("UP-7: the log entries, the chunks, the rows and the response of a declared
     });
   }));
 
-test("UP-1, UP-3: an upload is invisible, outlives a refused commit, and is consumed once", () =>
+test("UP-1, UP-3: an upload is invisible, survives a rejected commit, and is consumed once", () =>
   withUploads({}, async (cluster) => {
     const { runtime } = cluster;
     const { router } = cluster.node(1);
@@ -161,7 +161,7 @@ test("a transaction cannot read or write a key after load", () =>
   }));
 
 test.each(["lost", "changed"])(
-  "UP-2: a commit with a %s piece is refused, and its retry uploads again",
+  "UP-2: a commit with a %s piece is rejected, and its retry uploads again",
   (fault) =>
     withUploads({ shards: 1 }, async (cluster) => {
       const { router } = cluster.node(1);
@@ -255,7 +255,7 @@ test("an upload continues after its leader crashes", () =>
     expect(await read(cluster, "t", other)).toEqual(ROWS);
   }));
 
-test("UP-5: a transaction beyond the memory limit is refused before its first piece, and a stream at the limit", () => {
+test("UP-5: a transaction beyond the memory limit is rejected before its first piece, and a stream at the limit", () => {
   let admitted = 0;
   const refusal = (_: number, total: number) => {
     if (total > 100_000) return "limits.memoryPercent is 80";
@@ -276,7 +276,7 @@ test("UP-5: a transaction beyond the memory limit is refused before its first pi
   });
 });
 
-test("a single row above the limit is refused by name, and nothing is kept", () =>
+test("a single row above the limit is rejected with a specific error, and nothing is kept", () =>
   withUploads({ shards: 1 }, async (cluster) => {
     const rows = Note.toBatch(ROWS.with(2000, { id: 2000, text: "x".repeat(MESSAGE_BYTES) }));
     await expect(
@@ -288,7 +288,7 @@ test("a single row above the limit is refused by name, and nothing is kept", () 
     expect([await read(cluster, "t"), await heldBytes(cluster)]).toEqual([undefined, 0]);
   }));
 
-test("UP-6: a cluster with an older node refuses a large transaction by name, and takes no piece", () =>
+test("UP-6: a cluster with an older node rejects a large transaction with a specific error, and stores no piece", () =>
   withUploads({ shards: 1, rulesOf: (node) => (node === 3 ? 2 : 3) }, async (cluster) => {
     const { runtime } = cluster;
     await expect(
@@ -352,7 +352,7 @@ test("UP-9: a transaction keeps its snapshot through an upload that takes longer
     await expect(runtime.settle(committed)).resolves.toBeUndefined();
   }));
 
-test("a duplicate in an uploaded table is refused, and the table stays as it was", () =>
+test("a duplicate in an uploaded table is rejected, and the table is unchanged", () =>
   withUploads({ shards: 1 }, async (cluster) => {
     const session = sessionOf(cluster);
     await cluster.runtime.settle(session.transact((tx) => tx.defineTable("t", Note)));

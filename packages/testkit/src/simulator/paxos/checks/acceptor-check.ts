@@ -10,7 +10,7 @@ import type { ChosenLog } from "./chosen-log.ts";
 
 export class AcceptorCheck {
   readonly #views = new Map<number, AcceptorView>();
-  /** The highest promise that was ever durable, also if the disk was lost since. */
+  /** The highest promise that was ever durable, even if the disk was lost since. */
   readonly #promisedEver = new Map<number, Ballot>();
   readonly #verified = new Map<number, { promised: string; through: number }>();
   readonly #chosen: ChosenLog;
@@ -101,7 +101,7 @@ export class AcceptorCheck {
         isReported || (message.doubtful as readonly number[]).includes(slot),
         "promise-hides-entry",
         () =>
-          `replica ${from} promised round ${message.ballot.round} and did not tell what it accepted in slot ${slot}`,
+          `replica ${from} promised round ${message.ballot.round} and did not report what it accepted in slot ${slot}`,
       );
     }
   }
@@ -111,7 +111,7 @@ export class AcceptorCheck {
     const ballot = `${message.ballot.round}.${message.ballot.priority}.${message.ballot.replica}`;
     const before = this.#verified.get(from);
     const start = before?.promised === ballot ? before.through : 0;
-    // A slot that is already chosen needs no more votes, so an answer may cover it whatever this disk holds.
+    // A slot that is already chosen needs no more votes, so a response may cover it whatever this disk holds.
     for (let slot = Math.max(start, this.#chosen.length) + 1; slot <= message.through; slot += 1) {
       const durable = view.slots.get(slot);
       const isBacked =
@@ -120,7 +120,7 @@ export class AcceptorCheck {
         isBacked,
         "accepted-not-durable",
         () =>
-          `replica ${from} answered accepted through ${message.through}, and its disk does not hold slot ${slot} so`,
+          `replica ${from} sent accepted through ${message.through}, but slot ${slot} is not durable under that or a later ballot`,
       );
     }
     if (message.through > start) this.#verified.set(from, { promised: ballot, through: message.through });

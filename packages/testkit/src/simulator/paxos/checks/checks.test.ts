@@ -89,13 +89,13 @@ describe("chosen log", () => {
     expect(() => late.chosen.requireChosen(1, "a replica")).toThrowError(failsWith("chosen-value-changed"));
   });
 
-  test("a ballot has one value a slot", () => {
+  test("a ballot has one value per slot", () => {
     const { accept } = setup();
     accept(one, 1, 1, command(1));
     expect(() => accept(two, 1, 1, command(2))).toThrowError(failsWith("one-value-a-ballot"));
   });
 
-  test("a value that no client asked for is found", () => {
+  test("a value that no client proposed is detected", () => {
     const { accept, chosen } = setup((identity) => !identity.startsWith("command 1.2"));
     accept(one, 1, 1, command(2));
     accept(two, 1, 1, command(2));
@@ -118,7 +118,7 @@ describe("chosen log", () => {
 });
 
 describe("acceptor check", () => {
-  test("promises on disk never go down, and nothing is accepted below them", () => {
+  test("promises on disk never decrease, and nothing is accepted below them", () => {
     const { accept, promise } = setup();
     promise(one, 5);
     promise(one, 5);
@@ -142,7 +142,7 @@ describe("acceptor check", () => {
     sent(ask(2));
   });
 
-  test("a promise leaves once it is durable, and tells all that was accepted", () => {
+  test("a promise is sent only once it is durable, and reports all accepted entries", () => {
     const { accept, promise, sent } = setup();
     const respond = (round: number, slots: readonly number[], doubtful: readonly number[] = []): Message => ({
       kind: "promise",
@@ -163,7 +163,7 @@ describe("acceptor check", () => {
     sent(respond(2, [1, 2]));
   });
 
-  test("accepted leaves once every slot that it covers is durable under that ballot, or decided", () => {
+  test("accepted is sent only once every slot that it covers is durable under that ballot, or decided", () => {
     const { accept, chosen, sent } = setup();
     const respond = (round: number, through: number): Message => ({
       kind: "accepted",
@@ -189,7 +189,7 @@ describe("replica check", () => {
     return system;
   };
 
-  test("indexes are in order and never go back; promises never go down", () => {
+  test("indexes are in order and never decrease, and neither do promises", () => {
     const { acceptors, promise, replicas } = decidedOne();
     const good = { trimmed: 1, checkpoint: 1, applied: 2, decided: 3, promised: ballot(3) };
     replicas.stepped(status(good));

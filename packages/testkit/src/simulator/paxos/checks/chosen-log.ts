@@ -42,7 +42,7 @@ export class ChosenLog {
 
   /**
    * The configuration before the current one. Until a replica knows that its successor is decided, finding
-   * that out takes the quorums of this one.
+   * that out requires the quorums of this one.
    */
   get configurationBefore(): Configuration {
     return this.#configurationBefore;
@@ -131,7 +131,7 @@ export class ChosenLog {
     ensure(
       this.#isProposed(first.identity),
       "not-proposed",
-      () => `slot ${slot} holds ${first.identity}, which nobody proposed`,
+      () => `slot ${slot} holds ${first.identity}, which was never proposed`,
     );
     this.#chosen.push({ ballot: first.ballot, identity: first.identity });
     if (first.configuration === undefined) return;

@@ -37,8 +37,8 @@ export class ReplicaCheck {
     const { replica, trimmed, checkpoint, applied, decided } = status;
     const before = this.#last.get(replica);
     this.#last.set(replica, status);
-    // While an image replaces the state machine, the checkpoint is above the applied index, which does not
-    // move.
+    // While checkpoint data replaces the state machine, the checkpoint is above the applied index, which does
+    // not move.
     const isAwaitingCheckpoint = applied < checkpoint && applied <= (before?.applied ?? 0);
     ensure(
       trimmed <= checkpoint && (isAwaitingCheckpoint || checkpoint <= applied) && applied <= decided,
@@ -51,8 +51,7 @@ export class ReplicaCheck {
     ensure(
       durable === undefined || compare(status.promised, durable) >= 0,
       "promise-forgotten",
-      () =>
-        `replica ${replica} once promised round ${durable?.round}, and now goes by ${status.promised.round}`,
+      () => `replica ${replica} once promised round ${durable?.round}, and now uses ${status.promised.round}`,
     );
     if (before === undefined) return;
     ensure(
