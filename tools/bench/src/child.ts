@@ -1,12 +1,12 @@
 /**
- * The parent's side of a child process that answers one question at a time, and `replyToParent`, the child's
+ * The parent's side of a child process that handles one request at a time, and `replyToParent`, the child's
  * side.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { builtProgram } from "../../one-package/src/built-program.ts";
 
-/** The child's answer if it could not do what the parent asked. */
+/** The child's response if the request failed. */
 export interface Failed {
   readonly kind: "failed";
   readonly message: string;
@@ -42,7 +42,7 @@ export class Child<ParentRequest extends Message, Answer extends Message> {
     return response;
   }
 
-  /** Sends the last question and waits for the end of the process. */
+  /** Sends the last request and waits for the process to exit. */
   async end(last: ParentRequest): Promise<void> {
     const child = await this.#process;
     if (child.connected) child.send(last);
@@ -50,7 +50,7 @@ export class Child<ParentRequest extends Message, Answer extends Message> {
   }
 }
 
-/** Runs in the child: answers each question until one of kind "close" arrives. */
+/** Runs in the child: handles each request until one of kind "close" arrives. */
 export function replyToParent<ParentRequest extends Message, Answer extends Message>(
   respond: (request: ParentRequest) => Promise<Answer>,
 ): void {

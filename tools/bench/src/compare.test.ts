@@ -15,7 +15,7 @@ import { rowsFrom } from "./suites/growth.ts";
 
 const options = { suite: "test", rounds: 3, progress: silent };
 
-test("subjects take turns, and every one gets the same operations in each round", async () => {
+test("subjects are interleaved, and each gets the same operations in each round", async () => {
   const calls: string[] = [];
   const subject = (name: string): Subject => ({
     name,
@@ -32,7 +32,7 @@ test("subjects take turns, and every one gets the same operations in each round"
   ]);
 });
 
-test("a subject that gets warm by itself does so instead of a fifth of a round", async () => {
+test("a subject's own warm-up replaces the default of a fifth of a round", async () => {
   const calls: string[] = [];
   const subject: Subject = {
     name: "warm",
@@ -45,7 +45,7 @@ test("a subject that gets warm by itself does so instead of a fifth of a round",
   expect(calls).toEqual(["warm", "run 10", "run 10", "run 10"]);
 });
 
-test("a case says how many operations do not count", async () => {
+test("a case can set the number of warm-up operations", async () => {
   const calls: number[] = [];
   const subject: Subject = {
     name: "a",
@@ -76,7 +76,7 @@ test("latencies that a subject measures itself are the ones reported", async () 
   expect(row).toMatchObject({ p50_us: 5, p99_us: 7, ratio_to_khonsu: 1 });
 });
 
-test("a peer that is missing is skipped with a note; any other failure is one", async () => {
+test("a missing peer is skipped with a note, and any other failure is an error", async () => {
   const notes: string[] = [];
   const progress = { ...silent, note: (line: string) => void notes.push(line) };
   const failing = (error: Error): Subject => ({ name: "peer", prepare: () => Promise.reject(error) });
@@ -93,7 +93,7 @@ test("every subject of the core suite runs", async () => {
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
 });
 
-test("medians, quantiles and generated rows are what they say", () => {
+test("medians, quantiles and generated rows are correct", () => {
   expect(median([3, 1, 2])).toBe(2);
   expect(median([4, 1, 2, 3])).toBe(2.5);
   expect(quantile([1, 2, 3, 4], 0.5)).toBe(3);

@@ -32,11 +32,11 @@ export interface Prepared {
    */
   run(operations: number, latencies: number[]): Promise<void> | void;
   /**
-   * Warms the subject up before the rounds; this counts in no figure. Default: `run` with the case's warm-up
+   * Warms the subject up before the rounds; this is not measured. Default: `run` with the case's warm-up
    * operations.
    */
   warm?(): Promise<void>;
-  /** Finishes the background work of a call of `run`; this counts in no figure. */
+  /** Finishes the background work of a call of `run`; this is not measured. */
   settle?(): Promise<void>;
   close?(): Promise<void> | void;
 }
@@ -48,7 +48,7 @@ export interface BenchCase {
   /** The operations of each subject in a round. */
   readonly operations: number;
   /**
-   * The operations of each subject before the first round, which count in no figure. Default: a fifth of
+   * The operations of each subject before the first round, which are not measured. Default: a fifth of
    * `operations`.
    */
   readonly warmUp?: number;
@@ -174,7 +174,7 @@ export function quantile(sorted: readonly number[], q: number): number {
 
 /**
  * The smallest value that at least the share `q` of all values does not exceed. For a hundred values and a
- * `q` of 0.99, this is the last but one.
+ * `q` of 0.99, this is the second largest.
  *
  * @param sorted in ascending order, not empty
  */

@@ -1,5 +1,5 @@
 /**
- * Runs callers side by side. Each of them begins its next operation when its last one has been acknowledged.
+ * Runs callers concurrently. Each of them begins its next operation when its last one has been acknowledged.
  */
 import type { Prepared } from "./compare.ts";
 

@@ -4,7 +4,7 @@
  */
 import { type Profiler, Session } from "node:inspector/promises";
 
-/** Names the part that a function belongs to. For undefined, the function counts to its caller. */
+/** Names the part that a function belongs to. For undefined, the function is attributed to its caller. */
 export type PartOf = (url: string, functionName: string) => string | undefined;
 
 /** @returns each part's share of the samples, from 0 to 1, largest first; idle samples do not count */

@@ -29,33 +29,34 @@ const DOCS = fileURLToPath(new URL("../../../docs/benchmarks", import.meta.url))
 
 function count(text: string): number {
   const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < 1) throw new InvalidArgumentError("a whole number from 1");
+  if (!Number.isSafeInteger(value) || value < 1) throw new InvalidArgumentError("a positive integer");
   return value;
 }
 
 const program = new Command("bench")
   .description("Measures Khonsu beside its peers, interleaved in one run.")
   .addArgument(
-    new Argument("[suite]", "which suite; all of them if left out").choices(["all", ...Object.keys(suites)]),
+    new Argument("[suite]", "the suite to run (default: all)").choices(["all", ...Object.keys(suites)]),
   )
   .addOption(new Option("--json <file>", "also write the rows to FILE as JSON; - for standard output"))
   .addOption(
     new Option(
       "--docs <directory>",
-      "where the chart and the data file go; docs/benchmarks if left out, or nowhere if --quick",
+      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick)",
     ),
   )
-  .addOption(new Option("--quick", "fewer rounds and operations: a look, not a figure to quote"))
+  .addOption(new Option("--quick", "run fewer rounds and operations; the figures are only indicative"))
   .addOption(
-    new Option("--kills <count>", "how often failover kills each leader; 100, or 5 if --quick").argParser(
-      count,
-    ),
+    new Option(
+      "--kills <count>",
+      "number of leader kills in failover (default: 100, or 5 with --quick)",
+    ).argParser(count),
   )
-  .addOption(new Option("--standard", "tpcc: a warehouse has all its rows, also with --quick"))
+  .addOption(new Option("--standard", "tpcc: use full-size warehouses, even with --quick"))
   .addOption(
     new Option(
       "--minutes <count>",
-      "begin no suite that by its estimate is not done so long after the start; no limit if left out",
+      "skip suites that are estimated to finish later than this after the start (default: no limit)",
     ).argParser(count),
   )
   .action(run);
@@ -71,7 +72,7 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
   const all: Row[] = [];
   for (const [suite, each] of chosen) {
     if (!isAffordable(minutesOf(suite), until - performance.now())) {
-      console.error(`skipped ${suite}: it would not be done within ${minutes} minutes`);
+      console.error(`skipped ${suite}: it would not finish within ${minutes} minutes`);
       continue;
     }
     all.push(...(await runSuite(suite, each, options)));
@@ -80,7 +81,7 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
   if (json === "-") process.stdout.write(text);
   else if (json !== undefined) await writeFile(json, text);
   if (kills !== undefined && !chosen.some(([suite]) => suite === "failover"))
-    console.error("--kills has a meaning for failover only");
+    console.error("--kills applies only to failover");
 }
 
 /** Runs a suite. If it fails, the others still run, and the exit code reports the failure. */

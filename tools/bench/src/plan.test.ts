@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { isAffordable, planOf } from "./plan.ts";
 import { suites } from "./suites/index.ts";
 
-test("all suites together take two hours at most, failover not counted, and the plan says so before they begin", () => {
+test("all suites except failover take at most two hours, and the plan reports this in advance", () => {
   const chosen = Object.entries(suites);
   const { lines, minutesOf } = planOf(chosen, {});
   expect(lines).toHaveLength(chosen.length + 1);
@@ -14,7 +14,7 @@ test("all suites together take two hours at most, failover not counted, and the 
   expect(others.reduce((sum, minutes) => sum + minutes, 0)).toBeLessThanOrEqual(120);
 });
 
-test("fewer kills take less time, and a suite is affordable if its estimate fits into what is left", () => {
+test("fewer kills take less time, and a suite is affordable if its estimate fits into the remaining time", () => {
   const failover = Object.entries(suites).filter(([suite]) => suite === "failover");
   const few = planOf(failover, { kills: 3 });
   expect(few.lines).toEqual(["failover: about 50 seconds"]);

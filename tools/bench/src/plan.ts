@@ -1,11 +1,11 @@
 /**
- * Estimates how long suites take, for a quiet machine of two processors. The estimates are printed before a
- * run and used for `--minutes`. No measurement depends on them.
+ * Estimates how long suites take, for an idle machine with two CPUs. The estimates are printed before a run
+ * and used for `--minutes`. No measurement depends on them.
  */
 import type { PlanOptions, Suite } from "./suites/suite.ts";
 
 export interface Plan {
-  /** The lines to print: one a suite, and one for the total. */
+  /** The lines to print: one per suite, and one for the total. */
   readonly lines: readonly string[];
   /** The estimate for a suite, in minutes. */
   readonly minutesOf: (suite: string) => number;

@@ -40,7 +40,7 @@ export async function npm(folder: string, packed: Packed): Promise<void> {
     /khonsu: Node \S+ or newer is needed; this is Node 18/,
   );
   await seconds("types hold without skipLibCheck", () => checkTypes(oldest, packed));
-  await seconds("a cluster of three lost its leader and continued", async () => {
+  await seconds("a cluster of three nodes lost its leader and continued", async () => {
     const report = JSON.parse(await run(oldest, "npx", "khonsu", "demo", "--json", "--seconds", "3"));
     assert.equal(report.ok, true);
   });

@@ -25,7 +25,7 @@ export async function useThreads(place: Place): Promise<void> {
   assert.equal(JSON.parse(await run(place, "npx", "khonsu", ...demo)).ok, true);
 }
 
-/** SQL says which package it needs, and works once that is there. */
+/** SQL names the package that it needs, and works once that is installed. */
 export async function useSql(place: Place): Promise<void> {
   const query = () => run(place, "npx", "khonsu", "sql", "select text from greeting", "--dir", "data");
   await assert.rejects(query, /npm install @duckdb\/node-bindings/);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { brokenLinks } from "./broken-links.ts";
 
-test("every link between the pages of the repository leads somewhere", () => {
+test("no link between the pages of the repository is broken", () => {
   const root = join(import.meta.dirname, "..", "..", "..");
   const pages = execFileSync("git", ["ls-files", "*.md"], { cwd: root, encoding: "utf8" }).trim().split("\n");
   expect(pages.length).toBeGreaterThan(20);

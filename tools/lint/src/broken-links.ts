@@ -30,7 +30,7 @@ function leadsSomewhere(page: string, target: string): boolean {
   );
 }
 
-/** The names that the hosts of repositories give to headings. */
+/** The anchors that repository hosts generate for headings. */
 function headingsOf(text: string): Set<string> {
   const prose = text.replace(/^```[\s\S]*?^```/gm, "");
   const names = new Set<string>();

@@ -1,6 +1,6 @@
 /**
- * `node tools/lint/src/comment-width.ts [folder…]` names the comments that are too wide in the given folders.
- * Without a folder it looks at those that comment-width-folders.txt lists. It passes over generated code.
+ * `node tools/lint/src/comment-width.ts [folder…]` lists the comments that are too wide in the given folders.
+ * Without a folder it checks those that comment-width-folders.txt lists. It skips generated code.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -24,14 +24,12 @@ let found = 0;
 for (const folder of folders) {
   const files = filesOf(folder);
   if (files.length === 0) {
-    process.stderr.write(`${folder} holds no source that git knows: is its name right?\n`);
+    process.stderr.write(`${folder} has no source file known to git: check the name\n`);
     process.exitCode = 1;
   }
   for (const file of files) {
     for (const { line, columns } of wideComments(readFileSync(join(ROOT, file), "utf8"))) {
-      process.stderr.write(
-        `${file}:${line}: this comment has ${columns} columns, ${COLUMNS} are the limit\n`,
-      );
+      process.stderr.write(`${file}:${line}: this comment has ${columns} columns; the limit is ${COLUMNS}\n`);
       found++;
     }
   }

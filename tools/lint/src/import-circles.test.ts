@@ -10,11 +10,11 @@ const packages = ["apps", "packages", "tools"]
   .flatMap((group) => readdirSync(join(ROOT, group)).map((name) => `${group}/${name}`))
   .filter((path) => existsSync(join(ROOT, path, "src")));
 
-test.each(packages)("no files of %s import each other in a circle", (path) => {
+test.each(packages)("%s has no import cycles", (path) => {
   expect(importCircles(join(ROOT, path, "src"))).toEqual([]);
 });
 
-test("finds circles of any length, also through types, and passes over what only comments say", () => {
+test("finds cycles of any length, including type imports, and ignores comments", () => {
   const folder = mkdtempSync(join(tmpdir(), "khonsu-circles-"));
   try {
     mkdirSync(join(folder, "b"));

@@ -1,18 +1,15 @@
 /**
- * Finds circles of imports among the files of a folder. Imports of types count as well: a reader follows them
+ * Finds import cycles among the files of a folder. Type imports count as well, because a reader follows them
  * too.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
-/**
- * What follows `from` or `import` and begins with a dot, in every spelling of an import that names a file.
- */
+/** Matches a relative specifier after `from` or `import`, in every form of import. */
 const IMPORTED = /\b(?:from|import)\s*\(?\s*"(\.{1,2}\/[^"]+)"/g;
 
 /**
- * The groups of files below `folder` that import each other in a circle, each sorted, as paths relative to
- * it.
+ * The groups of files below `folder` that import each other in a cycle, each sorted, as paths relative to it.
  */
 export function importCircles(folder: string): string[][] {
   const imports = new Map<string, string[]>();
@@ -36,7 +33,7 @@ function circlesOf(edges: ReadonlyMap<string, readonly string[]>): string[][] {
   const order = new Map<string, number>();
   const stack: string[] = [];
 
-  /** Returns the least order that `node` leads to on the stack. */
+  /** Returns the lowest index on the stack that is reachable from `node` (its low-link). */
   const visit = (node: string): number => {
     const own = order.size;
     let least = own;

@@ -1,6 +1,6 @@
 /**
- * Test files share their modules, so a source that an earlier file has loaded keeps what it imported. A
- * module that a test mocks would reach it only by chance.
+ * Test files share their modules, so a source that an earlier file has loaded keeps its imports. A mocked
+ * module would therefore reach it only by chance.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -31,8 +31,8 @@ test.each([
   ["code", `const text = "${"a b ".repeat(40)}";`],
   ["a product that begins a line", `  *factor${" + other".repeat(20)}`],
   ["an address", `// https://example.org/${"a".repeat(120)}`],
-  ["an address in a list", ` * - https://example.org/${"a".repeat(120)}`],
-  ["an address after a tag", ` * @see https://example.org/${"a".repeat(120)}`],
+  ["a URL in a list", ` * - https://example.org/${"a".repeat(120)}`],
+  ["a URL after a tag", ` * @see https://example.org/${"a".repeat(120)}`],
 ])("lets pass %s", (_, line) => {
   expect(wideComments(line)).toEqual([]);
 });

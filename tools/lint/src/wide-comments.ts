@@ -10,8 +10,8 @@ export interface WideLine {
 }
 
 /**
- * The lines of `source` that hold nothing but a comment and are wider than {@link COLUMNS}.
- * A line that is one long word, such as an address or a path, passes because it cannot be broken.
+ * The lines of `source` that hold nothing but a comment and are wider than {@link COLUMNS}. A line that is
+ * one long word, such as a URL or a path, passes because it cannot be broken.
  */
 export function wideComments(source: string): WideLine[] {
   const found: WideLine[] = [];
@@ -26,7 +26,7 @@ function isComment(text: string): boolean {
   return /^\s*(\/\/|\/\*|\*(\s|\/|$))/.test(text);
 }
 
-/** Whether only one word follows the comment's sign. A list's dash or a tag such as `@see` may precede it. */
+/** Whether only one word follows the comment marker. A list's dash or a tag such as `@see` may precede it. */
 function isOneWord(text: string): boolean {
   return /^\s*(\/\/|\/\*+|\*)\s*(-\s+|@\w+\s+)?\S+(\s*\*\/)?$/.test(text);
 }

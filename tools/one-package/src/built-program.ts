@@ -1,7 +1,7 @@
 /**
- * Programs of a checkout that start often, the command line among them. From the sources a program loads up
- * to a thousand modules, which takes longer than most commands do. This module bundles the program, and
- * bundles it again once a source has changed.
+ * Programs of a checkout that start often, such as the command line. From the sources a program loads up to a
+ * thousand modules, which takes longer than most commands do. This module bundles the program, and rebundles
+ * it once a source has changed.
  */
 import {
   existsSync,
@@ -45,14 +45,14 @@ export async function builtProgram(folder: string, source: string): Promise<stri
 }
 
 async function build(program: string, target: string, record: string): Promise<Build> {
-  // Both take longer to load than a command that is up to date takes to run.
+  // Loading these two takes longer than running an up-to-date command.
   const [esbuild, { bundleOptions }] = await Promise.all([import("esbuild"), import("./bundle-options.ts")]);
   const begun = Date.now();
   const { outputFiles, metafile } = await esbuild.build({
     ...bundleOptions((source) => JSON.stringify(pathToFileURL(source).href)),
     entryPoints: [program],
     outdir: target,
-    // The names follow from the content, so builds at the same time do not disturb each other.
+    // The names are content hashes, so concurrent builds do not interfere.
     entryNames: "[name]-[hash]",
     sourcemap: "linked",
     sourcesContent: false,
@@ -75,7 +75,7 @@ async function build(program: string, target: string, record: string): Promise<B
   return built;
 }
 
-/** Another process that reads the file at the same time finds it whole. */
+/** A concurrent reader in another process always sees a complete file. */
 function replaceFile(path: string, contents: string | Uint8Array): void {
   const partial = `${path}.${process.pid}`;
   writeFileSync(partial, contents);

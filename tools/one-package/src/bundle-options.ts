@@ -5,12 +5,12 @@ import type { BuildOptions, Plugin } from "esbuild";
 import { ROOT } from "./packages.ts";
 
 export const NODE = join(ROOT, "apps/node");
-/** These packages load files that lie beside them, so they cannot be bundled. */
+/** These packages load files from their own directory, so they cannot be bundled. */
 const EXTERNAL = ["classic-level", "etcd3", "lmdb", "parquet-wasm", "@khonsu/sql"];
 
 /**
  * An `import` of `node:http` reads all of its properties, and with `WebSocket` Node loads its client for
- * fetch. That takes a fifth of the time of a short command. So the module is got in another way.
+ * fetch. That takes a fifth of the time of a short command. So the module is loaded in another way.
  */
 const http: Plugin = {
   name: "http",
@@ -23,8 +23,8 @@ const http: Plugin = {
 };
 
 /**
- * @param placeOf returns the expression that stands for `import.meta.url` in a source, from the path of that
- *   source. Some sources locate files relative to themselves.
+ * @param placeOf returns the expression that replaces `import.meta.url` in a source, from the path of that
+ * source. Some sources locate files relative to themselves.
  */
 export function bundleOptions(placeOf: (source: string) => string) {
   const places: Plugin = {

@@ -1,4 +1,4 @@
-/** A changed source is noticed, so that the command line of a checkout is never an old one. */
+/** A changed source is detected, so that the command line of a checkout is never stale. */
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ function change(file: string, time: number): void {
   utimesSync(join(root, file), time / 1000, time / 1000);
 }
 
-test("files that stay as they are have not changed, even with a time in the future", () => {
+test("untouched files count as unchanged, even with a modification time in the future", () => {
   change("b.ts", NOW + 3_600_000);
   const changes = changesOf(root, ["a.ts", "b.ts"], NOW - 1000);
   expect(areUnchanged(root, changes)).toBe(true);

@@ -1,8 +1,8 @@
-/** Tells whether files have changed since something was made from them. */
+/** Detects whether files have changed since something was built from them. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 
-/** When each file has changed last, in milliseconds of the system clock; 0 if that says nothing. */
+/** The last modification time of each file, in milliseconds of the system clock; 0 if it is unreliable. */
 export type Changes = Readonly<Record<string, number>>;
 
 /**

@@ -4,7 +4,7 @@ import { closeSync, openSync, writeSync } from "node:fs";
 const REPEAT_MS = 10_000;
 const TERMINAL = process.platform === "win32" ? "\\\\.\\CONOUT$" : "/dev/tty";
 
-/** Runs `work`, and names it at its start and every ten seconds. */
+/** Runs `work`, and prints its name at the start and every ten seconds. */
 export async function step(name: string, work: () => Promise<unknown>): Promise<void> {
   const begun = performance.now();
   const seconds = () => Math.round((performance.now() - begun) / 1000);

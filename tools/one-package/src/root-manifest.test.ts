@@ -18,7 +18,7 @@ test("the root depends on everything that packages depend on", () => {
   expect(root.dependencies).toEqual(Object.fromEntries(needed));
 });
 
-test("the root has what packages are built with, also where users may do without it", () => {
+test("the root depends on the packages' build dependencies, even those that are optional for users", () => {
   const optional = readPackages().flatMap(({ manifest }) =>
     Object.keys(manifest.peerDependencies ?? {})
       .filter((name) => !name.startsWith("@khonsu/"))
@@ -28,7 +28,7 @@ test("the root has what packages are built with, also where users may do without
   expect(root.devDependencies).toMatchObject(Object.fromEntries(optional));
 });
 
-test("the root brings each package under its name, and itself under its former one", () => {
+test("the root installs each package under its name, and itself under its former name", () => {
   const built = readPackages().map(({ name, manifest }) => [manifest.name, `file:dist/packages/${name}`]);
   expect(root.optionalDependencies).toEqual({
     ...Object.fromEntries(built),
@@ -36,7 +36,7 @@ test("the root brings each package under its name, and itself under its former o
   });
 });
 
-test("a checkout leaves out what only an installation from the git URL has", () => {
+test("a checkout omits the dependencies that only an installation from the git URL needs", () => {
   const { overrides } = parse(readFileSync(join(ROOT, "pnpm-workspace.yaml"), "utf8"));
   const leftOut = Object.keys(root.optionalDependencies).map((name) => [`${root.name}>${name}`, "-"]);
   expect(overrides).toEqual(Object.fromEntries(leftOut));

@@ -17,7 +17,7 @@ const UNPACKED = join(import.meta.dirname, "../node_modules/.cache/chromium");
 const FLAGS = ["--no-sandbox", "--no-zygote", "--disable-gpu", "--font-render-hinting=none"];
 
 /**
- * Gives the reason instead of a browser if none runs here, for example because a system library is missing.
+ * Returns the reason instead of a browser if none runs here, for example because a system library is missing.
  * `KHONSU_CHROMIUM` names a Chromium to use in place of the package's.
  *
  * @param userDataDir the profile, for data that outlasts the browser. Default: a temporary one
@@ -27,7 +27,7 @@ export async function launchBrowser(userDataDir?: string): Promise<Launched> {
     return { browser: await launch(process.env.KHONSU_CHROMIUM ?? (await unpacked()), userDataDir) };
   } catch (error) {
     const why = error instanceof Error ? error.message.split("\n")[0] : String(error);
-    return { reason: `no headless Chromium runs here (${why}); name one in KHONSU_CHROMIUM` };
+    return { reason: `no headless Chromium runs here (${why}); specify one in KHONSU_CHROMIUM` };
   }
 }
 

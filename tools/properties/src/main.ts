@@ -1,7 +1,7 @@
 /**
  * `pnpm properties [package…] [--seed N] [--minutes M] [--times N]` runs the property tests with new seeds.
  * The seeds are derived from the commit, or from the given seed. Each round has its own seed, and a test that
- * fails says how to run it again. See docs/internals/testing.md.
+ * fails prints how to rerun it. See docs/internals/testing.md.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { join, relative } from "node:path";
@@ -21,14 +21,14 @@ const VITEST = join(ROOT, "node_modules", "vitest", "vitest.mjs");
 
 await new Command("properties")
   .description("Runs the property tests of the repository with new seeds.")
-  .argument("[packages...]", "which packages, by directory or by name (default: all)")
+  .argument("[packages...]", "the packages, by directory or by name (default: all)")
   .option("--seed <n>", "the seed of the first round (default: derived from the git commit)", natural)
   .option(
     "--minutes <m>",
-    "round after round; no test begins after so many minutes (default: one round)",
+    "run rounds repeatedly, and start no test after this many minutes (default: one round)",
     positive,
   )
-  .option("--times <n>", "how often a round runs each property, each time with another seed", natural, 1)
+  .option("--times <n>", "number of runs of each property per round, each with a different seed", natural, 1)
   .action(main)
   .parseAsync();
 
@@ -74,7 +74,9 @@ function chosen(names: readonly string[]): PackageFiles[] {
   const unknown = names.find((name) => !all.some((one) => namesOf(one).includes(name)));
   if (unknown !== undefined) {
     const known = all.map(({ directory }) => relative(ROOT, directory)).join(", ");
-    throw new RangeError(`Cannot run the properties of ${unknown}: there are those of ${known}`);
+    throw new RangeError(
+      `Cannot run the properties of ${unknown}: the packages with properties are ${known}`,
+    );
   }
   return all.filter((one) => names.length === 0 || namesOf(one).some((name) => names.includes(name)));
 }
@@ -95,7 +97,7 @@ function commit(): string {
 function natural(text: string): number {
   const value = Number(text);
   if (!/^\d+$/.test(text) || value >= 2 ** 31)
-    throw new InvalidArgumentError("It must be a whole number from 0 below 2^31.");
+    throw new InvalidArgumentError("It must be an integer from 0 to 2^31 - 1.");
   return value;
 }
 

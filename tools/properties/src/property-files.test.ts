@@ -18,7 +18,7 @@ function repository(files: Readonly<Record<string, string>>): string {
   return root;
 }
 
-test("imports are followed, through helpers, round circles and into other packages", () => {
+test("imports are followed, through helpers, around cycles and into other packages", () => {
   const root = repository({
     "packages/a/package.json":
       '{"name":"@khonsu/a","exports":{".":"./src/index.ts","./suite":"./src/suite.ts"}}',
@@ -48,7 +48,7 @@ test("imports are followed, through helpers, round circles and into other packag
   ]);
 });
 
-test("in this repository, every package that has some runs them with the seeds of setup.ts", () => {
+test("in this repository, every package with property tests runs them with the seeds of setup.ts", () => {
   const packages = propertyFiles(ROOT);
   expect(packages.length).toBeGreaterThan(9);
   for (const { directory } of packages) {

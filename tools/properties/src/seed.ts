@@ -1,23 +1,22 @@
 /**
  * The seed of all random values in tests. It is fixed, so that only a change of the code can make a test
- * fail. `KHONSU_SEED` sets another one: a whole number, or `new` for a random one. Related seeds are derived
- * from a text and a number.
+ * fail. `KHONSU_SEED` sets another one: an integer, or `new` for a random one. Related seeds are derived from
+ * a text and a number.
  */
 import { createHash } from "node:crypto";
 
 export const FIXED_SEED = 1;
 
 /**
- * Seeds are whole numbers from 0 to 2^31 - 1. Every random generator of the repository accepts these
- * unchanged.
+ * Seeds are integers from 0 to 2^31 - 1. Every random generator of the repository accepts these unchanged.
  */
 const SEED_LIMIT = 2 ** 31;
 
 /**
- * The seed that `KHONSU_SEED` asks for.
+ * The seed that `KHONSU_SEED` specifies.
  * @param text the variable's value; undefined, if it is not set, gives {@link FIXED_SEED}
  * @param fresh draws a new seed for `new`
- * @throws RangeError if the text is neither `new` nor a whole number from 0 to 2^31 - 1
+ * @throws RangeError if the text is neither `new` nor an integer from 0 to 2^31 - 1
  */
 export function seedFrom(text: string | undefined, fresh: () => number): number {
   if (text === undefined) return FIXED_SEED;
@@ -25,7 +24,7 @@ export function seedFrom(text: string | undefined, fresh: () => number): number 
   const seed = Number(text);
   if (!/^\d+$/.test(text) || seed >= SEED_LIMIT) {
     throw new RangeError(
-      `Cannot take ${JSON.stringify(text)} for a seed: it must be a whole number from 0 below 2^31, or new`,
+      `Invalid seed ${JSON.stringify(text)}: it must be an integer from 0 to 2^31 - 1, or new`,
     );
   }
   return seed;

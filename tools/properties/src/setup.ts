@@ -2,7 +2,7 @@
  * Runs before every test file of the repository and gives its properties their seed (see seed.ts).
  *
  * `pnpm properties --times` has vitest repeat each test (`--repeats`). Each repetition has its own seed, and
- * a test without a property is not repeated. A test that fails says how to run it again.
+ * a test without a property is not repeated. A test that fails prints how to rerun it.
  */
 import { randomInt } from "node:crypto";
 import fc from "fast-check";
@@ -16,7 +16,7 @@ process.env.KHONSU_SEED = String(base);
 const until = Number(process.env.KHONSU_PROPERTIES_UNTIL ?? Number.POSITIVE_INFINITY);
 
 const attempts = new Map<string, number>();
-/** The tests in which a property has asked for its seed. */
+/** The tests in which a property has requested its seed. */
 const withProperty = new Set<string>();
 
 beforeEach((context) => {

@@ -34,7 +34,7 @@ function run(env: NodeJS.ProcessEnv, ...parameters: string[]) {
 
 const fixed = run({});
 
-test("without a word the seed is fixed, and the same values are drawn again", () => {
+test("by default the seed is fixed, and the same values are drawn again", () => {
   expect(fixed).toMatchObject({ status: 1, told: [String(FIXED_SEED)], seen: [String(FIXED_SEED)], held: 1 });
   expect(fixed.drawn).toHaveLength(1);
   expect(run({}).drawn).toEqual(fixed.drawn);
@@ -44,7 +44,7 @@ test("a run ends with its result on a line of its own", () => {
   expect(fixed.output).toMatch(/^2 passed, 1 failed$/m);
 });
 
-test.runIf(isLong)("a new seed draws other values, and what it says draws them again", () => {
+test.runIf(isLong)("a new seed draws other values, and the printed seed reproduces them", () => {
   const first = run({ KHONSU_SEED: "new" });
   expect(first.seen).toEqual(first.told);
   expect(first.drawn).not.toEqual(fixed.drawn);
@@ -52,7 +52,7 @@ test.runIf(isLong)("a new seed draws other values, and what it says draws them a
   expect(first.output).toContain(`seed: ${first.told[0]}`);
 });
 
-test.runIf(isLong)("each repetition has a seed of its own, and what has no property is not repeated", () => {
+test.runIf(isLong)("each repetition has its own seed, and a test without a property is not repeated", () => {
   const { drawn, told, held, seen } = run({ KHONSU_SEED: "5" }, "--repeats=2");
   expect(told[0]).toBe("5");
   expect(new Set(told).size).toBe(3);
@@ -60,12 +60,12 @@ test.runIf(isLong)("each repetition has a seed of its own, and what has no prope
   expect(run({ KHONSU_SEED: told[2] }).drawn[0]).toBe(drawn[2]);
 });
 
-test("once the time is over no test begins", () => {
+test("no test starts after the time limit", () => {
   expect(run({ KHONSU_PROPERTIES_UNTIL: "1" })).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
 });
 
-test.runIf(isLong)("what is no seed is refused", () => {
+test.runIf(isLong)("an invalid seed is rejected", () => {
   const { status, output } = run({ KHONSU_SEED: "one" });
   expect(status).toBe(1);
-  expect(output).toContain('Cannot take "one" for a seed');
+  expect(output).toContain('Invalid seed "one"');
 });

@@ -1,5 +1,5 @@
 /**
- * What users can import, from the `exports` of each package that is published, in the order of the landing
+ * The public entry points, from the `exports` of each package that is published, in the order of the landing
  * page.
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -24,7 +24,7 @@ interface Manifest {
   readonly exports?: Readonly<Record<string, string | { readonly default: string }>>;
 }
 
-/** Users meet the store first, and then what it grows into. */
+/** The embedded store comes first, followed by the packages that extend it. */
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
 /** These entry points only connect the packages of this project. */

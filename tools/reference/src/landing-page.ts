@@ -1,4 +1,4 @@
-/** The first page of the reference: which package is for what, and where to begin. */
+/** The first page of the reference: the purpose of each package, and where to begin. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /**
- * `npx -y pnpm@12 reference` makes the API reference of all packages from the comments in their sources,
- * in `reference/`. It fails on whatever a reader would miss: a link that leads nowhere, a type that is
- * mentioned and not exported, a parameter that does not exist.
+ * `npx -y pnpm@12 reference` generates the API reference of all packages from the comments in their sources,
+ * in `reference/`. It fails on a broken link, a type that is mentioned but not exported, or a parameter that
+ * does not exist.
  */
 import { rmSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
@@ -44,7 +44,7 @@ const app = await Application.bootstrap({
     rewrittenLink: true,
     notDocumented: false,
   },
-  // Of the code that is made from proto files.
+  // Used by the code generated from proto files.
   blockTags: [...OptionDefaults.blockTags, "@generated"],
   excludeTags: [...OptionDefaults.excludeTags, "@generated"],
   treatWarningsAsErrors: true,
@@ -59,7 +59,7 @@ await app.generateOutputs(project);
 if (app.logger.hasErrors() || app.logger.hasWarnings()) process.exitCode = 1;
 else process.stdout.write(`${relative(process.cwd(), join(output, "index.html"))}\n`);
 
-/** A module is called as it is imported. */
+/** A module is named after its import path. */
 function named(entryPoint: DocumentationEntryPoint): DocumentationEntryPoint {
   return { ...entryPoint, displayName: names.get(entryPoint.sourceFile.fileName) ?? entryPoint.displayName };
 }

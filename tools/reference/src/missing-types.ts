@@ -1,7 +1,6 @@
 /**
- * Finds types of Khonsu that a reader of the reference meets without being told what they are: they stand
- * in the signature of something exported and are not exported themselves. TypeDoc looks for them in one
- * package only.
+ * Finds Khonsu types that appear in the signature of an export but are not exported themselves, so that the
+ * reference does not explain them. TypeDoc checks this only within one package.
  */
 import { makeRecursiveVisitor, type ProjectReflection, type Reflection, type SomeType } from "typedoc";
 
@@ -9,7 +8,7 @@ export interface MissingType {
   readonly name: string;
   /** Where it is declared, within its package. */
   readonly file: string;
-  /** Something that mentions it. */
+  /** An export that mentions it. */
   readonly mentionedBy: string;
 }
 

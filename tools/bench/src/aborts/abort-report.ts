@@ -57,7 +57,9 @@ function causeRows(what: string, attempts: readonly Attempt[], judged: Judged): 
   }));
 }
 
-/** The share of unnecessary aborts: one figure, or a range if the unknown order of commits leaves it open. */
+/**
+ * The share of unnecessary aborts: one figure, or a range if the unknown order of commits makes it uncertain.
+ */
 function share(aborts: readonly Attempt[], { surely, maybe }: Judged): string {
   const of = (set: ReadonlySet<Attempt>) =>
     percent(aborts.filter((abort) => set.has(abort)).length, aborts.length);

@@ -22,9 +22,9 @@ export interface Attempt {
   readonly ranges: KeyRange[];
   /** The keys that it wrote, deleted or protected. */
   readonly writes: Set<string>;
-  /** When it asked for its commit. `sent` and `ended` are positions in one order of events. */
+  /** When it requested its commit. `sent` and `ended` are positions in one order of events. */
   sent: number;
-  /** When it learnt how it ended. */
+  /** When it learned its outcome. */
   ended: number;
   /** The timestamp of its commit; undefined unless it committed. */
   committedAt: number | undefined;

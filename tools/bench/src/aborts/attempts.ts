@@ -1,14 +1,14 @@
 /**
  * Records what each attempt of each transaction read and wrote, its snapshot, and how it ended. The bodies of
- * a workload run unchanged. Their transactions are begun and committed by hand, so that the recorder sees
- * every error. It repeats aborted attempts as `transact` does.
+ * a workload run unchanged. Their transactions are begun and committed manually, so that the recorder sees
+ * every error. It retries aborted attempts as `transact` does.
  */
 import type { OpenTransaction, TransactionContext, TransactOptions } from "@khonsu/core";
 import type { TransactionStore } from "../workloads/workload.ts";
 import type { AbortCause, Attempt } from "./attempt.ts";
 import { recording } from "./recording.ts";
 
-/** A store whose transactions are begun by hand: an embedded store, or a session of a cluster. */
+/** A store whose transactions are begun manually: an embedded store, or a session of a cluster. */
 export interface Manual {
   begin(options: TransactOptions): Begun;
   /** How long to wait before an attempt, in milliseconds. The first attempt has number 0. */

@@ -1,4 +1,6 @@
-/** Notes the reads and writes of `tx.table` as those of keys that sort as the entries of its indexes do. */
+/**
+ * Records the reads and writes of `tx.table` as accesses to keys that sort like the entries of its indexes.
+ */
 import type { Page, PageOptions, RowTableContext } from "@khonsu/core";
 import type { Attempt } from "./attempt.ts";
 
@@ -11,8 +13,8 @@ export interface RecordedType {
 }
 
 /**
- * Has the methods that the workloads use. Their values are text and integers, and none that is indexed
- * changes.
+ * Implements the methods that the workloads use. Their values are text and integers, and indexed values never
+ * change.
  */
 export function recordedTable(table: Table, name: string, type: RecordedType, attempt: Attempt): object {
   const nameOf = (index: string, values: readonly unknown[]) =>

@@ -1,4 +1,4 @@
-/** Wraps the handle of a transaction so that the attempt notes every read and write. */
+/** Wraps the handle of a transaction so that the attempt records every read and write. */
 import { type ScanOptions, type TransactionContext, toRange } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
 import type { Attempt } from "./attempt.ts";
@@ -7,7 +7,7 @@ import { type RecordedType, recordedTable } from "./recorded-table.ts";
 const READS = new Set<PropertyKey>(["read", "readTable", "has", "version"]);
 const WRITES = new Set<PropertyKey>(["write", "delete", "append", "upsert", "ensure"]);
 
-/** A transaction that reads back its own write does not depend on others, so that read is not noted. */
+/** A transaction that reads back its own write does not depend on others, so that read is not recorded. */
 export function recording(tx: TransactionContext, attempt: Attempt): TransactionContext {
   const own = new Set<string>();
   return new Proxy(tx, {
@@ -34,7 +34,7 @@ function note(attempt: Attempt, own: Set<string>, property: PropertyKey, key: un
   if (property === "write" || property === "delete" || property === "update") own.add(key);
 }
 
-/** A scan that is left early, or reaches its limit, has read up to the last key that it returned. */
+/** A scan that is abandoned early, or reaches its limit, has read up to the last key that it returned. */
 async function* scanned(tx: TransactionContext, options: ScanOptions, attempt: Attempt) {
   const range = toRange(options);
   const { limit = Number.POSITIVE_INFINITY, reverse = false } = options;

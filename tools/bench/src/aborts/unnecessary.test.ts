@@ -1,6 +1,6 @@
 /**
- * Compares the judgement on aborts with the testkit's checkers, which get the same history with the aborted
- * transaction as a committed one.
+ * Compares the classification of aborts with the testkit's checkers, which get the same history with the
+ * aborted transaction as a committed one.
  */
 import { Khonsu } from "@khonsu/core";
 import { checkTransactions } from "@khonsu/testkit/checkers";
@@ -18,7 +18,7 @@ const KEYS = ["a", "b", "c", "d"];
 const BATCH = tableFromArrays({ value: Int32Array.of(1) }).batches[0]!;
 
 /**
- * Runs concurrent transactions with a few reads, scans and writes of a few keys. They take turns between
+ * Runs concurrent transactions with a few reads, scans and writes of a few keys. They interleave between
  * their steps.
  */
 async function record(seed: number): Promise<readonly Attempt[]> {
@@ -47,8 +47,8 @@ async function record(seed: number): Promise<readonly Attempt[]> {
 }
 
 /**
- * What committed before `aborted`, then `aborted` itself, as transactions on lists. The last transaction
- * reads all lists.
+ * The transactions that committed before `aborted`, then `aborted` itself, as transactions on lists. The last
+ * transaction reads all lists.
  */
 function historyWith(aborted: Attempt, attempts: readonly Attempt[]): Operation[] {
   const taken = [
@@ -98,7 +98,7 @@ test("an abort was necessary if and only if the checkers find a cycle with the t
   expect(unnecessary).toBeGreaterThan(20);
 });
 
-test("every conflict of the store is an attempt that ended, with its cause", async () => {
+test("every conflict in the store is recorded as an aborted attempt, with its cause", async () => {
   await using db = await Khonsu.open({ detectLeaks: false });
   const recorder = new Recorder();
   const store = recorder.storeFor(new EmbeddedStore(db), "increment");
@@ -123,17 +123,17 @@ function attempt(of: Partial<Attempt>): Attempt {
   return { kind: "any", snapshot: 0, sent: 0, ended: 0, ...fresh, ...open, ...of };
 }
 
-test("what was in progress when an attempt was aborted makes the abort needed, or does not", () => {
+test("commits in flight during an abort decide whether it was necessary", () => {
   const keys = { reads: new Set(["k"]), writes: new Set(["k"]) };
   const abortedBy = { code: "KHONSU_WRITE_CONFLICT", kind: "busy" } as const;
   const aborted = attempt({ ...keys, snapshot: 5, sent: 2, ended: 3, abortedBy });
-  // `committed` asked for its commit before `aborted` learnt of its abort, and got its answer after that.
+  // `committed` requested its commit before `aborted` learned of its abort, and got its response after that.
   const committed = attempt({ ...keys, snapshot: 5, sent: 1, ended: 4, committedAt: 6 });
   expect(unnecessaryAborts([aborted, committed], "ended")).toEqual([aborted]);
   expect(unnecessaryAborts([aborted, committed], "sent")).toEqual([]);
 });
 
-test("who commits first in a cluster may hear of it last", () => {
+test("in a cluster, the first transaction to commit may be acknowledged last", () => {
   const first = attempt({ writes: new Set(["k"]), committedAt: 3, sent: 0, ended: 3 });
   const second = attempt({ writes: new Set(["k", "x"]), committedAt: 4, sent: 1, ended: 2 });
   // `aborted` saw the first commit and not the second, but would overwrite the second.

@@ -1,5 +1,5 @@
 /**
- * Judges after a run whether an abort was necessary.
+ * Determines after a run whether an abort was necessary.
  *
  * An abort was necessary if committing the transaction at the moment of its abort would have closed a cycle
  * in the dependency graph of the transactions committed until then (Adya 1999). The versions of a key have
@@ -17,10 +17,10 @@ import type { Attempt } from "./attempt.ts";
 
 /**
  * @param attempts in the order in which they ended
- * @param since from which event on a committed transaction counts when a later abort is judged. "ended" is
- *   the moment at which its client learnt of the commit. In a cluster the commit may have taken effect long
- *   before that, but not before "sent", when the client asked for it. The more transactions count, the fewer
- *   aborts are unnecessary.
+ * @param since the event from which a committed transaction counts when a later abort is classified. "ended"
+ * is the moment at which its client learned of the commit. In a cluster the commit may have taken effect long
+ * before that, but not before "sent", when the client requested it. The more transactions count, the fewer
+ * aborts are unnecessary.
  */
 export function unnecessaryAborts(attempts: readonly Attempt[], since: "ended" | "sent"): Attempt[] {
   const committed = attempts.filter((attempt) => attempt.committedAt !== undefined);
@@ -38,7 +38,7 @@ export function unnecessaryAborts(attempts: readonly Attempt[], since: "ended" |
 
 /**
  * The graph of the transactions committed so far. Every list is in commit order. A reader that wrote nothing
- * has the place of its snapshot.
+ * is positioned at its snapshot.
  */
 class DependencyGraph {
   readonly #writersOf = new Map<string, Attempt[]>();
@@ -139,7 +139,9 @@ function listOf(map: Map<string, Attempt[]>, key: string): Attempt[] {
   return list;
 }
 
-/** Inserts an attempt at its place. Most attempts arrive in order, so the search begins at the end. */
+/**
+ * Inserts an attempt at its sorted position. Most attempts arrive in order, so the search begins at the end.
+ */
 function insert(list: Attempt[], attempt: Attempt): void {
   let place = list.length;
   while (place > 0 && list[place - 1]!.committedAt! > attempt.committedAt!) place--;

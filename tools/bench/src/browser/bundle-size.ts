@@ -1,4 +1,4 @@
-/** The size of what an application ships to browsers: built by Vite, and compressed by gzip. */
+/** The size of the bundle that an application ships to browsers, built by Vite and compressed with gzip. */
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build, type Rolldown } from "vite";

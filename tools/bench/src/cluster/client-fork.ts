@@ -1,6 +1,6 @@
 /**
- * The suite's side of the process that runs the clients: it sends one question at a time and waits for the
- * answer.
+ * The suite's side of the process that runs the clients: it sends one request at a time and waits for the
+ * response.
  */
 import { Child } from "../child.ts";
 import type { FromClient, Operation, RanOperations, ToClient } from "./client-messages.ts";
@@ -33,11 +33,11 @@ export class ClientFork {
     shards?: readonly number[],
   ): Promise<RanOperations> {
     const reply = await this.#child.ask({ kind: "run", operation, count, inFlight, shards });
-    if (reply.kind !== "ran") throw new Error(`Invariant: clients do not answer with ${reply.kind}`);
+    if (reply.kind !== "ran") throw new Error(`Invariant: clients do not reply with ${reply.kind}`);
     return reply;
   }
 
-  /** Starts to write `key` again and again. Resolves after the first acknowledged write. */
+  /** Starts writing `key` in a loop. Resolves after the first acknowledged write. */
   async probe(key: string): Promise<void> {
     await this.#child.ask({ kind: "probe", key });
   }

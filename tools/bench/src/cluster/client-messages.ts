@@ -4,7 +4,7 @@ import type { ClusterKind } from "./test-cluster.ts";
 export type Operation = "write" | "writeBoth" | "updateBoth" | "updateRows" | "read";
 
 export type ToClient =
-  /** Connects and writes the first `keys` keys. Operations pick among these, and 10,000 at least. */
+  /** Connects and writes the first `keys` keys. Operations pick among these, but among at least 10,000. */
   | {
       readonly kind: "open";
       readonly cluster: ClusterKind;
@@ -21,14 +21,14 @@ export type ToClient =
       readonly inFlight: number;
       readonly shards?: readonly number[] | undefined;
     }
-  /** Writes one key again and again until the answer to `gap`. */
+  /** Writes one key in a loop until the response to `gap`. */
   | { readonly kind: "probe"; readonly key: string }
   /**
-   * Asks for the longest time without an acknowledgement, from this message until writes are acknowledged
+   * Requests the longest time without an acknowledgement, from this message until writes are acknowledged
    * again.
    */
   | { readonly kind: "gap" }
-  /** Asks for the longest time without an acknowledgement since the probe began, and ends the probe. */
+  /** Requests the longest time without an acknowledgement since the probe began, and ends the probe. */
   | { readonly kind: "longest" }
   | { readonly kind: "close" };
 

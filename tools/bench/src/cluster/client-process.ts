@@ -46,8 +46,8 @@ function operationOf(
 }
 
 /**
- * Repeats an operation that ran into a time limit on a busy machine; the wait counts in its latency. Every
- * operation may be done twice.
+ * Retries an operation that timed out on a busy machine; the wait counts in its latency. Every operation is
+ * safe to repeat.
  */
 async function persistently(operation: () => Promise<unknown>): Promise<void> {
   for (let attempt = 1; ; attempt++) {

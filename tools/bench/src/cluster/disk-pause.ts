@@ -1,4 +1,4 @@
-/** Measures how long the disk of the benchmarks stands still. No commit can be acknowledged in that time. */
+/** Measures how long the disk of the benchmarks stalls. No commit can be acknowledged in that time. */
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -53,7 +53,7 @@ interface Status {
   readonly leader: string;
 }
 
-/** The member's status; undefined while it does not answer or knows no leader. */
+/** The member's status; undefined while it does not respond or knows no leader. */
 async function statusOf(address: string): Promise<Status | undefined> {
   const response = await fetch(`http://${address}/v3/maintenance/status`, {
     method: "POST",
@@ -77,11 +77,11 @@ async function leaderAmong(addresses: readonly string[]): Promise<number | undef
 }
 
 /**
- * A client with settings that favour etcd when it loses its leader. It gives up a call to the lost leader
+ * A client with settings that favour etcd when it loses its leader. It abandons a call to the lost leader
  * after one second, not after the server's seven, and does not avoid a member for five seconds after a failed
  * call.
  *
- * @param callMs the time limit of a call in milliseconds; Infinity leaves it to the server. Default: 1000
+ * @param callMs the timeout of a call in milliseconds; Infinity leaves it to the server. Default: 1000
  */
 export function etcdClient(addresses: readonly string[], callMs = CALL_MS): Etcd3 {
   return new Etcd3({

@@ -16,7 +16,7 @@ export interface KeyClient {
   write(key: string): Promise<unknown>;
   /** Writes both keys or neither. */
   writeBoth(a: string, b: string): Promise<unknown>;
-  /** Reads both keys, then writes both if neither has changed. Starts again if one has. */
+  /** Reads both keys, then writes both if neither has changed. Retries if one has. */
   updateBoth(a: string, b: string): Promise<unknown>;
   /** The same with two small rows of one table. etcd has a key for each. */
   updateRows(a: string, b: string): Promise<unknown>;

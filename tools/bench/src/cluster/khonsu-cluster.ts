@@ -28,7 +28,7 @@ export interface Placement {
 
 /**
  * @param placement default: that of `khonsu serve`
- * @param nodes how many; a single node replicates nothing
+ * @param nodes the number of nodes; a single node replicates nothing
  * @param etcd the members of the etcd that keeps the logs. Default: the nodes keep them
  */
 export async function khonsuCluster(
@@ -72,7 +72,7 @@ async function statusOf(address: string): Promise<Status> {
   return (await response.json()) as Status;
 }
 
-/** The leader of a shard, according to the members that answer. The leader itself must be among them. */
+/** The leader of a shard, according to the members that respond. The leader itself must be among them. */
 async function leaderOf(addresses: readonly string[], shard: number): Promise<number | undefined> {
   const statuses = await Promise.all(addresses.map((address) => statusOf(address).catch(() => undefined)));
   for (const status of statuses) {

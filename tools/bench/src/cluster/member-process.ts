@@ -1,4 +1,4 @@
-/** A member of a cluster as a process of its own, which a suite can kill and start again. */
+/** A member of a cluster as a separate process, which a suite can kill and restart. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
@@ -48,14 +48,14 @@ export class MemberProcess {
     this.#child = child;
   }
 
-  /** @throws Error with the last output if the process has ended by itself */
+  /** @throws Error with the last output if the process has exited unexpectedly */
   assertRunning(): void {
     const child = this.#child;
     if (child !== undefined && child.exitCode === null && child.signalCode === null) return;
     throw new Error(`${this.#command} ended:\n${this.log}`);
   }
 
-  /** Kills the process as a crash would, and waits for its end. Does nothing if it does not run. */
+  /** Kills the process as a crash would, and waits for it to exit. Does nothing if it is not running. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = undefined;

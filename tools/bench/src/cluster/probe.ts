@@ -1,5 +1,5 @@
 /**
- * A client that writes one key without a pause and notes the time of each acknowledgement. The longest time
+ * A client that writes one key without a pause and records the time of each acknowledgement. The longest time
  * between two of them is how long a failure interrupted it.
  */
 import type { KeyClient } from "./key-client.ts";

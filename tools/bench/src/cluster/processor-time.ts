@@ -1,6 +1,6 @@
 /**
- * Measures the CPU time that the members of a cluster and the clients' process use during each case.
- * What idle members use is measured once and subtracted. The system's counters have steps of 10 ms.
+ * Measures the CPU time that the members of a cluster and the clients' process use during each case. The
+ * usage of idle members is measured once and subtracted. The system's counters have a resolution of 10 ms.
  */
 import type { Detail } from "../report/row.ts";
 import type { RanOperations } from "./client-messages.ts";
@@ -8,7 +8,7 @@ import type { MemberProcess } from "./member-process.ts";
 
 /** How long the idle members are observed. */
 const IDLE_MS = 10_000;
-/** Before that they finish what is left of their last work, such as compiling and compacting. */
+/** Before that they finish their remaining work, such as compiling and compacting. */
 const SETTLING_MS = 3000;
 
 interface Used {
@@ -20,7 +20,7 @@ interface Used {
 
 export class ProcessorTime {
   readonly #members: readonly MemberProcess[];
-  /** The CPU time of all idle members a second. */
+  /** The CPU time of all idle members per second. */
   readonly idlePerSecond: number;
   readonly #cases = new Map<string, Used>();
 

@@ -19,7 +19,7 @@ export interface TestCluster {
   readonly members: readonly MemberProcess[];
   /** Whether the member at `index` takes part in the cluster. */
   isReady(index: number): Promise<boolean>;
-  /** The index of the member that takes the writes of `key`; undefined while there is none. */
+  /** The index of the member that accepts the writes of `key`; undefined while there is none. */
   leaderOf(key: string): Promise<number | undefined>;
   close(): Promise<void>;
 }
@@ -50,7 +50,7 @@ export async function untilReady(cluster: TestCluster, index: number): Promise<v
 }
 
 /**
- * Repeats `ask` until its answer is defined.
+ * Repeats `ask` until its result is defined.
  * @throws Error after a minute
  */
 export async function until<T>(ask: () => Promise<T | undefined>): Promise<T> {

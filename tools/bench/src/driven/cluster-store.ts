@@ -1,6 +1,6 @@
 /**
  * A cluster as the workloads use it: one connection, with a session for each caller. If the outcome of a
- * commit is in doubt, the store asks the cluster for it, so that a workload's own accounts stay right.
+ * commit is in doubt, the store asks the cluster for it, so that a workload's own accounts stay correct.
  */
 import type { ClusterError, ClusterSession } from "@khonsu/cluster";
 import type { TransactionContext, TransactOptions } from "@khonsu/core";
@@ -46,8 +46,8 @@ class CallerStore implements TransactionStore, Manual {
   readonly #session: ClusterSession;
 
   /**
-   * @param loader the session that loaded the workload. Callers begin after what it has seen. Without this,
-   *   the first attempt of a new session might begin at an earlier snapshot, without the loaded data.
+   * @param loader the session that loaded the workload. Callers begin at or after its position. Without this,
+   * the first attempt of a new session might begin at an earlier snapshot, without the loaded data.
    */
   constructor(client: ClusterClient, loader: CallerStore | undefined) {
     this.#client = client;
@@ -84,7 +84,7 @@ class CallerStore implements TransactionStore, Manual {
   }
 
   /**
-   * Whether the transaction has committed, if the error says that its outcome is in doubt.
+   * Whether the transaction has committed, if the error reports that its outcome is in doubt.
    * @throws the error itself in all other cases
    */
   async #hasCommitted(error: unknown): Promise<boolean> {

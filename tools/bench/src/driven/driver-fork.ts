@@ -1,6 +1,6 @@
 /**
- * The suite's side of a process that runs a workload in a store: it sends one question at a time and waits
- * for the answer.
+ * The suite's side of a process that runs a workload in a store: it sends one request at a time and waits for
+ * the response.
  */
 import { Child } from "../child.ts";
 import type { Detail } from "../report/row.ts";
@@ -52,5 +52,5 @@ export class DriverFork {
 }
 
 function unexpected(reply: FromDriver): never {
-  throw new Error(`Invariant: the driver does not answer with ${reply.kind}`);
+  throw new Error(`Invariant: the driver does not reply with ${reply.kind}`);
 }

@@ -1,6 +1,6 @@
 /**
- * A store that several callers of a workload can share, and whose transactions can be begun by hand to record
- * them.
+ * A store that several callers of a workload can share, and whose transactions can be begun manually to
+ * record them.
  */
 import type { Manual } from "../aborts/attempts.ts";
 import type { TransactionStore } from "../workloads/workload.ts";

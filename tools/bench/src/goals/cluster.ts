@@ -13,10 +13,10 @@ const WRITING: readonly (readonly [Operation, string])[] = [
   ["writeBoth", "writes of two keys"],
   ["updateBoth", "reads and writes of two keys"],
 ];
-/** Khonsu's operations a second as a multiple of etcd's, for many in flight. */
+/** Khonsu's operations per second as a multiple of etcd's, for many in flight. */
 const RATE = 5;
 const MANY = [64, 256] as const;
-/** What Khonsu makes of an etcd, as a multiple of what clients get who write to it directly. */
+/** Khonsu's throughput on top of etcd, as a multiple of that of clients that write to etcd directly. */
 const THROUGH_ETCD = 3;
 const GROWTH = 1.3;
 const LATENCY = 2 / 3;
@@ -63,7 +63,7 @@ function latencyGoal(rows: readonly MeasuredRow[], operation: Operation, name: s
   return [ratioGoal(goal, ours.p50_us / etcd.p50_us, { atMost: LATENCY })];
 }
 
-/** Compares what all nodes use while nothing happens. */
+/** Compares the CPU time of all nodes while idle. */
 function idleGoal(details: readonly Detail[]): Goal[] {
   const idle = (subject: string): number => {
     const row = details.find((each) => each["while nothing happens"] === subject);

@@ -16,7 +16,7 @@ const CORE_PEERS = [
 const FLAT = 1.25;
 const LIMIT = 1.3;
 
-/** The goal is for `transact`. The result of a transaction that is begun by hand stands beside it. */
+/** The goal is for `transact`. The result of a manual transaction is shown beside it. */
 export const coreGoals: GoalsOf = ({ rows }) => {
   const manual = rowOf(rows, CORE_CASE, "khonsu serializable, begin");
   return CORE_PEERS.flatMap(([subject, spoken, bound]): Goal[] => {

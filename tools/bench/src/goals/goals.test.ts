@@ -54,7 +54,7 @@ test("the cluster: five times etcd, two thirds of its latency, its idle time, tw
   expect(clusterGoals({ rows: withoutEtcd, details: [] })).toEqual([]);
 });
 
-test("core: its peers, by transact and by hand; a peer that was not there is left out", () => {
+test("core: transact and manual transactions against the peers; a missing peer is omitted", () => {
   const name = "2 reads + 2 writes over 10,000 keys";
   const rows = [
     row(name, "khonsu serializable", 1000, 1000),
@@ -68,7 +68,7 @@ test("core: its peers, by transact and by hand; a peer that was not there is lef
   ]);
 });
 
-test("durable: the latency of fdatasync, and every peer at 256 callers but the limit itself", () => {
+test("durable: the latency of fdatasync, and every peer at 256 callers except the limit itself", () => {
   const [one, many] = ["commit of one write, 1 caller", "commit of one write, 256 callers"];
   const rows = [
     row(one, "khonsu on LevelStorage", 1000, 1000),
@@ -85,7 +85,7 @@ test("durable: the latency of fdatasync, and every peer at 256 callers but the l
   ]);
 });
 
-test("growth: from the first subject of a case to the last, but for the Map that is there to compare", () => {
+test("growth: from the first subject of a case to the last, except for the reference Map", () => {
   const rows = [
     row("keys", "10,000 keys", 1000, 1000),
     row("keys", "100,000 keys", 10, 1000),

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { loadGoals } from "./load.ts";
 
-test("the goals compare with DuckDB where it ran, and with the load of a tenth of the rows", () => {
+test("the goals compare with DuckDB if it ran, and with the load of a tenth of the rows", () => {
   const memory = { "client peak MB": 310, "node holds MB": 150, "columns MB": 100 };
   const details = [
     { format: "csv", rows: 2_000_000, "client CPU s": 2, "node CPU s": 1, "DuckDB CPU s": 2, ...memory },

@@ -50,7 +50,7 @@ export function fdatasyncOf(bytes: number, commits: number): Subject {
   });
 }
 
-/** The file has this size before the first write into it. */
+/** The file has this size before the first write to it. */
 const ROOM_BYTES = 2 ** 24;
 
 /** The same writes into a file that already has its size. The file system then has less to write. */
@@ -107,7 +107,7 @@ export function sqliteDurable({ keys, bytes }: PeerData, callers: number): Subje
   });
 }
 
-/** LevelDB groups the writes that its few writing threads bring at the same time. */
+/** LevelDB groups the writes that its few writer threads submit at the same time. */
 export function levelDurable({ keys, bytes }: PeerData, callers: number): Subject {
   return onDisk("classic-level, sync", async (directory) => {
     const db = new ClassicLevel<string, Uint8Array>(directory, { valueEncoding: "view" });

@@ -1,4 +1,4 @@
-/** Effect's software transactional memory: one `TxRef` a key, read and written inside `Effect.tx`. */
+/** Effect's software transactional memory: one `TxRef` per key, read and written inside `Effect.tx`. */
 import { Effect, TxRef } from "effect";
 import type { Subject } from "../compare.ts";
 import { pickKeys } from "../workload.ts";

@@ -16,11 +16,11 @@ const BACKOFF_CAP_MS = 200;
  * split.
  */
 const OPERATIONS_MAX = 128;
-/** The records of a scan in one answer, which must stay below 4 MiB. */
+/** The records of a scan in one response, which must stay below 4 MiB. */
 const PAGE = 1000;
 
 export function etcdRecords<S extends Columns>(addresses: readonly string[]): RecordStore<S> & Disposable {
-  // The client has no deadline, because a commit that was given up may have taken effect.
+  // The client has no deadline, because a commit that was abandoned may have taken effect.
   const client = etcdClient(addresses, Number.POSITIVE_INFINITY);
   return {
     async transact(body, { readOnly = false } = {}) {
@@ -71,7 +71,7 @@ class EtcdRecords<S extends Columns> implements Records<S> {
     let start = from;
     for (let left = limit; left > 0; ) {
       const size = Math.min(left, PAGE);
-      // In etcd this end stands for all keys from the start on.
+      // In etcd this end means all keys from the start on.
       const request = this.#client.getAll().inRange({ start, end: "\0" }).limit(size);
       const { kvs } = await this.#atOneRevision(request);
       for (const kv of kvs) yield recordIn(kv);

@@ -1,6 +1,7 @@
 /**
- * A process with `@khonsu/flight` before an embedded store. It has the table `trips` for SQL, and under the
- * ticket `large` as many MiB as its argument says. It prints its port, and ends with its standard input.
+ * A process with `@khonsu/flight` in front of an embedded store. It serves the table `trips` for SQL, and
+ * under the ticket `large` as many MiB as its argument specifies. It prints its port, and exits when its
+ * standard input closes.
  */
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";

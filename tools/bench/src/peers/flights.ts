@@ -121,7 +121,7 @@ export function lmdbFlights({ rows, changes, pick }: FlightOptions): Subject {
   };
 }
 
-/** So many rows of Perspective take a second to change, so it gets none of the larger tables. */
+/** Perspective takes a second to change a table of this many rows, so it skips the larger tables. */
 const PERSPECTIVE_ROWS_MAX = 100_000;
 
 /** Perspective's table with an index, and the view of a column that shows its changes. */

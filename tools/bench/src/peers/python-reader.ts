@@ -18,12 +18,15 @@ export function pythonReader(
     prepare: async () => {
       const python = process.env.PYTHON ?? "python3";
       const child = spawn(python, [SCRIPT, reader, format], { stdio: ["pipe", "pipe", "ignore"] });
-      // An interpreter that does not start is noticed by its missing first line, so these errors are ignored.
+      // An interpreter that does not start is detected by its missing first line, so these errors are
+      // ignored.
       child.on("error", () => {});
       child.stdin.on("error", () => {});
       const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
       if ((await lines.next()).value !== "ready")
-        throw new Unavailable(`${python} -m pip install duckdb pyarrow, or name another Python with PYTHON`);
+        throw new Unavailable(
+          `${python} -m pip install duckdb pyarrow, or select another interpreter with PYTHON`,
+        );
       return {
         run: async () => {
           child.stdin.write(`${path}\n`);

@@ -1,6 +1,6 @@
 /**
- * Records in an in-memory table of Node's SQLite: one column a field, prepared statements, one transaction at
- * a time.
+ * Records in an in-memory table of Node's SQLite: one column per field, prepared statements, one transaction
+ * at a time.
  */
 import type { DatabaseSync, SQLInputValue } from "node:sqlite";
 import { Unavailable } from "../compare.ts";

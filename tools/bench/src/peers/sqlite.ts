@@ -1,4 +1,4 @@
-/** Node's SQLite in memory, with prepared statements and one transaction a unit of work. */
+/** Node's SQLite in memory, with prepared statements and one transaction per unit of work. */
 import { type Subject, Unavailable } from "../compare.ts";
 import { pickKeys } from "../workload.ts";
 import type { PeerData } from "./peer-data.ts";

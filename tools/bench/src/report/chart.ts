@@ -1,7 +1,7 @@
 /**
- * Draws a suite's rows as an SVG: one panel a case, one bar a subject, on a single logarithmic scale. Apache
- * ECharts writes the SVG as text, without a browser. Bars of other products are grey, so that Khonsu's stand
- * out.
+ * Draws a suite's rows as an SVG: one panel per case, one bar per subject, on a single logarithmic scale.
+ * Apache ECharts writes the SVG as text, without a browser. Bars of other products are grey, so that Khonsu's
+ * stand out.
  */
 import { BarChart, CustomChart } from "echarts/charts";
 import { GridComponent, TitleComponent } from "echarts/components";

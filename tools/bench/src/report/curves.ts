@@ -1,6 +1,6 @@
 /**
- * Draws figures that depend on another one, such as the heap after so many commits, as an SVG: one line a
- * series, on linear scales from zero.
+ * Draws figures that depend on another one, such as the heap over the number of commits, as an SVG: one line
+ * per series, on linear scales from zero.
  */
 import { LineChart } from "echarts/charts";
 import { GridComponent, LegendComponent, TitleComponent } from "echarts/components";

@@ -1,13 +1,12 @@
 /**
- * Measures the share of the processors that other processes used while a suite ran. It takes the time in
- * which processors were busy, and subtracts what this process and its ended children used. The system's own
- * work counts as others', even if it serves this process. A load average would not help, since most of it
- * comes from the suite before.
+ * Measures the share of the CPUs that other processes used while a suite ran. It subtracts the CPU time of
+ * this process and its exited children from the total busy time. Kernel work counts as other processes', even
+ * if it serves this process. A load average would not help, since most of it comes from the previous suite.
  */
 import { readFile } from "node:fs/promises";
 import { loadavg } from "node:os";
 
-/** Above this share the figures do not count as those of a quiet machine. */
+/** Above this share the figures do not count as those of an idle machine. */
 const BUSY_SHARE = 0.15;
 
 export interface MachineLoad {
@@ -16,7 +15,7 @@ export interface MachineLoad {
   readonly isBusy: boolean;
 }
 
-/** Processor times in ticks of the system's clock. */
+/** CPU times in ticks of the system's clock. */
 interface Times {
   readonly busy: number;
   readonly total: number;
@@ -41,12 +40,12 @@ export function byTimes(before: Times, after: Times): MachineLoad {
   };
 }
 
-/** Uses the load average of the five minutes before, for systems that do not report processor times. */
+/** Uses the load average of the previous five minutes, for systems that do not report CPU times. */
 function byAverage(average: number): MachineLoad {
   return { text: `a load average of ${average.toFixed(1)} before`, isBusy: average > 1 };
 }
 
-/** The processor times so far; undefined if there is no /proc. */
+/** The CPU times so far; undefined if there is no /proc. */
 async function times(): Promise<Times | undefined> {
   try {
     return timesFrom(await readFile("/proc/stat", "utf8"), await readFile("/proc/self/stat", "utf8"));
@@ -63,7 +62,7 @@ export function timesFrom(machine: string, self: string): Times {
   // The columns are user, nice, system, idle, iowait, irq, softirq and steal.
   const ticks = machine.split("\n", 1)[0]!.trim().split(/\s+/).slice(1, 9).map(Number);
   const total = sum(ticks);
-  // After the name in brackets come the user and system time of the process and of its ended children.
+  // After the name in brackets come the user and system time of the process and of its exited children.
   const fields = self.slice(self.lastIndexOf(")") + 2).split(" ");
   return { busy: total - ticks[3]! - ticks[4]!, total, own: sum(fields.slice(11, 15).map(Number)) };
 }

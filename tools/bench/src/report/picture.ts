@@ -1,6 +1,6 @@
 /**
- * What all charts share: a heading that says where the figures come from, and SVG text that does not vary
- * between runs.
+ * The common parts of all charts: a heading that states where the figures come from, and SVG text that does
+ * not vary between runs.
  */
 import type { Provenance } from "./provenance.ts";
 

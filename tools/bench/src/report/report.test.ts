@@ -1,4 +1,4 @@
-/** The charts, and data files that are made from a suite's rows, and the measured load of the machine. */
+/** The charts and data files that are made from a suite's rows, and the measured load of the machine. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,7 +38,7 @@ test("a row of the JSON file has exactly the agreed fields", () => {
   ]);
 });
 
-test("the chart names every case and subject, where it comes from, and is the same each time", () => {
+test("the chart names every case and subject, and its provenance, and is deterministic", () => {
   const svg = chartOf("core", rows, from);
   expect(svg).toMatch(/^<svg [^>]*xmlns[^>]*><title>core: operations per second<\/title>/);
   for (const text of [
@@ -65,7 +65,7 @@ test("a longer bar stands for a higher rate", () => {
   expect(slow).toBeGreaterThan(slowest!);
 });
 
-test("also where rates lie around one, every bar begins at the axis", () => {
+test("every bar begins at the axis, even for rates near one", () => {
   const slow = [row("pauses", "khonsu", 2), row("pauses", "etcd", 0.5), row("pauses", "none", 300)];
   const starts = [
     ...chartOf("failover", slow, from).matchAll(/<path d="M([\d.]+) [^>]*fill="#(?:c8782a|8f979e)"/g),
@@ -73,7 +73,7 @@ test("also where rates lie around one, every bar begins at the axis", () => {
   expect(starts.map((match) => match[1])).toEqual(["330", "330", "330"]);
 });
 
-test("curves are a line for each series, drawn alike each time", () => {
+test("curves have one line per series, and are deterministic", () => {
   const curves = { x: "commits", y: "heap MiB", series: "phase" };
   const details = ["one", "two"].flatMap((phase) =>
     [1, 2, 3].map((commits) => ({ phase, commits, "heap MiB": 5 })),
@@ -104,12 +104,12 @@ test("the data file has the rows, a table for each form of details, the notes an
   }
 });
 
-test("the results of a busy machine say so", () => {
+test("results from a busy machine carry a warning", () => {
   const busy = { ...from, load: { text: "much", isBusy: true } };
   expect(resultsOf("core", { rows, details: [] }, busy).notes[0]).toContain("busy");
 });
 
-test("what the suite and its processes do is not others' work; what waits for the disk is nobody's", () => {
+test("the load excludes the suite's own processes and I/O wait", () => {
   const self = (ticks: number) => `7 (a (b) c) S 1 7 7 0 -1 4 9 9 0 0 ${ticks} 1 2 3 20 0 12 0 5 6`;
   const machine = (user: number, idle: number) => `cpu  ${user} 1 1 ${idle} 50 0 1 2 0 0\ncpu0 9 9 9 9\n`;
   const before = timesFrom(machine(100, 100), self(10));
@@ -119,7 +119,7 @@ test("what the suite and its processes do is not others' work; what waits for th
   expect(byTimes(before, timesFrom(machine(190, 110), self(70))).isBusy).toBe(true);
 });
 
-test("this machine's load is told", async () => {
+test("the load of this machine is reported", async () => {
   const { text } = await (await watchLoad())();
   expect(text).toMatch(
     /^(other processes took \d+ % of the processors meanwhile|a load average of [\d.]+ before)$/,

@@ -10,7 +10,7 @@ export interface Results extends Omit<Provenance, "load"> {
   readonly suite: string;
   readonly load: string;
   readonly notes: readonly string[];
-  /** Rates are medians over rounds in which the subjects take turns, with the range in brackets. */
+  /** Rates are medians over rounds in which the subjects alternate, with the range in brackets. */
   readonly tables: readonly (readonly Detail[])[];
 }
 

@@ -1,9 +1,9 @@
 /**
- * The results of a suite. Rows have one form, one row a case and subject, and go into the JSON file and the
+ * The results of a suite. Rows have one form, one row per case and subject, and go into the JSON file and the
  * chart. Details are figures that do not fit that form, and are only printed.
  */
 
-/** A row of the JSON file. `ratio_to_khonsu` is Khonsu's operations a second divided by the subject's. */
+/** A row of the JSON file. `ratio_to_khonsu` is Khonsu's operations per second divided by the subject's. */
 export interface Row {
   readonly suite: string;
   readonly case: string;
@@ -17,7 +17,7 @@ export interface Row {
 
 /** A row with its spread, for tables and charts. */
 export interface MeasuredRow extends Row {
-  /** The smallest and the largest operations a second over the rounds. */
+  /** The smallest and the largest operations per second over the rounds. */
   readonly ops_per_s_min: number;
   readonly ops_per_s_max: number;
 }

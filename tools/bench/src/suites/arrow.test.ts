@@ -11,7 +11,7 @@ test("every operation runs on small and on larger batches", async () => {
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
 });
 
-test("samples count to the part in which they were taken, or to that of the caller", () => {
+test("samples are attributed to the part in which they were taken, or to that of the caller", () => {
   const frame = (functionName: string, url: string) => ({
     functionName,
     url,

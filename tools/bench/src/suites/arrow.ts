@@ -97,8 +97,8 @@ function decoding(batch: RecordBatch): Subject[] {
 }
 
 /**
- * Both subjects start again from the whole value at intervals. With apache-arrow, the value grows by a chunk
- * an append.
+ * Both subjects restart from the whole value at intervals. With apache-arrow, the value grows by one chunk
+ * per append.
  */
 function appending(batch: RecordBatch): Subject[] {
   const one = accounts(batch.numRows, 1);
@@ -156,7 +156,7 @@ function buffersOf({ buffers, children }: Data): Uint8Array[] {
   return [...views, ...children.flatMap(buffersOf)];
 }
 
-/** Discards all writes, so that a profile shows the processor's work and not the disk's. */
+/** Discards all writes, so that a profile shows CPU work and not disk work. */
 const NO_DISK: LevelDatabase = {
   batch: async () => {},
   getMany: async () => [],

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { checkers } from "./checkers.ts";
 
-test("the suite reads and checks what it generated, and finds it without fault", async () => {
+test("the suite reads and checks its generated histories, and finds no anomaly", async () => {
   const { details: rows, rows: rates } = await checkers({ transactions: 2000, operations: 2000, rounds: 2 });
   expect(rates.map((row) => [row.case, row.rounds])).toEqual([
     ["list-append, strict-serializable", 2],

@@ -53,7 +53,7 @@ async function listAppend(file: string, transactions: number): Promise<Detail> {
   const result = checkTransactions(history);
   const checked = performance.now();
   if (!result.valid || history.length !== transactions)
-    throw new Error("A serial history was found at fault");
+    throw new Error("The checker rejected a serial history");
   return row(
     "list-append, strict-serializable",
     transactions,
@@ -88,7 +88,7 @@ function registers(operations: number): Detail {
   const start = performance.now();
   const result = checkLinearizable(history);
   const checked = performance.now();
-  if (result.valid !== true) throw new Error("A linearizable history was found at fault");
+  if (result.valid !== true) throw new Error("The checker rejected a linearizable history");
   return row("registers, linearizable", operations, 0, 0, checked - start, process.cpuUsage(before));
 }
 
@@ -115,7 +115,7 @@ function row(
 }
 
 /**
- * Reads, writes and compare-and-sets of a few values, with ten clients a key. One write in fifty has an
+ * Reads, writes and compare-and-sets of a few values, with ten clients per key. One write in fifty has an
  * unknown outcome.
  */
 function registerHistory(operations: number, keys: number): Operation[] {

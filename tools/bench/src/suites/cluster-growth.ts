@@ -1,6 +1,6 @@
 /**
- * A cluster with more keys, and over more time. Two clusters with few and with many keys take turns. Then
- * clients write to a small one without a rest, for longer than old versions and outcomes are kept. So that
+ * A cluster with more keys, and over more time. Runs on two clusters, with few and with many keys, alternate.
+ * Then clients write to a small one continuously, for longer than old versions and outcomes are kept. So that
  * figure includes purges, checkpoints and collections of the whole heap, which short rounds mostly miss.
  */
 import { ClientFork } from "../cluster/client-fork.ts";

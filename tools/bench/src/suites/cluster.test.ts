@@ -34,7 +34,7 @@ async function exercise(
   }
 }
 
-test.runIf(isLong)("three nodes of Khonsu, and what replication costs them", () =>
+test.runIf(isLong)("three nodes of Khonsu, and their cost of replication", () =>
   exercise(khonsuCluster, async (cluster) => {
     const rows = await costOfReplication(cluster, 200);
     expect(rows.map((row) => row["of embedded %"])[0]).toBe(100);
@@ -45,7 +45,7 @@ test.runIf(isLong)("three nodes of Khonsu, and what replication costs them", () 
   }),
 );
 
-test.runIf(isLong)("three members of etcd, or a line that says how to get it", async () => {
+test.runIf(isLong)("three members of etcd, or a hint on how to install it", async () => {
   try {
     await exercise(etcdCluster);
   } catch (error) {

@@ -9,8 +9,8 @@
  *
  * V8 compiles code that has run often, so a write costs a new cluster twice as much as one that has served
  * 20,000. Before each case, both clusters and their clients therefore do the same number of such operations,
- * which count in no figure. The CPU time of nodes and clients is reported as well. It shows the
- * bottleneck, since all share one machine.
+ * which are not measured. The CPU time of nodes and clients is reported as well. It shows the bottleneck,
+ * since all share one machine.
  */
 import { ClientFork } from "../cluster/client-fork.ts";
 import type { Operation } from "../cluster/client-messages.ts";
@@ -44,7 +44,7 @@ export const OPERATIONS: Readonly<Record<Operation, string>> = {
   read: `read of one key, ${SEALED.length} bytes`,
 };
 
-/** The operations of a subject in a round. They take a second or two on two processors. */
+/** The operations of a subject in a round. They take a second or two on two CPUs. */
 const ROUND: Readonly<Record<Operation, Readonly<Record<InFlight, number>>>> = {
   write: { 1: 600, 16: 3000, 64: 6000, 256: 8000 },
   writeBoth: { 1: 300, 16: 1200, 64: 2000, 256: 3000 },

@@ -1,11 +1,11 @@
 /**
  * The cost of replication for the node that leads.
  *
- * The suite counts the writes of one key that a node completes in a second of its CPU time. It compares
- * a leader with a node that replicates nothing and with an embedded store. All of them sync their writes,
- * with 64 in flight. The client writes to shards that the node leads and is connected to that node. The node
- * therefore coordinates and leads, and the others only follow. What the node uses while idle is not counted.
- * The goal is two thirds of the unreplicated rate.
+ * The suite counts the writes of one key that a node completes in a second of its CPU time. It compares a
+ * leader with a node that replicates nothing and with an embedded store. All of them sync their writes, with
+ * 64 in flight. The client writes to shards that the node leads and is connected to that node. The node
+ * therefore coordinates and leads, and the others only follow. The node's idle usage is not counted. The goal
+ * is two thirds of the unreplicated rate.
  */
 import { Khonsu } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -73,7 +73,7 @@ async function costOn(cluster: TestCluster, count: number): Promise<Cost> {
   }
 }
 
-/** The system's counters have steps of 10 ms, so the time counts as at least one step. */
+/** The system's counters have a resolution of 10 ms, so the time counts as at least one step. */
 function microseconds(seconds: number, count: number): number {
   return (Math.max(seconds, 0.01) * 1e6) / count;
 }

@@ -1,8 +1,8 @@
 /**
- * What clients notice while a large shard is divided. Two clients write one key each without a pause: one key
+ * The effect on clients of splitting a large shard. Two clients write one key each without a pause: one key
  * moves to the new shard, and the other one stays. The figure is the longest time between two
  * acknowledgements. In the rows a pause counts as an operation: its rate is one divided by the pause. Before
- * and afterwards all nodes are killed and started again, which shows how long a restart takes.
+ * and afterwards all nodes are killed and restarted, which shows how long a restart takes.
  */
 
 import { KeyMap } from "@khonsu/cluster";
@@ -23,7 +23,7 @@ interface Subject {
   readonly key: string;
 }
 
-/** How the data of the shard is cut into values. */
+/** How the data of the shard is partitioned into values. */
 interface Shape {
   readonly suite: string;
   /** The bytes of the one column of a value, and about those of the whole value. */
@@ -111,7 +111,7 @@ async function load({ addresses }: TestCluster, shape: Shape, megabytes: number)
         client.transact((tx) => {
           for (let value = 0; value < valuesPerCommit; value++) tx.write(`bulk/${commit}/${value}`, batch);
         });
-      // A busy machine may answer too late. To write the same again does no harm.
+      // A busy machine may respond too late. Repeating the write is harmless.
       while (
         !(await write().then(
           () => true,

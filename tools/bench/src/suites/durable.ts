@@ -3,7 +3,7 @@
  * commit is on disk when it is acknowledged.
  *
  * The upper limit is one `fdatasync` of the bytes that Khonsu writes for one commit of every caller, appended
- * to a file. The same write over existing bytes, as in Khonsu's journal, stands beside it. The speed of a
+ * to a file. The same write over existing bytes, as in Khonsu's journal, is shown beside it. The speed of a
  * disk changes from minute to minute, so compare the ratios and not the rates.
  */
 import { type CommitRecord, type CommitTimestamp, Khonsu } from "@khonsu/core";
@@ -25,7 +25,7 @@ import type { SuiteOptions } from "./suite.ts";
 
 const KEYS = Array.from({ length: 10_000 }, (_, index) => `key/${index}`);
 /**
- * The commits of each subject that count in no figure. The first ones of a process run before V8 has compiled
+ * The commits of each subject that are not measured. The first ones of a process run before V8 has compiled
  * the code.
  */
 const WARM_UP = 4096;

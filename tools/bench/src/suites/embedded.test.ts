@@ -46,7 +46,7 @@ test("durable: Khonsu, every peer and the limit commit, for one caller and for m
   await expectAllRun("durable", [await durableCase(1, 10, 5), await durableCase(16, 32, 16)]);
 });
 
-test("memory: nothing of past commits is kept, and one version of a key for a snapshot", async () => {
+test("memory: past commits are not retained, and a snapshot retains one version per key", async () => {
   const { details } = await memoryOver(4_000, silent);
   expect(details).toHaveLength(20);
   const versions = (phase: string) =>
@@ -56,13 +56,16 @@ test("memory: nothing of past commits is kept, and one version of a key for a sn
   for (const row of details) expect(Number(row["heap MiB"])).toBeGreaterThan(0);
 });
 
-test.runIf(isLong)("failover: a kill of the leader of each cluster that is there is a pause", async () => {
-  const { rows, details } = await failover({ quick: true, kills: 1, progress: silent });
-  expect(rows[0]?.subject).toBe("khonsu, three nodes");
-  expect(rows).toHaveLength(details.length);
-  expectWhole(rows);
-  for (const row of details) {
-    expect(row.kills).toBe(1);
-    expect(Number(row["worst pause ms"])).toBeGreaterThan(0);
-  }
-});
+test.runIf(isLong)(
+  "failover: killing the leader of each available cluster yields a measured pause",
+  async () => {
+    const { rows, details } = await failover({ quick: true, kills: 1, progress: silent });
+    expect(rows[0]?.subject).toBe("khonsu, three nodes");
+    expect(rows).toHaveLength(details.length);
+    expectWhole(rows);
+    for (const row of details) {
+      expect(row.kills).toBe(1);
+      expect(Number(row["worst pause ms"])).toBeGreaterThan(0);
+    }
+  },
+);

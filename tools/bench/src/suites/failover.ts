@@ -1,5 +1,5 @@
 /**
- * How long a client waits when the member that leads its key's shard is killed and later started again. The
+ * How long a client waits when the member that leads its key's shard is killed and later restarted. The
  * figure is the longest time between two acknowledgements of a client that writes one key without a pause.
  * The suite kills a leader of each cluster in turn, so that changes in the machine's speed affect both. In
  * the rows a pause counts as an operation: its rate is one divided by the pause.

@@ -1,7 +1,7 @@
 /**
- * What a client in Python gets from `@khonsu/flight`: rows of an Arrow Flight server, beside pyarrow's own
- * server with the same rows, and queries through ADBC, beside DuckDB with the same rows already loaded. Each
- * server has a process of its own. `PYTHON` names an interpreter that has the packages.
+ * The performance that a Python client gets from `@khonsu/flight`: rows of an Arrow Flight server, beside
+ * pyarrow's own server with the same rows, and queries through ADBC, beside DuckDB with the same rows already
+ * loaded. Each server has a process of its own. `PYTHON` names an interpreter that has the packages.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -30,7 +30,8 @@ function fetching(url: string, mebibytes: number): BenchCase {
     return {
       run: async () => {
         const bytes = Number(await client.ask());
-        if (bytes < mebibytes * 2 ** 20) throw new Error(`${bytes} bytes came instead of ${mebibytes} MiB`);
+        if (bytes < mebibytes * 2 ** 20)
+          throw new Error(`received ${bytes} bytes instead of ${mebibytes} MiB`);
       },
       close: async () => {
         await client.close();
@@ -56,7 +57,7 @@ function fetching(url: string, mebibytes: number): BenchCase {
   };
 }
 
-/** An operation is a query over a million rows, with its answer as an Arrow table. */
+/** An operation is a query over a million rows, with its result as an Arrow table. */
 function querying(url: string, operations: number): BenchCase[] {
   const subject = (name: string, kind: string, query: string): Subject => ({
     name,
@@ -84,11 +85,13 @@ async function python(...args: readonly string[]): Promise<Program> {
     return await Program.start(interpreter, PEER, ...args);
   } catch {
     const packages = "pyarrow duckdb adbc-driver-flightsql adbc-driver-manager";
-    throw new Unavailable(`${interpreter} -m pip install ${packages}, or name another Python with PYTHON`);
+    throw new Unavailable(
+      `${interpreter} -m pip install ${packages}, or select another interpreter with PYTHON`,
+    );
   }
 }
 
-/** A program that answers each line with a line, and ends with its standard input. */
+/** A program that replies to each line with a line, and exits when its standard input closes. */
 class Program implements AsyncDisposable {
   readonly #child: ChildProcessByStdio<Writable, Readable, null>;
   readonly #lines: AsyncIterator<string>;
@@ -97,7 +100,7 @@ class Program implements AsyncDisposable {
 
   private constructor(command: string, args: readonly string[]) {
     this.#child = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
-    // A program that does not start is noticed by its missing first line.
+    // A program that does not start is detected by its missing first line.
     this.#child.on("error", () => {});
     this.#child.stdin.on("error", () => {});
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();

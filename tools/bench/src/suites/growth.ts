@@ -79,7 +79,7 @@ export function rowsFrom(first: number, rows: number): RecordBatch {
   return new Batch(schema, makeData({ type: new Struct(schema.fields), length: rows, children }));
 }
 
-/** Appends one row at a time. Before each slice the key is set back to `rows` rows. */
+/** Appends one row at a time. Before each slice the key is reset to `rows` rows. */
 function append(rows: number, keyColumn: string | null): Subject {
   const by = keyColumn === null ? "no key column" : `key column ${keyColumn}`;
   return {

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { silent } from "../progress.ts";
 import { hashRing } from "./hash-ring.ts";
 
-test("the suite measures all contenders, and Khonsu's figures are within what the package promises", async () => {
+test("the suite measures all contenders, and Khonsu's figures are within the package's documented limits", async () => {
   const { rows, details } = await hashRing({ quick: true, progress: silent }, { nodes: [4], keys: 20_000 });
   expect(rows).toHaveLength(3);
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 /**
- * `@khonsu/hash-ring` beside `hashring` from npm (ketama on MD5). It measures lookups a second, how even the
- * load is (the heaviest node's keys divided by the mean), and how much moves when a node joins (1 is the
+ * `@khonsu/hash-ring` beside `hashring` from npm (ketama on MD5). It measures lookups per second, how even
+ * the load is (the heaviest node's keys divided by the mean), and how much moves when a node joins (1 is the
  * least that keeps it even).
  *
  * The peer caches the last keys. The suite switches the cache off and also uses fresh keys.

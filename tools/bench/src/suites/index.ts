@@ -37,7 +37,7 @@ import { threads } from "./threads.ts";
 import { smallBank, tpcc, ycsb } from "./workloads/workloads.ts";
 
 /**
- * @param full the minutes of a whole run
+ * @param full the minutes of a full run
  * @param quick the minutes with `--quick`
  */
 function suite(measure: Measure, full: number, quick: number, goalsOf?: GoalsOf): Suite {

@@ -1,4 +1,6 @@
-/** What live queries cost a writer, what a durable change costs in a browser, and the size of bundles. */
+/**
+ * The cost of live queries for a writer, the cost of a durable change in a browser, and the size of bundles.
+ */
 import { setTimeout } from "node:timers/promises";
 import { Khonsu, rowType } from "@khonsu/core";
 import { Float64, Int32 } from "apache-arrow";

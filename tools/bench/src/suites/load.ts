@@ -110,7 +110,7 @@ async function usageOf(node: ChildProcess): Promise<Usage> {
   return (await once(node, "message"))[0];
 }
 
-/** Runs `khonsu` on the node, and returns what its process has used. */
+/** Runs `khonsu` on the node, and returns the resource usage of its process. */
 export async function runCommand(
   directory: string,
   address: string,

@@ -1,7 +1,7 @@
 /**
  * The heap over ten million commits on a fixed set of keys, measured after a garbage collection at each
  * point. A flat curve means that the store keeps nothing of past commits. During the second half a snapshot
- * is open. It may keep one version a key, but not more.
+ * is open. It may keep one version per key, but not more.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

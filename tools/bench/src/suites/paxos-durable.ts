@@ -1,7 +1,7 @@
 /**
- * Consensus with synced writes: how many entries of 100 bytes 1, 8 and 64 groups of three replicas decide in
- * a second. An entry takes six synced writes, and all groups share one disk. Each group has sixteen callers.
- * The disk's own rate of single synced writes stands beside the result, and the ratio of the two shows the
+ * Consensus with synced writes: how many entries of 100 bytes 1, 8 and 64 groups of three replicas decide per
+ * second. An entry takes six synced writes, and all groups share one disk. Each group has sixteen callers.
+ * The disk's own rate of single synced writes is shown beside the result, and the ratio of the two shows the
  * gain from group commit.
  */
 import { type BenchCase, compare, type Subject } from "../compare.ts";

@@ -1,8 +1,8 @@
 /**
- * `@khonsu/paxos` alone: the proposals that three replicas in one thread decide in a second. Messages arrive
+ * `@khonsu/paxos` alone: the proposals that three replicas in one thread decide per second. Messages arrive
  * at once and writes are durable at once. What remains is the state machine: checksums, both phases and
- * delivery. The suite also counts messages a decided entry. With two followers the minimum is four a batch,
- * two accepts and two answers, since the next accept carries the decided index.
+ * delivery. The suite also counts messages per decided entry. With two followers the minimum is four per
+ * batch, two accepts and two responses, since the next accept carries the decided index.
  */
 import {
   type Configuration,

@@ -1,6 +1,6 @@
 /**
- * Single rows of a table, read and changed by key in transactions, beside stores of rows; whole reads of the
- * table after changes, beside Arrow that nobody changed; and the memory that a table takes.
+ * Single rows of a table, read and changed by key in transactions, beside row stores; whole reads of the
+ * table after changes, beside unchanged Arrow data; and the memory that a table takes.
  */
 import { Khonsu, optional, rowType } from "@khonsu/core";
 import { Float64, Int32, type RecordBatch, Table, Utf8 } from "apache-arrow";
@@ -88,7 +88,7 @@ function byKeys({ rows, changes, pick }: FlightOptions): Subject {
   };
 }
 
-/** Transactions that wait between a read and a write, with so many open at a time. */
+/** Transactions that wait between a read and a write, with the given number open at a time. */
 function waiting(rows: number, open: number): Subject {
   return {
     name: `khonsu serializable, ${open} open at a time`,
@@ -211,7 +211,7 @@ async function used(): Promise<number> {
   return heapUsed + arrayBuffers;
 }
 
-/** What a table takes beside its plain columns. */
+/** The memory of a table compared with its plain columns. */
 export async function memoryOfRows(rows: number): Promise<Detail[]> {
   const empty = await used();
   const batches = [batchOf(rows)];

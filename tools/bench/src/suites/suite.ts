@@ -1,4 +1,6 @@
-/** What a suite of benchmarks is: a function that measures, an estimate of its duration, and its goals. */
+/**
+ * The interface of a benchmark suite: a function that measures, an estimate of its duration, and its goals.
+ */
 import type { GoalsOf } from "../goals/goal.ts";
 import type { Progress } from "../progress.ts";
 import type { SuiteResult } from "../report/row.ts";
@@ -22,7 +24,7 @@ export interface PlanOptions {
 
 export interface Suite {
   readonly measure: Measure;
-  /** The estimated duration on a quiet machine of two processors. */
+  /** The estimated duration on an idle machine with two CPUs. */
   readonly minutes: (options: PlanOptions) => number;
   /** The suite's goals, if it has any. */
   readonly goalsOf?: GoalsOf | undefined;

@@ -32,7 +32,7 @@ const rounded = (value: number) => Number(value.toPrecision(3));
 const quantile = (numbers: readonly number[], share: number) =>
   numbers.toSorted((a, b) => a - b)[Math.floor(share * numbers.length)] ?? 0;
 
-/** The subjects take turns within each round, so that a change of the machine's load affects all. */
+/** The subjects alternate within each round, so that a change of the machine's load affects all. */
 export async function measureThreads({
   rows,
   rounds,

@@ -16,7 +16,7 @@ const LEAD_MS = 10;
 
 export class ThreadGroup implements AsyncDisposable {
   readonly #workers: Worker[] = [];
-  /** The files of the peers stay in memory where the system has a place for that. */
+  /** The files of the peers stay in memory where the system has a memory file system. */
   readonly #directory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "bench-threads-"));
   #rows = 0;
 

@@ -1,5 +1,5 @@
 /**
- * Runs callers of a workload side by side. Each draws and runs its next transaction when its last one is
+ * Runs callers of a workload concurrently. Each draws and runs its next transaction when its last one is
  * acknowledged.
  *
  * All callers that are ready begin in the same turn of the event loop, like requests that arrive together,

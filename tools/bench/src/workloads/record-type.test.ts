@@ -10,7 +10,7 @@ const ROWS = [
   { number: 3, cents: -1, text: "x".repeat(300) },
 ];
 
-test("rows are what they were made of, also after a journey and in slices", () => {
+test("records round-trip through batches, also after serialization and slicing", () => {
   const batch = TYPE.batch(...ROWS);
   expect(TYPE.rows(batch)).toEqual(ROWS);
   const [sent] = tableFromIPC(tableToIPC(new Table([batch]), "stream")).batches;

@@ -27,14 +27,14 @@ export class RecordType<S extends Record<string, Column>> {
     this.#codec = new RowCodec(this.schema);
   }
 
-  /** @returns a batch with one row a record, in the same order */
+  /** @returns a batch with one row per record, in the same order */
   batch(...records: readonly RecordOf<S>[]): RecordBatch {
     return this.#codec.toBatch(records);
   }
 
   /** @throws Error if the batch is missing: a benchmark reads only what it has loaded */
   row(batch: RecordBatch | undefined, row = 0): RecordOf<S> {
-    if (batch === undefined) throw new Error("Invariant: a record that was loaded is there");
+    if (batch === undefined) throw new Error("Invariant: a record that was loaded exists");
     return this.#codec.row(batch, row);
   }
 

@@ -10,7 +10,7 @@ export interface WorkloadCase {
   readonly embedded: number;
   /** Transactions of a subject in a round on the cluster, by the number of callers. */
   readonly cluster: Readonly<Record<number, number>>;
-  /** Transactions on the cluster before the first case, 64 at a time. They count in no figure. */
+  /** Transactions on the cluster before the first case, 64 at a time. They are not measured. */
   readonly warm: number;
   readonly placement: Placement;
 }

@@ -80,7 +80,7 @@ test.runIf(isLong)(
   },
 );
 
-test.each(["A", "B", "C", "D", "E", "F"] as const)("YCSB %s leaves behind what it should", async (letter) => {
+test.each(["A", "B", "C", "D", "E", "F"] as const)("YCSB %s leaves the expected data", async (letter) => {
   await using db = await Khonsu.open({ detectLeaks: false, maxRetries: 1000 });
   const store: TransactionStore = db;
   const workload = overBatches(new Ycsb(letter, 100));
@@ -108,7 +108,7 @@ async function expectFound(
   await expect(workload.check(store)).rejects.toThrow(message);
 }
 
-test("SmallBank finds money that went, YCSB a record that went", async () => {
+test("SmallBank detects lost money, and YCSB a lost record", async () => {
   await expectFound(
     overBatches(new SmallBank({ customers: 20, hot: 5 })),
     async (tx) => tx.write("customer 3/savings", ACCOUNT.batch({ customer: 3, cents: 1 })),
@@ -126,7 +126,7 @@ test("SmallBank finds money that went, YCSB a record that went", async () => {
 test.each([
   ["sqlite", sqliteRecords],
   ["lmdb", lmdbRecords],
-] as const)("the peer %s runs the same bodies, and what fails leaves nothing behind", async (_, open) => {
+] as const)("the peer %s runs the same bodies, and a failed transaction has no effect", async (_, open) => {
   const workload = new SmallBank({ customers: 20, hot: 5 });
   const store = await open(workload.type);
   await workload.load(store);

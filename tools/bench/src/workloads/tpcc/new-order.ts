@@ -61,7 +61,7 @@ export async function newOrder(tx: TableTransaction, placed: NewOrder): Promise<
     const { item, supplier, quantity } = each;
     const price = items[at]?.price;
     if (price === undefined) throw new UnusedItem("Item number is not valid");
-    // An item that is wanted twice continues with the stock that its first line left.
+    // An item that is ordered twice continues with the stock that its first line left.
     const stock = stocks[wanted.findIndex((other) => other.item === item && other.supplier === supplier)]!;
     stock.quantity += stock.quantity - quantity >= 10 ? -quantity : 91 - quantity;
     stock.ytd += quantity;

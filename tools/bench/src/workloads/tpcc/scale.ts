@@ -43,7 +43,7 @@ export function drawLastName(random: Prng, scale: Scale): string {
   return lastName(nonUniform(random, 255, 0, lastNames(scale) - 1));
 }
 
-/** Draws another warehouse than `home`, if there is one. */
+/** Draws a warehouse other than `home`, if there is one. */
 export function drawRemote(random: Prng, home: number, { warehouses }: Scale): number {
   if (warehouses === 1) return home;
   const other = random.integer(1, warehouses - 1);

@@ -148,6 +148,6 @@ export class Warehouse {
 /** @throws Error if the row is missing: a benchmark reads only what it has loaded */
 export async function loaded<R>(row: R | undefined | Promise<R | undefined>): Promise<R> {
   const found = await row;
-  if (found === undefined) throw new Error("Invariant: a row that was loaded is there");
+  if (found === undefined) throw new Error("Invariant: a row that was loaded exists");
   return found;
 }
