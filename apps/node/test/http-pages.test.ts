@@ -59,7 +59,7 @@ test("clients present their token, in a header or as a browser's password", asyn
   expect(headers.get("www-authenticate")).toMatch(/^Bearer .*, Basic /);
 });
 
-test("nobody, not even with a token", async () => {
+test("no client, not even with a token", async () => {
   audience = "nobody";
   expect(await statuses(`Bearer ${TOKEN}`)).toEqual([404, 404, 404, 404]);
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

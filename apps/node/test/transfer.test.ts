@@ -244,7 +244,7 @@ test("existing keys are rejected, replaced, or appended to", async () => {
   await runImport(store, file, OPTIONS, quiet);
   await expect(runImport(store, file, OPTIONS, quiet)).rejects.toMatchObject({
     code: "KHONSU_KEY_EXISTS",
-    message: expect.stringContaining('"p/00000000" already exists'),
+    message: expect.stringContaining('"p/00000000" is there already'),
   });
   expect(Object.keys(await stored())).toEqual(["p/00000000"]);
   await runImport(store, file, { ...OPTIONS, exists: "append" }, quiet);

@@ -1,7 +1,7 @@
 /**
  * Real processes are killed, paused and restarted under load. Nothing acknowledged is lost, nothing is
- * partially applied, and no transaction stays in doubt. This test kills a few processes. `pnpm --filter
- * @khonsu/node run kills` kills a hundred and more (docs/internals/testing.md).
+ * partially applied, and no transaction stays in doubt. This test kills a few processes. The command
+ * `pnpm --filter @khonsu/node run kills` kills over a hundred (docs/internals/testing.md).
  */
 import { expect, test } from "vitest";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";

@@ -33,7 +33,7 @@ export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
 }
 
 /**
- * As `concatBatches`, but a dictionary gets wider indices if its used values need them (AV-24). The batches
+ * Like `concatBatches`, but a dictionary gets wider indices if its used values need them (AV-24). The batches
  * may differ in their index types.
  * @internal
  */

@@ -38,8 +38,8 @@ export function assertSchemaFits(committed: Schema, incoming: Schema, key: strin
 }
 
 /**
- * As `assertSchemaFits`, but dictionaries may have any index type (AV-24). For rows added to a value,
- * whose own index types depend on its rows.
+ * Like `assertSchemaFits`, but dictionaries may have any index type (AV-24). For rows added to a value, whose
+ * own index types depend on its rows.
  * @internal
  */
 export function assertRowsFit(committed: Schema, incoming: Schema, key: string): void {

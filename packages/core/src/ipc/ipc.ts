@@ -36,7 +36,7 @@ export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
 }
 
 /**
- * As `encodeBatches` without the trailer, for `decodeStream`.
+ * Like `encodeBatches` without the trailer, for `decodeStream`.
  *
  * @param allocate returns a zeroed array that spans its own buffer
  */

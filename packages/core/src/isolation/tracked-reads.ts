@@ -30,7 +30,7 @@ export class TrackedReads<V> {
     if (transaction.reads !== undefined) this.track(transaction, this.#store.obtain(key).newest);
   }
 
-  /** As `read`, but the version does not count as read. */
+  /** Like `read`, but the version does not count as read. */
   visible(transaction: ActiveTransaction<V>, newest: Version<V>): Version<V> {
     if (transaction.level === "read-committed" || newest.timestamp <= transaction.snapshot.timestamp) {
       return newest;

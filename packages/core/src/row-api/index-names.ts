@@ -36,7 +36,7 @@ export function keepDefinitions(entries: readonly Entry[]): readonly Entry[] {
   return [];
 }
 
-/** As `keepDefinitions`. Returns the names that the validated changes of declared tables touch. */
+/** Like `keepDefinitions`. Returns the names that the validated changes of declared tables touch. */
 export function keepDefinitionsAndTouch(entries: readonly Entry[]): readonly Entry[] {
   keepDefinitions(entries);
   const touched: Entry[] = [];

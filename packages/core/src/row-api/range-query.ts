@@ -70,7 +70,7 @@ export class QueryBuilder {
 
   /** The first row with these values in the indexed columns. */
   first(given: readonly unknown[]): IndexQuery {
-    if (given.length !== this.#on.length) throw invalidRange("get takes a value for each of", this.#on);
+    if (given.length !== this.#on.length) throw invalidRange("get requires a value for each of", this.#on);
     return firstWith(this.#index, this.#valuesOf(given, "prefix"));
   }
 

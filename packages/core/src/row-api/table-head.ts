@@ -83,7 +83,7 @@ export function rowTypeOf(
 
 /**
  * @internal
- * @param keyColumn may name an inferred key, which the type then keeps as it is
+ * @param keyColumn may name an inferred key, which the type then keeps unchanged
  */
 export function typeByKey({ schema, definition }: TableHead, keyColumn: string): SomeRowType<Row> {
   const known = knownTypes.get(schema) ?? new Map<string, SomeRowType<Row>>();

@@ -16,7 +16,7 @@ export function columnsOfKey(keyName: string): string[] {
   return plainKeyName(keyName).split(SEPARATOR);
 }
 
-/** The name of an inferred key has this in front, so logs, storages and threads keep how the key arose. */
+/** The name of an inferred key has this prefix, so logs, storages and threads preserve the key's origin. */
 const INFERRED = "\u001einferred\u001e";
 
 /**

@@ -37,12 +37,15 @@ function entriesOf(rows: readonly SortValue[][], uniqueParts = 1): IndexEntries 
   } as unknown as IndexEntries;
 }
 
-test.each(Object.entries(KINDS))("TB-10: abbreviated keys sort %s as their values compare", (_, values) => {
-  const pick = (seed: number) => values[(Math.imul(seed, 0x9e3779b1) >>> 8) % values.length] as SortValue;
-  const rows = Array.from({ length: 3000 }, (_, id) => [pick(id), pick(id * id), -id]);
-  const expected = [...rows.keys()].sort((a, b) => comparePrefixes(rows[a]!, rows[b]!));
-  expect([...finish(sortedPlaces(entriesOf(rows), 3))]).toEqual(expected);
-});
+test.each(Object.entries(KINDS))(
+  "TB-10: abbreviated keys sort %s in the order of their values",
+  (_, values) => {
+    const pick = (seed: number) => values[(Math.imul(seed, 0x9e3779b1) >>> 8) % values.length] as SortValue;
+    const rows = Array.from({ length: 3000 }, (_, id) => [pick(id), pick(id * id), -id]);
+    const expected = [...rows.keys()].sort((a, b) => comparePrefixes(rows[a]!, rows[b]!));
+    expect([...finish(sortedPlaces(entriesOf(rows), 3))]).toEqual(expected);
+  },
+);
 
 test.each(Object.entries(KINDS))("TB-6: only equal %s that are not null are duplicates", (_, values) => {
   const distinct = [...new Set(values), null].map((value) => [value, 7]);

@@ -13,7 +13,7 @@ const RUN_ROWS = 8;
 const BYTES_PER_KEY = 6;
 
 /**
- * Returns the places that have rows, in the order of their entries.
+ * Returns the ids of the existing rows, in index order.
  *
  * @param parts how many values an entry has
  */

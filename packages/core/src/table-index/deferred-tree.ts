@@ -1,5 +1,5 @@
 /**
- * The tree of one index in one version of a table. A commit only notes which entries it has outdated. The
+ * The tree of one index in one version of a table. A commit only records which entries it has outdated. The
  * tree catches up when it is read, or after `PENDING_MAX` changes, so many commits share the copying of its
  * branches. No result depends on when that happens (TB-11).
  */
@@ -7,7 +7,7 @@ import type { IndexEntries } from "./index-entries.ts";
 import { type IndexTree, TreeEdit } from "./index-tree.ts";
 import type { SortValue } from "./sort-value.ts";
 
-/** So many changes are applied in a few milliseconds. */
+/** This many changes are applied in a few milliseconds. */
 const PENDING_MAX = 2048;
 
 /** The entry that a row had before it was changed or deleted. */
@@ -23,7 +23,7 @@ export class DeferredTree {
   #outdated: readonly OutdatedEntry[] | undefined = undefined;
   /** The changes since the last version that has its tree. */
   #pending = 0;
-  /** The number of places of the table. Later places belong to rows that were added afterwards. */
+  /** The number of row ids of the table. Higher ids belong to rows that were added afterwards. */
   readonly #places: number;
 
   constructor(tree: IndexTree | undefined, places: number) {

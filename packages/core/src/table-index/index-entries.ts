@@ -78,7 +78,7 @@ export class IndexEntries implements Entries, UniqueRows {
     return chunks[place >>> this.#chunkBits]?.has(place & ((1 << this.#chunkBits) - 1), stamp) === true;
   }
 
-  /** The values of the indexed columns as one primitive. Undefined if no row is there. */
+  /** The values of the indexed columns as one primitive. Undefined if the row does not exist. */
   keyAt(place: number): KeyValue | null | undefined {
     if (!this.has(place)) return undefined;
     const { length } = this.#plan.definition.on;

@@ -1,7 +1,7 @@
 /**
- * A leaf of an index tree. It holds only row places, so an entry takes 8 bytes, and every comparison reads a
- * row, which mostly misses the CPU cache. A new place is therefore appended without a search, and the leaf is
- * sorted only when it is read or split.
+ * A leaf of an index tree. It holds only row ids, so an entry takes 8 bytes, and every comparison reads a
+ * row, which usually misses the CPU cache. A new row id is therefore appended without a search, and the leaf
+ * is sorted only when it is read or split.
  */
 import type { Bound } from "./index-range.ts";
 import { comparePrefixes, type SortValue } from "./sort-value.ts";
@@ -14,15 +14,15 @@ export interface Entries {
   compare(place: number, values: readonly SortValue[]): number;
 }
 
-/** With more unsorted places, reading every row once is cheaper than a binary search for each. */
+/** With more unsorted row ids, reading every row once is cheaper than a binary search for each. */
 const SEARCHED_MAX = 8;
 
 /**
- * Its set of places never changes. Sorting is safe, since all versions with the leaf agree on its entries.
+ * Its set of row ids never changes. Sorting is safe, since all versions with the leaf agree on its entries.
  */
 export class Leaf {
   readonly #places: number[];
-  /** The places before this position are in order. */
+  /** The row ids before this position are in order. */
   #sorted: number;
 
   private constructor(places: number[], sorted: number) {
@@ -30,7 +30,7 @@ export class Leaf {
     this.#sorted = sorted;
   }
 
-  /** A leaf with a part of a list of places that is in order. */
+  /** A leaf with part of a sorted list of row ids. */
   static of(sorted: ArrayLike<number> = [], from = 0, to: number = sorted.length): Leaf {
     const places = new Array<number>(to - from);
     for (let i = from; i < to; i++) places[i - from] = sorted[i]!;
@@ -53,14 +53,14 @@ export class Leaf {
   without(place: number): Leaf {
     const old = this.#places;
     const at = old.indexOf(place);
-    if (at < 0) throw new Error(`Invariant TB-11: the index has an entry for the row at ${place}`);
+    if (at < 0) throw new Error(`Invariant TB-11: the index has an entry for the row ${place}`);
     const places = new Array<number>(old.length - 1);
     for (let i = 0; i < at; i++) places[i] = old[i]!;
     for (let i = at; i < places.length; i++) places[i] = old[i + 1]!;
     return new Leaf(places, at < this.#sorted ? this.#sorted - 1 : this.#sorted);
   }
 
-  /** The places in the order of their entries. */
+  /** The row ids in index order. */
   ordered(entries: Entries): readonly number[] {
     const places = this.#places;
     if (places.length - this.#sorted > SEARCHED_MAX) {

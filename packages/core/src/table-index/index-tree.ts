@@ -1,7 +1,7 @@
 /**
- * A copy-on-write B+ tree of row places. The values of an entry are read from the version of the table that
- * the tree belongs to. Branches hold copies of values, which stay valid when their row changes, and the sizes
- * of their children.
+ * A copy-on-write B+ tree of row ids. The values of an entry are read from the version of the table that the
+ * tree belongs to. Branches hold copies of values, which stay valid when their row changes, and the sizes of
+ * their children.
  */
 import { type Entries, Leaf } from "./index-leaf.ts";
 import type { Bound } from "./index-range.ts";
@@ -94,7 +94,7 @@ export function collect(
   return places;
 }
 
-/** The tree of sorted places. It yields now and then, so that a caller can pause. */
+/** Builds the tree from sorted row ids. It yields periodically, so that a caller can pause. */
 export function* treeOf(sorted: Int32Array, entries: Entries): Generator<void, IndexTree, void> {
   let nodes: IndexTree[] = [];
   let firsts: SortValue[][] = [];
@@ -123,7 +123,7 @@ interface Split {
 
 let lastEdit = NO_EDIT;
 
-/** Makes a new tree from another one, which stays as it is. It copies each branch at most once. */
+/** Makes a new tree from another one, which is left unchanged. It copies each branch at most once. */
 export class TreeEdit {
   readonly #number = ++lastEdit;
   readonly #entries: Entries;
@@ -181,7 +181,7 @@ export class TreeEdit {
     return branch;
   }
 
-  /** @param added the place that was added last */
+  /** @param added the row id that was added last */
   #splitIfFull(node: IndexTree, added: number): Split | undefined {
     if (!(node instanceof Branch)) {
       if (node.size <= LEAF_MAX) return undefined;

@@ -21,9 +21,9 @@ export function uniqueKeyOf(values: readonly SortValue[]): KeyValue | null {
 }
 
 /**
- * Hashes all rows, and yields now and then.
+ * Hashes all rows, and yields periodically.
  *
- * @returns the hash index, or the place of the first row that repeats the values of an earlier one
+ * @returns the hash index, or the id of the first row that repeats the values of an earlier one
  */
 export function* hashAll(rows: UniqueRows): Generator<void, KeyPlaces | number, void> {
   let index = KeyPlaces.for(rows.numRows);

@@ -1,18 +1,18 @@
 /**
  * The recent changes of tables of which a reader keeps a copy, such as the SQL engine. A history begins when
- * such a reader first sees a version, and each later version adds the places that it changes. It holds no
- * rows and no earlier version, so it keeps none of them in memory.
+ * such a reader first sees a version, and each later version adds the ids of the rows that it changes. It
+ * holds no rows and no earlier version, so it keeps none of them in memory.
  */
 import type { ChangedPlaces } from "../table/row-table.ts";
 
-/** A history starts again after so many changed rows and versions. Readers then read the whole table. */
+/** A history restarts after this many changed rows and versions. Readers then read the whole table. */
 const WEIGHT_MAX = 16_384;
 
 export class Step {
   readonly before: Step | undefined;
-  /** The places that differ from the version before. */
+  /** The ids of the rows that differ from the previous version. */
   readonly changed: readonly number[];
-  /** The number of places, or of rows in a value without a key. */
+  /** The number of row ids, or of rows in a value without a key. */
   readonly places: number;
   readonly weight: number;
   /** Names the committed version that a reader has seen this value as. */
@@ -34,7 +34,7 @@ export function stepOf(value: object, places: number): Step {
   return steps.get(value)!;
 }
 
-/** @param changes undefined if the rows have new places */
+/** @param changes undefined if the rows have new ids */
 export function continueHistory(
   base: object,
   next: object,

@@ -13,7 +13,7 @@ export interface TableDifference {
   readonly rows: RecordBatch;
 }
 
-/** What a transaction sees of a table, without its rows. */
+/** A transaction's view of a table, without its rows. */
 export interface TableVersion {
   /** Undefined if the transaction has written the table. */
   readonly version: number | undefined;
@@ -30,9 +30,9 @@ const storeNumbers = new WeakMap<object, number>();
 let stores = 0;
 
 /**
- * Notes that a reader has seen a value, and compares it with a version that one has seen before.
+ * Records that a reader has seen a value, and compares it with a version that it has seen before.
  *
- * @param store stands for the store or replica. One batch can be a value of several.
+ * @param store identifies the store or replica. One batch can be a value of several.
  * @param version undefined if the value is not committed
  */
 export function differenceSince(

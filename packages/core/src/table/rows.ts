@@ -566,7 +566,7 @@ export class Rows implements KeyedPlaces, RowTable {
   }
 
   /**
-   * For each of these places, which ascend, the number of rows before it.
+   * For each of these row ids, which must ascend, the number of rows before it.
    *
    * @internal
    */

@@ -218,7 +218,7 @@ export function rowsAt(
   return collector.write();
 }
 
-/** As `Rows.positionsOf`. */
+/** See `Rows.positionsOf`. */
 export function positionsOf(
   { chunkBits, column }: TableShape,
   { chunks, stamp, places, numRows }: Contents,

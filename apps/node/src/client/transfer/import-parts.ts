@@ -287,7 +287,7 @@ function keyExists(keys: readonly string[], cause: unknown): CommandError {
       ? JSON.stringify(keys[0])
       : `One of ${JSON.stringify(keys[0])} and ${keys.length - 1} more keys`;
   return new CommandError(
-    `${which} already exists: give --exists replace, --exists append, or another --prefix`,
+    `${which} is there already: give --exists replace, --exists append, or another --prefix`,
     {
       code: "KHONSU_KEY_EXISTS",
       cause,
