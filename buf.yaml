@@ -5,7 +5,7 @@ lint:
   use:
     - STANDARD
   ignore:
-    # Standards of gRPC, etcd and Arrow, which are what they are.
+    # These files follow the standards of gRPC, etcd and Arrow, and cannot be changed.
     - proto/grpc
     - proto/etcdserverpb
     - proto/arrow

@@ -3,13 +3,13 @@ packages:
   - apps/*
   - tools/*
   - examples/*
-# One command does all the set-up: a script installs first what is missing.
+# One command does all the setup: a script first installs missing dependencies.
 verifyDepsBeforeRun: install
 # Scripts run on the Node of the dependency `node`, whatever the machine has; engines are checked against that.
 nodeVersion: 24.11.0
 allowBuilds:
   node: true
-  # The binary is a package; the script would only fetch it where that is missing.
+  # The binary is a package; the script would only download it if that package is missing.
   "@bufbuild/buf": false
   # These ship binaries for the usual platforms as packages; their scripts would only compile for others.
   classic-level: false

@@ -1,4 +1,4 @@
-// Packs the package in the current directory as the registry would get it, and asks publint and attw about it.
+// Packs the package in the current directory as for publishing, and checks it with publint and attw.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

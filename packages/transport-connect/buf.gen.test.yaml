@@ -1,4 +1,4 @@
-# Only the tests use this code: they compare the codecs by hand with it.
+# Only the tests use this code: they compare the handwritten codecs with it.
 version: v2
 clean: true
 plugins:

@@ -1,4 +1,4 @@
-# A node of Khonsu, built from the packed files beside this file. docs/deploy.md has the commands.
+# A Khonsu node, built from the packed files beside this file. docs/deploy.md has the commands.
 FROM node:24-slim
 
 WORKDIR /opt/khonsu
@@ -21,10 +21,10 @@ ENV KHONSU_DATA=/var/lib/khonsu \
   KHONSU_LISTEN_PORT=50052 \
   KHONSU_ADDRESS=127.0.0.1:50052
 
-# The node's health service answers SERVING while the node is ready. If `tls` is configured, use https here.
+# The node's health service returns SERVING while the node is ready. If `tls` is configured, use https here.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s CMD ["node", "-e", "fetch('http://127.0.0.1:50052/grpc.health.v1.Health/Check', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }).then((response) => response.json()).then(({ status }) => process.exit(status === 'SERVING' ? 0 : 1), () => process.exit(1))"]
 
-# On SIGTERM the node hands over leadership, finishes its current work, and ends with status 0.
+# On SIGTERM the node hands over leadership, finishes its current work, and exits with status 0.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["khonsu"]
 CMD ["serve", "--config", "/etc/khonsu/khonsu.yaml"]

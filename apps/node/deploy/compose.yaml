@@ -1,4 +1,4 @@
-# Three nodes of Khonsu on one machine, which find each other by name; docs/deploy.md says how to use them.
+# Three Khonsu nodes on one machine, which find each other by name. See docs/deploy.md.
 x-node: &node
   build: .
   image: khonsu
@@ -7,7 +7,7 @@ x-node: &node
   stop_grace_period: 30s
   networks: [khonsu]
 
-# The secret that the nodes prove to each other. It comes from the file .env beside this one.
+# The shared secret with which nodes authenticate each other. It comes from the .env file beside this one.
 x-secret: &secret
   KHONSU_SECRET: ${KHONSU_SECRET:?put KHONSU_SECRET=… into the file .env, as docs/deploy.md says}
 
@@ -15,7 +15,7 @@ services:
   node-1:
     <<: *node
     environment: { <<: *secret, KHONSU_NODE: "1", KHONSU_ZONE: a }
-    # The node asks clients for no credentials, so the port is open only to this machine.
+    # The node does not authenticate clients, so the port is open only to this machine.
     ports: ["127.0.0.1:50052:50052"]
     volumes: ["./khonsu.yaml:/etc/khonsu/khonsu.yaml:ro", "data-1:/var/lib/khonsu"]
   node-2:

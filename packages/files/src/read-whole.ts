@@ -60,11 +60,11 @@ export function wholeInput(path: string, options: WholeOptions = {}): RowsInput 
 export function batchesInput(paths: readonly string[], options: BatchesOptions = {}): BatchesInput {
   const { inputFormat, schema, isReadOnce = false, onProgress, rowsPerBatch, ...text } = options;
   const held = new Map<string, Promise<Buffer>>();
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const onNote = (note: string, path?: string) => {
     const line = paths.length > 1 && path !== undefined ? `${path}: ${note}` : note;
-    if (!told.has(line)) text.onNote?.(line);
-    told.add(line);
+    if (!reported.has(line)) text.onNote?.(line);
+    reported.add(line);
   };
   async function* stream(path: string): AsyncGenerator<Uint8Array> {
     if (!held.has(path)) held.set(path, buffer(streamOf({ path })));

@@ -16,7 +16,7 @@ interface Message {
   readonly kind: string;
 }
 
-export class Child<ParentRequest extends Message, Answer extends Message> {
+export class Child<ParentRequest extends Message, ChildResponse extends Message> {
   readonly #process: Promise<ChildProcess>;
   readonly #exited: Promise<Failed>;
 
@@ -33,11 +33,11 @@ export class Child<ParentRequest extends Message, Answer extends Message> {
   }
 
   /** @throws Error if the child failed or has ended */
-  async ask(request: ParentRequest): Promise<Answer> {
+  async ask(request: ParentRequest): Promise<ChildResponse> {
     const child = await this.#process;
-    const answered = once(child, "message").then(([response]: (Answer | Failed)[]) => response!);
+    const responded = once(child, "message").then(([response]: (ChildResponse | Failed)[]) => response!);
     child.send(request);
-    const response = await Promise.race([answered, this.#exited]);
+    const response = await Promise.race([responded, this.#exited]);
     if (isFailed(response)) throw new Error(`Cannot ${request.kind}: ${response.message}`);
     return response;
   }
@@ -51,8 +51,8 @@ export class Child<ParentRequest extends Message, Answer extends Message> {
 }
 
 /** Runs in the child: handles each request until one of kind "close" arrives. */
-export function replyToParent<ParentRequest extends Message, Answer extends Message>(
-  respond: (request: ParentRequest) => Promise<Answer>,
+export function replyToParent<ParentRequest extends Message, ChildResponse extends Message>(
+  respond: (request: ParentRequest) => Promise<ChildResponse>,
 ): void {
   process.on("message", (request: ParentRequest) => {
     respond(request)

@@ -14,7 +14,7 @@ const pages = execFileSync("git", ["ls-files", "*.md"], { cwd: ROOT, encoding: "
   .map((name) => ({ name, text: readFileSync(join(ROOT, name), "utf8") }));
 
 /**
- * The numbers of the lines that are too wide. Code blocks, tables and single long links cannot be wrapped.
+ * The numbers of the overlong lines. Code blocks, tables and single long links cannot be wrapped.
  */
 function wideProse(text: string): number[] {
   let isCode = false;

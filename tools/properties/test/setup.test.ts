@@ -25,7 +25,7 @@ function run(env: NodeJS.ProcessEnv, ...parameters: string[]) {
   return {
     status,
     drawn: matches(/^drawn (.*)$/gm),
-    told: matches(/^KHONSU_SEED=(\d+) runs it again: fails$/gm),
+    printed: matches(/^KHONSU_SEED=(\d+) runs it again: fails$/gm),
     seen: matches(/^seed (\d+)$/gm),
     held: matches(/^(held)$/gm).length,
     output: `${stdout}${stderr}`,
@@ -35,7 +35,12 @@ function run(env: NodeJS.ProcessEnv, ...parameters: string[]) {
 const fixed = run({});
 
 test("by default the seed is fixed, and the same values are drawn again", () => {
-  expect(fixed).toMatchObject({ status: 1, told: [String(FIXED_SEED)], seen: [String(FIXED_SEED)], held: 1 });
+  expect(fixed).toMatchObject({
+    status: 1,
+    printed: [String(FIXED_SEED)],
+    seen: [String(FIXED_SEED)],
+    held: 1,
+  });
   expect(fixed.drawn).toHaveLength(1);
   expect(run({}).drawn).toEqual(fixed.drawn);
 });
@@ -46,18 +51,18 @@ test("a run ends with its result on a line of its own", () => {
 
 test.runIf(isLong)("a new seed draws other values, and the printed seed reproduces them", () => {
   const first = run({ KHONSU_SEED: "new" });
-  expect(first.seen).toEqual(first.told);
+  expect(first.seen).toEqual(first.printed);
   expect(first.drawn).not.toEqual(fixed.drawn);
-  expect(run({ KHONSU_SEED: first.told[0] }).drawn).toEqual(first.drawn);
-  expect(first.output).toContain(`seed: ${first.told[0]}`);
+  expect(run({ KHONSU_SEED: first.printed[0] }).drawn).toEqual(first.drawn);
+  expect(first.output).toContain(`seed: ${first.printed[0]}`);
 });
 
 test.runIf(isLong)("each repetition has its own seed, and a test without a property is not repeated", () => {
-  const { drawn, told, held, seen } = run({ KHONSU_SEED: "5" }, "--repeats=2");
-  expect(told[0]).toBe("5");
-  expect(new Set(told).size).toBe(3);
+  const { drawn, printed, held, seen } = run({ KHONSU_SEED: "5" }, "--repeats=2");
+  expect(printed[0]).toBe("5");
+  expect(new Set(printed).size).toBe(3);
   expect([held, seen]).toEqual([3, ["5"]]);
-  expect(run({ KHONSU_SEED: told[2] }).drawn[0]).toBe(drawn[2]);
+  expect(run({ KHONSU_SEED: printed[2] }).drawn[0]).toBe(drawn[2]);
 });
 
 test("no test starts after the time limit", () => {

@@ -88,8 +88,8 @@ export function formatOfStart(start: Uint8Array, name: string): InputFormat {
       : text.startsWith(letters),
   );
   if (notRead !== undefined) throw new FileError("KHONSU_FILE_INVALID", `Cannot read ${name}: ${notRead[1]}`);
-  const told = formatOfName(name);
-  if (told !== undefined) return told;
+  const byName = formatOfName(name);
+  if (byName !== undefined) return byName;
   // UTF-16 has zeros between the letters.
   const visible = text.replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, "").replaceAll("\0", "");
   return /^\s*(\{|\[\s*([[{\]]|$))/.test(visible) ? "json" : "csv";

@@ -36,9 +36,9 @@ export function jsonReport(
   pictures: ReadonlyMap<Fault, string>,
 ): string {
   const faults = verdict.faults.map((fault) => {
-    const { anomaly, failure, ...told } = fault;
+    const { anomaly, failure, ...fields } = fault;
     return {
-      ...told,
+      ...fields,
       ...(anomaly === undefined ? {} : { cycle: anomaly.cycle }),
       ...(failure === undefined
         ? {}

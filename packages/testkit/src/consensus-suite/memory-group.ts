@@ -37,7 +37,10 @@ export class MemoryGroup implements ConsensusGroup {
   readonly #fault: Fault | undefined;
   readonly #log: Uint8Array[] = [];
   readonly #running = new Map<number, Running>();
-  readonly #checkpoints = new Map<number, { readonly applied: number; readonly image: Uint8Array }>();
+  readonly #checkpoints = new Map<
+    number,
+    { readonly applied: number; readonly checkpointData: Uint8Array }
+  >();
 
   constructor(size: number, fault?: Fault) {
     this.replicas = Array.from({ length: size }, (_, index) => index + 1);
@@ -48,7 +51,7 @@ export class MemoryGroup implements ConsensusGroup {
     const running: Running = { application, applied: 0, isGone: false, results: new Map() };
     const checkpoint = this.#checkpoints.get(replica);
     if (checkpoint !== undefined) {
-      application.restore(checkpoint.image);
+      application.restore(checkpoint.checkpointData);
       running.applied = checkpoint.applied;
       if (this.#fault === "restores without the commands after the checkpoint")
         running.applied = this.#log.length;
@@ -135,7 +138,10 @@ export class MemoryGroup implements ConsensusGroup {
     running.results.set(index, application.apply(index, command));
     if (this.#fault === "applies a command twice" && index === 3) application.apply(index, command);
     if (index % CHECKPOINT_COMMANDS === 0 && this.#fault !== "never saves") {
-      this.#checkpoints.set(replica, { applied: index, image: Buffer.concat([...application.save()]) });
+      this.#checkpoints.set(replica, {
+        applied: index,
+        checkpointData: Buffer.concat([...application.save()]),
+      });
     }
   }
 

@@ -133,7 +133,7 @@ export class Disk<V> {
     const unsynced = [...this.#syncing, ...this.#queue];
     this.#forgetQueue();
     if (this.#broken === undefined) this.#keepSome(unsynced);
-    else this.counts.lostBatches += unsynced.length; // nothing is kept behind a write that failed
+    else this.counts.lostBatches += unsynced.length; // nothing after a failed write is kept
     this.#broken = undefined;
   }
 

@@ -118,7 +118,7 @@ async function firstFailure(mutant: Mutant): Promise<string | undefined> {
   const cases: { name: string; body: () => Promise<void> }[] = [];
   storageSuite({ test: (name, body) => cases.push({ name, body }), factory: () => mediumOf(mutant) });
   for (const { name, body } of cases) {
-    if (name.startsWith("hundreds of thousands")) continue; // slow, and no storage here is wrong in size alone
+    if (name.startsWith("hundreds of thousands")) continue; // slow, and no bug here depends on size alone
     const passed = await body().then(
       () => true,
       () => false,

@@ -45,14 +45,14 @@ export function lifeCycleCases(options: StorageSuiteOptions, load: boolean): voi
       const puts = Array.from({ length: 500 }, (_, index) => put(`key ${index}`, numbered(index, 300)));
       await writeGroups(medium, [[commit(1, ...puts)]]);
       const storage = await medium.open();
-      const told: LoadProgress[] = [];
-      await storage.load!(() => {}, { onProgress: (progress) => told.push(progress) });
+      const reported: LoadProgress[] = [];
+      await storage.load!(() => {}, { onProgress: (progress) => reported.push(progress) });
       await storage.close?.();
-      const last = told.at(-1);
+      const last = reported.at(-1);
       assert.equal(last?.keys, 500);
       if (last.totalBytes !== undefined) assert.equal(last.bytes, last.totalBytes);
-      for (const [index, progress] of told.entries()) {
-        const before = told[index - 1] ?? { keys: 0, bytes: 0 };
+      for (const [index, progress] of reported.entries()) {
+        const before = reported[index - 1] ?? { keys: 0, bytes: 0 };
         assert(progress.keys >= before.keys && progress.bytes >= before.bytes, "progress went back");
       }
     });

@@ -7,10 +7,10 @@
 import assert from "node:assert/strict";
 import type { TransactionContext } from "@khonsu/core";
 import { one, rows, rowsIn, valueIn } from "./batches.ts";
-import { MANUAL_CASES } from "./by-hand-cases.ts";
 import { ENDING_CASES } from "./ending-cases.ts";
 import { interleave } from "./interleave.ts";
 import { LOST_UPDATE_CASES } from "./lost-update-cases.ts";
+import { MANUAL_CASES } from "./manual-cases.ts";
 import { MISUSE_CASES } from "./misuse-cases.ts";
 import { ORDER_CASES } from "./order-cases.ts";
 import { READ_COMMITTED_CASES } from "./read-committed-cases.ts";

@@ -80,17 +80,17 @@ export const REQUEST_CASES: Cases = {
       await gates[number]!.opened;
       return responseTo(number);
     });
-    const told: number[] = [];
+    const completed: number[] = [];
     const asked = gates.map(async (_, number) => {
       const response = await asking.ask(2, 0, request(number));
-      told.push(number);
+      completed.push(number);
       same(response, responseTo(number));
     });
     for (const number of [2, 0, 1]) {
       gates[number]!.open();
       await asked[number];
     }
-    assert.deepEqual(told, [2, 0, 1]);
+    assert.deepEqual(completed, [2, 0, 1]);
   },
 
   "many requests are in flight at once, to several nodes": async (network) => {

@@ -64,4 +64,4 @@ else:
     print("ready", flush=True)
     for _ in sys.stdin:
         print(answer(), flush=True)
-    os._exit(0)  # without goodbyes to a server that may have ended
+    os._exit(0)  # skips the shutdown handshake, since the server may have exited

@@ -30,7 +30,7 @@ export async function clusterGrowth({ quick, progress }: SuiteOptions): Promise<
   };
   const rows = await compare([each], { suite: "cluster-growth", rounds, progress });
   progress.step("writing without a rest");
-  return { rows, details: await withoutRest(seconds) };
+  return { rows, details: await sustainedLoad(seconds) };
 }
 
 async function open(keys: number): Promise<{ clients: ClientFork; close: TestCluster["close"] }> {
@@ -59,7 +59,7 @@ function withKeys(keys: number): Subject {
 }
 
 /** @param seconds the length of each span that gets a row */
-async function withoutRest(seconds: number): Promise<Detail[]> {
+async function sustainedLoad(seconds: number): Promise<Detail[]> {
   const { clients, close } = await open(FEW_KEYS);
   try {
     const details: Detail[] = [];

@@ -14,9 +14,9 @@
  */
 import { ClientFork } from "../cluster/client-fork.ts";
 import type { Operation } from "../cluster/client-messages.ts";
+import { CpuTime } from "../cluster/cpu-time.ts";
 import { etcdCluster } from "../cluster/etcd-cluster.ts";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
-import { ProcessorTime } from "../cluster/processor-time.ts";
 import { MEMBERS, startCluster, type TestCluster } from "../cluster/test-cluster.ts";
 import { type BenchCase, compare, type Subject, Unavailable } from "../compare.ts";
 import { SEALED } from "../one-row.ts";
@@ -62,7 +62,7 @@ interface Driven {
   readonly subject: keyof typeof SUBJECTS;
   readonly cluster: TestCluster;
   readonly clients: ClientFork;
-  readonly time: ProcessorTime;
+  readonly time: CpuTime;
 }
 
 export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
@@ -88,7 +88,7 @@ export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteR
     const notes = [
       `Before each case each cluster and its clients did ${warm.toLocaleString("en-US")} operations of its kind with ${WARM_IN_FLIGHT} in flight, after a first ${KEYS.toLocaleString("en-US")} writes: none of these counts. The members of both, their clients and this process share the processors of the machine.`,
     ];
-    return { rows, notes, details: [...processorRows(driven, rows), ...driven.map(idleRow), ...cost] };
+    return { rows, notes, details: [...cpuRows(driven, rows), ...driven.map(idleRow), ...cost] };
   } finally {
     for (const { cluster: started, clients } of driven) {
       await clients.close();
@@ -103,7 +103,7 @@ async function drive(
 ): Promise<Driven> {
   const started = await startCluster(make);
   const clients = await ClientFork.open(started, KEYS);
-  return { subject, cluster: started, clients, time: await ProcessorTime.of(started.members) };
+  return { subject, cluster: started, clients, time: await CpuTime.of(started.members) };
 }
 
 export function caseName(operation: Operation, inFlight: InFlight): string {
@@ -132,7 +132,7 @@ function caseOf(
   return { name, operations, slice: operations, subjects: compared.map(subjectOf) };
 }
 
-function processorRows(driven: readonly Driven[], rows: readonly MeasuredRow[]): Detail[] {
+function cpuRows(driven: readonly Driven[], rows: readonly MeasuredRow[]): Detail[] {
   const names = [...new Set(rows.map((row) => row.case))];
   return names.flatMap((name) => {
     const own = driven.map(({ subject, time }) => time.row(name, SUBJECTS[subject]));

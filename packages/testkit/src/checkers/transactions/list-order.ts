@@ -19,7 +19,7 @@ import { EDGE, type GraphBuilder } from "./graph.ts";
 import type { ListHistory } from "./key-history.ts";
 
 /** The placeholder for an append or a transaction if none committed. */
-export const NOBODY = -1;
+export const NO_WRITER = -1;
 
 /** One sequence of versions of a list. */
 export class ListOrder {
@@ -27,7 +27,7 @@ export class ListOrder {
   /** The longest read. */
   readonly elements: readonly Value[];
   /**
-   * The append of each element. NOBODY if no committed transaction appended it, or if the element occurs a
+   * The append of each element. NO_WRITER if no committed transaction appended it, or if the element occurs a
    * second time.
    */
   readonly appends: Int32Array;
@@ -48,7 +48,7 @@ export class ListOrder {
     const compatible = new Set(this.reads);
     this.incompatible = reads.length === compatible.size ? [] : reads.filter((read) => !compatible.has(read));
     this.isWhole = isWhole && this.incompatible.length === 0;
-    this.appends = new Int32Array(this.elements.length).fill(NOBODY);
+    this.appends = new Int32Array(this.elements.length).fill(NO_WRITER);
     const seen = new Set<number>();
     for (const [at, element] of this.elements.entries()) {
       const append = list.appendOf.get(element);
@@ -99,7 +99,7 @@ export function listOrders(list: ListHistory, findings: Findings): ListOrder[] {
 /** Marks transactions with unknown outcome as committed if one of their appends was read. */
 export function markSeenAppends(order: ListOrder, history: History, committed: Uint8Array): void {
   for (const append of order.appends) {
-    if (append === NOBODY) continue;
+    if (append === NO_WRITER) continue;
     const writer = order.list.appendedBy[append]!;
     if (history[writer]!.outcome === "unknown") committed[writer] = 1;
   }
@@ -109,12 +109,12 @@ export function markSeenAppends(order: ListOrder, history: History, committed: U
 export function addListEdges(graph: GraphBuilder, order: ListOrder, committed: Uint8Array): void {
   const { list } = order;
   const writers = writersInOrder(order, committed);
-  const last = writers.findLast((writer) => writer !== NOBODY);
+  const last = writers.findLast((writer) => writer !== NO_WRITER);
   const unseen = order.isWhole ? unseenWriters(order, committed) : [];
-  for (let at = 0, previous = NOBODY; at < writers.length; at++) {
+  for (let at = 0, previous = NO_WRITER; at < writers.length; at++) {
     const writer = writers[at]!;
-    if (writer === NOBODY) continue;
-    if (previous !== NOBODY) graph.addEdge(previous, writer, EDGE.ww, list.number);
+    if (writer === NO_WRITER) continue;
+    if (previous !== NO_WRITER) graph.addEdge(previous, writer, EDGE.ww, list.number);
     previous = writer;
   }
   if (last !== undefined) for (const writer of unseen) graph.addEdge(last, writer, EDGE.ww, list.number);
@@ -126,8 +126,8 @@ export function addListEdges(graph: GraphBuilder, order: ListOrder, committed: U
     const reader = list.readBy[read]!;
     const length = order.lengthOf(read);
     const code = list.isPredicate[read] ? EDGE.predicateRw : EDGE.rw;
-    if (before[length]! !== NOBODY) graph.addEdge(before[length]!, reader, EDGE.wr, list.number);
-    if (after[length]! !== NOBODY) graph.addEdge(reader, after[length]!, code, list.number);
+    if (before[length]! !== NO_WRITER) graph.addEdge(before[length]!, reader, EDGE.wr, list.number);
+    if (after[length]! !== NO_WRITER) graph.addEdge(reader, after[length]!, code, list.number);
     else readers[code]!.push(reader);
   }
   for (const code of [EDGE.rw, EDGE.predicateRw]) addFan(graph, readers[code]!, unseen, code, list.number);
@@ -135,9 +135,9 @@ export function addListEdges(graph: GraphBuilder, order: ListOrder, committed: U
 
 function writersInOrder(order: ListOrder, committed: Uint8Array): Int32Array {
   return order.appends.map((append) => {
-    if (append === NOBODY) return NOBODY;
+    if (append === NO_WRITER) return NO_WRITER;
     const writer = order.list.appendedBy[append]!;
-    return committed[writer] === 1 ? writer : NOBODY;
+    return committed[writer] === 1 ? writer : NO_WRITER;
   });
 }
 
@@ -153,18 +153,18 @@ function unseenWriters({ list, appends }: ListOrder, committed: Uint8Array): num
 
 /** At n: the last writer of the first n elements. */
 function nearestBefore(writers: Int32Array): Int32Array {
-  const nearest = new Int32Array(writers.length + 1).fill(NOBODY);
+  const nearest = new Int32Array(writers.length + 1).fill(NO_WRITER);
   for (let at = 0; at < writers.length; at++) {
-    nearest[at + 1] = writers[at] === NOBODY ? nearest[at]! : writers[at]!;
+    nearest[at + 1] = writers[at] === NO_WRITER ? nearest[at]! : writers[at]!;
   }
   return nearest;
 }
 
 /** At n: the first writer after the first n elements. */
 function nearestAfter(writers: Int32Array): Int32Array {
-  const nearest = new Int32Array(writers.length + 1).fill(NOBODY);
+  const nearest = new Int32Array(writers.length + 1).fill(NO_WRITER);
   for (let at = writers.length - 1; at >= 0; at--) {
-    nearest[at] = writers[at] === NOBODY ? nearest[at + 1]! : writers[at]!;
+    nearest[at] = writers[at] === NO_WRITER ? nearest[at + 1]! : writers[at]!;
   }
   return nearest;
 }

@@ -2,7 +2,7 @@
 import { describeObserved, operationName } from "../../history/describe.ts";
 import type { Value } from "../../history/operation.ts";
 import { EDGE } from "./graph.ts";
-import { type ListOrder, NOBODY } from "./list-order.ts";
+import { type ListOrder, NO_WRITER } from "./list-order.ts";
 
 /** The reason for the edge, in whichever incarnation of the key it arose. */
 export function explainListEdge(
@@ -71,7 +71,7 @@ function firstMissing(order: ListOrder, writer: number, length: number): Value |
 function placesOf({ list, appends }: ListOrder, writer: number): number[] {
   const places: number[] = [];
   for (const [place, append] of appends.entries()) {
-    if (append !== NOBODY && list.appendedBy[append] === writer) places.push(place);
+    if (append !== NO_WRITER && list.appendedBy[append] === writer) places.push(place);
   }
   return places;
 }

@@ -35,8 +35,8 @@ export const MIGRATIONS = [
   "merge",
   "merge",
   "cancel",
-  "kill-giver",
-  "kill-giver",
+  "kill-source",
+  "kill-source",
 ] as const;
 
 export type Trouble = (typeof TROUBLES)[number] | (typeof MIGRATIONS)[number];
@@ -137,7 +137,7 @@ export class Churn {
         },
         { maxRetries: 3 },
       );
-      const told = transfer.then(
+      const settled = transfer.then(
         () => {
           this.transfers += 1;
           this.#acknowledged[client] = next;
@@ -145,7 +145,7 @@ export class Churn {
         // The transaction was rejected, is in doubt, or has run out of retries. All of this is expected here.
         () => {},
       );
-      await Promise.race([told, runtime.sleep(15_000)]);
+      await Promise.race([settled, runtime.sleep(15_000)]);
       await runtime.sleep(runtime.choices.integer(1, 40));
     }
   }
@@ -174,7 +174,7 @@ export class Churn {
       case "merge":
       case "cancel":
         return this.#migration(kind);
-      case "kill-giver":
+      case "kill-source":
         return this.#killSource();
     }
   }
@@ -233,11 +233,11 @@ export class Churn {
   async #leave(id: number): Promise<void> {
     const { runtime } = this.cluster;
     const asked = runtime.choices.pick(this.cluster.members).directory.change({ kind: "remove", node: id });
-    const told = asked.then(
+    const settled = asked.then(
       () => this.#count("leave"),
       () => {},
     );
-    await runtime.settle(Promise.race([told, runtime.sleep(3000)]));
+    await runtime.settle(Promise.race([settled, runtime.sleep(3000)]));
   }
 
   /**

@@ -34,7 +34,7 @@ export class Clients {
   /** The operations that read a snapshot of any replica. */
   readonly snapshots = new Set<Operation>();
   /** The operations that were stale reads from the local node. */
-  readonly nearby = new Set<Operation>();
+  readonly staleReads = new Set<Operation>();
   readonly ages = new Ages();
   readonly counts = { transfers: 0, audits: 0 };
   readonly values: RealValues;
@@ -137,7 +137,7 @@ export class Clients {
     this.#note(done, operation);
     this.ages.note(done, beganUs, runtime.scheduler.nowUs, executed.ageMs);
     if (manner.consistency === "snapshot") this.snapshots.add(done);
-    if (manner.consistency === "available") this.nearby.add(done);
+    if (manner.consistency === "available") this.staleReads.add(done);
     trace.add(
       runtime.scheduler.nowUs,
       `c${process}`,

@@ -40,12 +40,12 @@ function isKnown(result: CommitResult | undefined): result is CommitResult {
 function compare(one: CommitResult, other: CommitResult | undefined): void {
   if (!isKnown(one) || !isKnown(other)) return;
   ensure(
-    told(one) === told(other),
+    outcomeOf(one) === outcomeOf(other),
     "told-differently",
-    () => `one attempt got ${told(one)}, the other ${told(other)}`,
+    () => `one attempt got ${outcomeOf(one)}, the other ${outcomeOf(other)}`,
   );
 }
 
-function told(result: CommitResult): string {
+function outcomeOf(result: CommitResult): string {
   return result.kind === "committed" ? `committed at ${result.value.timestamp}` : result.kind;
 }

@@ -45,7 +45,7 @@ export class GroupChecks {
    * Checks that all replicas give the same response to an entry (TX-2), whatever they have purged and however
    * they reached their state.
    */
-  answered(replica: number, slot: number, applied: Applied, machine: ShardStateMachine): void {
+  responded(replica: number, slot: number, applied: Applied, machine: ShardStateMachine): void {
     const response = describeResponse(applied);
     const other = this.#responses[slot];
     ensure(
@@ -122,7 +122,7 @@ export class ReplicaWatch implements LogApplication {
     const response = application.apply(slot, command);
     this.#applied = slot;
     if (isShard(application)) {
-      this.#checks.answered(this.replica, slot, response as Applied, application.machine);
+      this.#checks.responded(this.replica, slot, response as Applied, application.machine);
       this.#compareState();
       if (this.#isRestoring()) application.restore(Buffer.concat([...application.save()]));
     }

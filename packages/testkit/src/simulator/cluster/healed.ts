@@ -14,9 +14,9 @@ const LIMIT_MS = 60_000;
 
 export async function checkHealed(cluster: TestCluster): Promise<void> {
   const deadline = cluster.runtime.now() + LIMIT_MS;
-  while (unrest(cluster) !== undefined) {
+  while (pendingWork(cluster) !== undefined) {
     if (cluster.runtime.now() > deadline)
-      throw new SimulationFailure("liveness", "converge", unrest(cluster) ?? "");
+      throw new SimulationFailure("liveness", "converge", pendingWork(cluster) ?? "");
     await cluster.runtime.elapse(100);
   }
   checkStates(cluster);
@@ -24,7 +24,7 @@ export async function checkHealed(cluster: TestCluster): Promise<void> {
 }
 
 /** Describes why the cluster is not quiescent yet; undefined if it is. */
-function unrest(cluster: TestCluster): string | undefined {
+function pendingWork(cluster: TestCluster): string | undefined {
   const groups = groupsOf(cluster);
   if (groups.length === 0) return "the directory is not known";
   const late = cluster.ids.find((id) => cluster.isRunning(id) && !cluster.isServing(id));

@@ -19,13 +19,13 @@ export interface Seen {
   /** The operations that read a snapshot of any replica. */
   readonly snapshots: ReadonlySet<Operation>;
   /** The operations that were stale reads from the local node. */
-  readonly nearby: ReadonlySet<Operation>;
+  readonly staleReads: ReadonlySet<Operation>;
 }
 
-export function checkHistory(profile: Profile, { history: all, nearby, snapshots }: Seen): void {
+export function checkHistory(profile: Profile, { history: all, staleReads, snapshots }: Seen): void {
   const model = modelOf(profile);
-  if (nearby.size > 0) checkStaleRead(all);
-  const history = all.filter((operation) => !nearby.has(operation));
+  if (staleReads.size > 0) checkStaleRead(all);
+  const history = all.filter((operation) => !staleReads.has(operation));
   const strict = history.filter((operation) => !snapshots.has(operation));
   if (model === "read-committed") checkFresh(strict);
   if (model === "strict-serializable") check(history, "serializable");

@@ -17,25 +17,25 @@ export class MigrationChecks {
 
   /** Called after each entry that a replica applies. */
   applied({ rules, shard, shifting, versions }: ShardStateMachine): void {
-    const { edition } = shifting;
-    if (edition <= (this.#epochs.get(shard) ?? 0)) return;
-    this.#epochs.set(shard, edition);
+    const { edition: epoch } = shifting;
+    if (epoch <= (this.#epochs.get(shard) ?? 0)) return;
+    this.#epochs.set(shard, epoch);
     const keys = new KeyMap(shifting.state.layout!);
-    const { giver, spans } = keys.shifts.at(-1)!;
+    const { giver: source, spans } = keys.shifts.at(-1)!;
     const isMoved = (hash: number) => spans.some(({ from, to }) => from <= hash && hash < to);
     const found = [...versions.allKeys()].flatMap((key) => {
       const { timestamp, value } = versions.newest(key) ?? {};
       return value !== undefined && isMoved(keys.hashOf(key)) ? [[key, timestamp]] : [];
     });
-    if (shard === giver) this.#given.set(edition, found);
-    if (shard === giver) this.#versions.set(edition, rules);
-    const given = this.#given.get(edition);
+    if (shard === source) this.#given.set(epoch, found);
+    if (shard === source) this.#versions.set(epoch, rules);
+    const given = this.#given.get(epoch);
     ensure(
       given !== undefined,
       "PL-1",
-      () => `shards ${giver} and ${shard} own the keys of migration ${edition}`,
+      () => `shards ${source} and ${shard} own the keys of migration ${epoch}`,
     );
-    const version = this.#versions.get(edition)!;
+    const version = this.#versions.get(epoch)!;
     ensure(
       rules >= version,
       "TX-38",
@@ -44,7 +44,7 @@ export class MigrationChecks {
     ensure(
       isDeepStrictEqual(found, given),
       "SH-8",
-      () => `migration ${edition} released ${given} but received ${found}`,
+      () => `migration ${epoch} released ${given} but received ${found}`,
     );
   }
 }

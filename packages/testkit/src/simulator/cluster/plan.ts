@@ -37,7 +37,7 @@ export interface ClusterSetup {
   /** Whether shards are split and merged continuously, and clients have their own key maps. */
   readonly isDuringMigrations?: true;
   /** Whether shards are split or merged a few times, in addition to the faults of the profile. */
-  readonly hasShifts: boolean;
+  readonly hasMigrations: boolean;
   /** The largest entry of a log, in bytes. */
   readonly messageBytes: number;
   /** Selects the columns and values of the rows. */
@@ -81,7 +81,7 @@ export function planCluster(seed: string): ClusterPlan {
   const longer = { faultsMs: [2000, 4000], thinkMs: undefined, mayLose: false } as const;
   const values = drawValues(prng.split("values"));
   // A new shard needs all nodes.
-  const ordinary = values.hasShifts ? { ...PROFILES[name], mayLose: false } : PROFILES[name];
+  const ordinary = values.hasMigrations ? { ...PROFILES[name], mayLose: false } : PROFILES[name];
   const profile = isDuringMigrations ? { ...PROFILES[name], ...longer } : ordinary;
   const setup = {
     ...drawSetup(prng.split("setup"), name, profile),
@@ -90,7 +90,7 @@ export function planCluster(seed: string): ClusterPlan {
   };
   const faults = drawFaults(prng.split("faults"), setup, profile);
   if (isDuringMigrations) faults.push(...drawMigrations(prng.split("shifts"), setup));
-  else if (setup.hasShifts) faults.push(...drawFewMigrations(prng.split("shifts"), setup));
+  else if (setup.hasMigrations) faults.push(...drawFewMigrations(prng.split("shifts"), setup));
   const tables = drawTableOperations(prng.split("tables"), setup);
   const operations = drawOperations(prng.split("operations"), seed, setup, profile);
   return {
@@ -101,11 +101,11 @@ export function planCluster(seed: string): ClusterPlan {
   };
 }
 
-type ValuesSetup = Pick<ClusterSetup, "hasShifts" | "messageBytes" | "valueSeed">;
+type ValuesSetup = Pick<ClusterSetup, "hasMigrations" | "messageBytes" | "valueSeed">;
 
 function drawValues(prng: Prng): ValuesSetup {
   return {
-    hasShifts: prng.chance(1 / 3),
+    hasMigrations: prng.chance(1 / 3),
     messageBytes: prng.pick([2 ** 15, 2 ** 16]),
     valueSeed: prng.uint32(),
   };

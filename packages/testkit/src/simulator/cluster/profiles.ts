@@ -135,7 +135,7 @@ const RACES: Profile = {
 };
 
 /** Slow clients, and snapshots and outcomes that are kept only briefly. */
-const FLOORS: Profile = {
+const SHORT_RETENTION: Profile = {
   ...CONTENDED,
   about: "serializable, slow clients and short retention, so that snapshots grow too old (TX-3, TX-18)",
   kind: "register",
@@ -192,9 +192,9 @@ const TABLE = {
   snapshot: { ...BROAD, about: "repeatable read, lists are appended to", isolation: "repeatable-read" },
   calm: { ...BROAD, about: "serializable, no faults, only conflicts", faults: {} },
   contended: CONTENDED,
-  floors: FLOORS,
+  floors: SHORT_RETENTION,
   aged: {
-    ...FLOORS,
+    ...SHORT_RETENTION,
     about: "serializable, slow readers of snapshots that grow too old (TX-18)",
     kind: "list",
     shapes: [

@@ -11,12 +11,12 @@ export type SimulatedRequest =
 
 export type RequestPacket =
   | {
-      readonly kind: "question";
+      readonly kind: "request";
       readonly id: number;
       readonly to: SimulatedRequest;
       readonly bytes: Uint8Array;
     }
-  | { readonly kind: "answer"; readonly id: number; readonly bytes: Uint8Array }
+  | { readonly kind: "response"; readonly id: number; readonly bytes: Uint8Array }
   | { readonly kind: "failed"; readonly id: number; readonly error: unknown };
 
 interface Waiting {
@@ -45,7 +45,7 @@ export class SimulatedRequests {
       if (process.isOver) return;
       this.#last += 1;
       this.#waiting.set(this.#last, { process, resolve, reject });
-      this.#send(from, node, { kind: "question", id: this.#last, to, bytes });
+      this.#send(from, node, { kind: "request", id: this.#last, to, bytes });
     });
   }
 
@@ -62,18 +62,18 @@ export class SimulatedRequests {
         if (!process.isOver) this.#send(node, from, packet);
       };
       respond().then(
-        (bytes) => back({ kind: "answer", id, bytes }),
+        (bytes) => back({ kind: "response", id, bytes }),
         (error: unknown) => back({ kind: "failed", id, error }),
       );
     });
   }
 
-  receive(packet: Exclude<RequestPacket, { kind: "question" }>): void {
+  receive(packet: Exclude<RequestPacket, { kind: "request" }>): void {
     const waiting = this.#waiting.get(packet.id);
     if (waiting === undefined) return;
     waiting.process.run(() => {
       if (!this.#waiting.delete(packet.id)) return;
-      if (packet.kind === "answer") waiting.resolve(packet.bytes);
+      if (packet.kind === "response") waiting.resolve(packet.bytes);
       else waiting.reject(packet.error);
     });
   }

@@ -119,7 +119,7 @@ function transfer(cluster: TestCluster, to: number, argument: number): boolean {
   cluster
     .logOf(leader, group)
     ?.transferLeadership(target)
-    .catch(() => {}); // refused, or not in time: the leader stays
+    .catch(() => {}); // rejected or timed out: the leader stays
   return true;
 }
 
@@ -146,7 +146,7 @@ function migration(cluster: TestCluster, argument: number): boolean {
   const isSplit = (argument >> 8) % 2 === 0 && shards.length < SHARDS_MAX;
   const change = isSplit ? ({ kind: "split", shard } as const) : ({ kind: "merge", shard, into } as const);
   const isOver = (argument >> 9) % 8 === 0;
-  member.changeShards(isOver ? { kind: "cancel" } : change).catch(() => {}); // refused, or not in time
+  member.changeShards(isOver ? { kind: "cancel" } : change).catch(() => {}); // rejected or timed out
   return true;
 }
 
@@ -157,6 +157,6 @@ function leave(cluster: TestCluster, argument: number): boolean {
   const members = [...(directory.state?.members.values() ?? [])].filter(({ state }) => state === "active");
   const victim = members[argument % Math.max(1, members.length)];
   if (victim === undefined || members.length <= 3) return false;
-  directory.change({ kind: "remove", node: victim.node }).catch(() => {}); // refused, or not in time: it stays
+  directory.change({ kind: "remove", node: victim.node }).catch(() => {}); // rejected or timed out: it stays
   return true;
 }

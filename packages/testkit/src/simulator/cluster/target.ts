@@ -141,7 +141,7 @@ class ClusterSimulation {
     this.#heal();
     await this.#during(runtime.settle(working, 600_000));
     const { targetFaults } = PROFILES[setup.profile];
-    const isMigrated = setup.isDuringMigrations || setup.hasShifts;
+    const isMigrated = setup.isDuringMigrations || setup.hasMigrations;
     if (isMigrated || "join" in targetFaults) await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
     if (isMigrated || "shift" in targetFaults) checkShards(this.#cluster);

@@ -139,7 +139,7 @@ export class TestCluster {
 
   static async open(options: TestClusterOptions): Promise<TestCluster> {
     const cluster = new TestCluster(options);
-    const opening = Promise.all(cluster.#founders.map((id) => cluster.start(id)));
+    const opening = Promise.all(cluster.#bootstrapNodes.map((id) => cluster.start(id)));
     await cluster.runtime.settle(opening);
     return cluster;
   }
@@ -199,7 +199,7 @@ export class TestCluster {
     };
   }
 
-  get #founders(): number[] {
+  get #bootstrapNodes(): number[] {
     return Array.from({ length: this.#options.nodes }, (_, index) => index + 1);
   }
 
@@ -271,8 +271,8 @@ export class TestCluster {
     const layout: ClusterLayout = { shardCount: shards, replicas, delimiter };
     const member = await ClusterMember.open({
       self: { node: id, address: `node-${id}` },
-      founders: this.#founders.includes(id) ? this.#founders : undefined,
-      seeds: this.#founders,
+      founders: this.#bootstrapNodes.includes(id) ? this.#bootstrapNodes : undefined,
+      seeds: this.#bootstrapNodes,
       layout,
       store: disk.record(process),
       transport: {
@@ -328,12 +328,12 @@ export class TestCluster {
     { self, start }: ReplicaStart,
   ): Promise<ReplicatedLog> {
     const replica = replicaId(self.node, self.incarnation);
-    const founding = start.kind === "found" ? bootstrapConfiguration(start.voters) : undefined;
-    if (founding !== undefined && !this.#checks.has(group))
-      this.#checks.set(group, new GroupChecks(founding));
+    const bootstrap = start.kind === "found" ? bootstrapConfiguration(start.voters) : undefined;
+    if (bootstrap !== undefined && !this.#checks.has(group))
+      this.#checks.set(group, new GroupChecks(bootstrap));
     const checks = this.#checks.get(group);
     if (checks === undefined)
-      throw new SimulationFailure("safety", "group-unfounded", `${group} has no founders`);
+      throw new SimulationFailure("safety", "group-unfounded", `${group} has no bootstrap nodes`);
     this.#replicas.set(`${id}/${group}`, replica);
     const storage = this.disk(id).open(group, process);
     const watch = checks.watch(replica, application, () => this.#isRestoring());
@@ -341,7 +341,7 @@ export class TestCluster {
     log = await ReplicatedLog.open({
       replica: {
         self: replica,
-        start: start.kind === "found" ? { kind: "found", configuration: founding! } : start,
+        start: start.kind === "found" ? { kind: "found", configuration: bootstrap! } : start,
         seed: Math.floor(process.random() * 2 ** 31),
         checkpointEntries: this.#options.checkpointEntries ?? 50,
         retainEntries: 10,
@@ -513,7 +513,7 @@ export class TestCluster {
       case "envelope":
         process.run(() => groups.get(packet.group)?.receive(packet.envelope));
         break;
-      case "question":
+      case "request":
         this.#requests.serve(Number(to), process, from, packet.id, () =>
           respond(member, Number(from), packet),
         );
@@ -527,7 +527,7 @@ export class TestCluster {
 async function respond(
   member: ClusterMember,
   from: number,
-  { to, bytes }: Extract<RequestPacket, { kind: "question" }>,
+  { to, bytes }: Extract<RequestPacket, { kind: "request" }>,
 ): Promise<Uint8Array> {
   if (to.channel === "directory") return member.memberAsked(from, bytes);
   return encodeShardResponse(await member.node.serve(to.shard, decodeShardRequest(bytes)));

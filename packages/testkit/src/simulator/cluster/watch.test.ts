@@ -10,11 +10,11 @@ const valueIn = (found: RecordBatch | undefined): unknown => found?.getChild("va
 /** Takes events until they contain `count` keys. */
 async function take(events: AsyncIterator<ClusterCommitEvent>, count: number): Promise<ClusterCommitEvent[]> {
   const taken: ClusterCommitEvent[] = [];
-  for (let told = 0; told < count; ) {
+  for (let reported = 0; reported < count; ) {
     const { value, done } = await events.next();
     if (done === true) break;
     taken.push(value);
-    told += value.changes.length;
+    reported += value.changes.length;
   }
   return taken;
 }
@@ -99,13 +99,13 @@ test("a watch resumes from the position of another, without duplicates or gaps",
   expect(first.position).toBeUndefined();
   await runtime.settle(first.started);
   await writeSome(8);
-  const told = await runtime.settle(take(first, 5));
+  const reported = await runtime.settle(take(first, 5));
   const position = JSON.parse(JSON.stringify(first.position));
   await first.return();
   await writeSome(8);
   const second = cluster.node(3).session().watch({ prefix: "w/", resume: position });
-  told.push(...(await runtime.settle(take(second, 11))));
-  const values = flat(told).map(([, , value]) => Number(value));
+  reported.push(...(await runtime.settle(take(second, 11))));
+  const values = flat(reported).map(([, , value]) => Number(value));
   expect([...values].sort((a, b) => a - b)).toEqual(Array.from({ length: 16 }, (_, index) => index));
   // The position advances even while nothing is written, so that it does not become too old.
   const before = second.position!;
@@ -146,7 +146,7 @@ test("a watch reports the rows that a commit has changed, with the whole table",
     runtime.settle(session.transact(async (tx) => void (await body(tx.table("counts", Count)))));
   await change((counts) => counts.upsert({ id: 1, n: 1 }));
   const watching = cluster.node(2).session().watch({ key: "counts" });
-  const told = take(watching, 6);
+  const reported = take(watching, 6);
   await runtime.elapse(500);
   await change((counts) => counts.upsert({ id: 2, n: 2 }));
   await change((counts) => {
@@ -158,7 +158,7 @@ test("a watch reports the rows that a commit has changed, with the whole table",
   await change((counts) => counts.upsert({ id: 6, n: 6 }));
   await change((counts) => counts.delete(5));
   const rowsOf = (found: RecordBatch | undefined) => found && Count.rows(found).map(({ id, n }) => [id, n]);
-  const changes = (await runtime.settle(told)).flatMap((event) => event.changes);
+  const changes = (await runtime.settle(reported)).flatMap((event) => event.changes);
   expect(changes.map(({ rows }) => rows && [rowsOf(rows.put), rows.deletedKeys])).toEqual([
     [[[2, 2]], []],
     [[[3, 3]], [1]],

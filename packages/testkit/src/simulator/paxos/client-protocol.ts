@@ -14,7 +14,7 @@ export type ClientRequest =
   | { readonly kind: "read"; readonly attempt: number; readonly key: string };
 
 export type ClientReply =
-  | { readonly kind: "answered"; readonly attempt: number; readonly answer: RegisterResponse }
+  | { readonly kind: "responded"; readonly attempt: number; readonly response: RegisterResponse }
   | { readonly kind: "value"; readonly attempt: number; readonly value: string | null }
   | {
       readonly kind: "refused";

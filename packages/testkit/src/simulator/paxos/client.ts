@@ -111,7 +111,7 @@ export class Client {
     if (pending === undefined || reply.attempt < pending.firstAttempt) return;
     if (reply.kind === "refused") this.#onRefused(reply);
     else if (reply.kind === "value") this.#complete(pending, ["r", pending.operation.key, reply.value]);
-    else this.#onResponded(pending, reply.answer.applied);
+    else this.#onResponded(pending, reply.response.applied);
   }
 
   #scheduleNext(): void {

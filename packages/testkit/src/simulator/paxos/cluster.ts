@@ -62,9 +62,9 @@ export class PaxosCluster {
     );
     this.#lateCopies = new LateCopies(this.prng.split("late copies"), setup.lateCopies);
     const numbers = Array.from({ length: setup.voters + setup.spares }, (_, index) => index + 1);
-    const founders = numbers.slice(0, setup.voters);
+    const bootstrapNodes = numbers.slice(0, setup.voters);
     this.genesis = {
-      voters: founders.map((node) => replicaId(node)),
+      voters: bootstrapNodes.map((node) => replicaId(node)),
       learners: [],
       retired: [],
       quorums: setup.quorums,

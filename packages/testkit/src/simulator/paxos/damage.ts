@@ -22,7 +22,7 @@ export function holdsWhole(cluster: PaxosCluster, node: SimulatedNode, slot: num
 export function mayDamage(cluster: PaxosCluster, node: SimulatedNode, key: string): boolean {
   const frame = node.disk.durable.get(key);
   if (frame === undefined || cluster.chosen.configuration.voters.length < cluster.setup.voters) return false;
-  if (frame.kind === "image")
+  if (frame.kind === "checkpoint-data")
     return cluster.atlas.mayDamage(node.node, "image") && isHeldByMajority(cluster, node, frame.slot);
   if (frame.header.kind === "promised")
     return node.node === cluster.atlas.wipeable && mayLoseDisk(cluster, node);

@@ -11,7 +11,7 @@ export function damagedSlots(node: SimulatedNode): Set<number> {
   for (const key of node.disk.damagedKeys) {
     const frame = node.disk.durable.get(key);
     if (frame === undefined) continue;
-    if (frame.kind === "image") slots.add(CHECKPOINT_DATA);
+    if (frame.kind === "checkpoint-data") slots.add(CHECKPOINT_DATA);
     const slot = slotOf(frame);
     if (slot !== undefined) slots.add(slot);
   }

@@ -134,12 +134,12 @@ function isRecoverable(cluster: PaxosCluster, core: readonly SimulatedNode[]): b
       const others = core.filter((other) => other !== node && !damagedSlots(other).has(slot));
       return slot === CHECKPOINT_DATA
         ? others.some((other) => holdsAllOf(cluster, other, node))
-        : hasQuorums(others, cluster.chosen.configuration) || isToldBy(cluster, others, slot);
+        : hasQuorums(others, cluster.chosen.configuration) || isKnownTo(cluster, others, slot);
     }),
   );
 }
 
-function isToldBy(cluster: PaxosCluster, others: readonly SimulatedNode[], slot: number): boolean {
+function isKnownTo(cluster: PaxosCluster, others: readonly SimulatedNode[], slot: number): boolean {
   return others.some(
     (other) => cluster.acceptorCheck.view(other.self).decided >= slot && holdsWhole(cluster, other, slot),
   );

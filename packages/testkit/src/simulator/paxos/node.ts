@@ -291,7 +291,7 @@ export class SimulatedNode {
   #carryOut(effects: readonly Effect[]): void {
     const life = this.#life;
     for (const effect of effects) {
-      if (!this.#mayGoOn(life)) return;
+      if (!this.#mayContinue(life)) return;
       this.#perform(effect, life);
     }
     const replica = this.#replica;
@@ -302,7 +302,7 @@ export class SimulatedNode {
   }
 
   /** Counts an effect. Returns false if the node must stop before it. */
-  #mayGoOn(life: number): boolean {
+  #mayContinue(life: number): boolean {
     if (this.#life !== life || this.isDown) return false;
     if (this.#effectsUntilCrash === undefined) return true;
     if (this.#effectsUntilCrash === 0) {
@@ -379,7 +379,7 @@ export class SimulatedNode {
         }
         this.#wasDurable = true;
         for (const envelope of release) {
-          if (!this.#mayGoOn(life)) return;
+          if (!this.#mayContinue(life)) return;
           this.#send(envelope);
         }
         this.#step({ kind: "persisted", write });
@@ -425,8 +425,8 @@ export class SimulatedNode {
     const waiting = this.#proposals.get(`${client}.${sequence}`);
     if (waiting === undefined) return;
     this.#proposals.delete(`${client}.${sequence}`);
-    const answer = this.#machine.answer(client, sequence);
-    if (answer === undefined) {
+    const response = this.#machine.response(client, sequence);
+    if (response === undefined) {
       throw new SimulationFailure(
         "safety",
         "answer-lost",
@@ -434,7 +434,7 @@ export class SimulatedNode {
       );
     }
     const { process, attempt } = waiting;
-    this.#environment.reply(this.node, process, { kind: "answered", attempt, answer });
+    this.#environment.reply(this.node, process, { kind: "responded", attempt, response });
   }
 
   #refuse(
@@ -479,7 +479,7 @@ export class SimulatedNode {
         `A checkpoint at ${slot} was requested, but the applied index is ${this.#machine.index}`,
       );
     }
-    const state = this.#machine.image();
+    const state = this.#machine.checkpointData();
     const checkpointData = new Uint8Array(preface.length + state.length);
     checkpointData.set(preface);
     checkpointData.set(state, preface.length);

@@ -46,7 +46,7 @@ export class RegisterMachine {
   }
 
   /** The response to a command that was applied, if it is still kept. */
-  answer(client: number, sequence: number): RegisterResponse | undefined {
+  response(client: number, sequence: number): RegisterResponse | undefined {
     return this.#responses.get(client)?.get(sequence);
   }
 
@@ -70,7 +70,7 @@ export class RegisterMachine {
     this.#mix(`${slot} ${what}`);
   }
 
-  image(): Uint8Array {
+  checkpointData(): Uint8Array {
     return encoder.encode(
       JSON.stringify({
         index: this.#index,

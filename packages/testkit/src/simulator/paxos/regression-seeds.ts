@@ -30,7 +30,7 @@ export const REGRESSION_SEEDS: readonly RegressionSeed[] = [
   },
   {
     seed: "returning-leader:t1-186",
-    found: "a repetition older than its client's window was answered as if it had been applied",
+    found: "a repetition older than its client's window was acknowledged as if it had been applied",
   },
   {
     seed: "170919fa0b48-122",

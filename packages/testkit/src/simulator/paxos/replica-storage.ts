@@ -98,7 +98,7 @@ export class ReplicaStorage {
   saveImage(slot: number, bytes: Uint8Array, done: (error?: DiskError) => void): void {
     this.#checkpointSlots.add(slot);
     this.#savedSlots.add(slot);
-    const value: StoredFrame = { kind: "image", slot, bytes, state: "whole" };
+    const value: StoredFrame = { kind: "checkpoint-data", slot, bytes, state: "whole" };
     this.#disk.write([{ kind: "put", key: checkpointKey(slot), value }], done);
   }
 
@@ -106,7 +106,7 @@ export class ReplicaStorage {
   readImage(slot: number): Uint8Array | "io-error" | undefined {
     const read = this.#disk.read(checkpointKey(slot));
     if (read.kind === "io-error") return "io-error";
-    return read.kind === "value" && read.value.kind === "image" ? read.value.bytes : undefined;
+    return read.kind === "value" && read.value.kind === "checkpoint-data" ? read.value.bytes : undefined;
   }
 
   /** Whether the disk has damaged the checkpoint data at `slot` since it was written. */
@@ -122,7 +122,7 @@ export class ReplicaStorage {
     const found: Addressed[] = [];
     for (const key of this.#disk.keys()) {
       const stored = this.#disk.durable.get(key) as StoredFrame;
-      if (stored.kind === "image") {
+      if (stored.kind === "checkpoint-data") {
         this.#checkpointSlots.add(stored.slot);
         continue;
       }
@@ -236,7 +236,7 @@ export class ReplicaStorage {
     batch.push({
       kind: "put",
       key: checkpointKey(slot),
-      value: { kind: "image", slot, bytes, state: "whole" },
+      value: { kind: "checkpoint-data", slot, bytes, state: "whole" },
     });
   }
 }

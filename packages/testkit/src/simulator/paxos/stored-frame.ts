@@ -18,7 +18,7 @@ export interface RecordFrame {
 }
 
 export interface CheckpointFrame {
-  readonly kind: "image";
+  readonly kind: "checkpoint-data";
   readonly slot: number;
   readonly bytes: Uint8Array;
   readonly state: "whole" | "torn";
@@ -29,7 +29,7 @@ export type StoredFrame = RecordFrame | CheckpointFrame;
 export const FRAME_CODEC: DiskCodec<StoredFrame> = {
   tear: (frame) => ({ ...frame, state: "torn" }),
   rot(frame, prng) {
-    if (frame.kind === "image") return { ...frame, bytes: flipBit(frame.bytes, prng) };
+    if (frame.kind === "checkpoint-data") return { ...frame, bytes: flipBit(frame.bytes, prng) };
     // In half of the cases the checksum of the frame reveals the damage. In the others only the checksum of
     // the entry can.
     if (frame.entry === undefined || prng.chance(0.5)) return { ...frame, state: "rotten" };

@@ -85,7 +85,7 @@ function targetFault(
  * to lagging replicas.
  */
 function rotCheckpoint(cluster: PaxosCluster, operator: Operator, { disk, node }: SimulatedNode): boolean {
-  const key = disk.keys().find((name) => disk.durable.get(name)?.kind === "image");
+  const key = disk.keys().find((name) => disk.durable.get(name)?.kind === "checkpoint-data");
   if (key === undefined || !operator.isIdle || !mayDamage(cluster, cluster.node(node), key)) return false;
   return disk.rot(key);
 }

@@ -3,20 +3,25 @@
  * aborts.
  */
 
-const WHERE = `_Embedded_ is one process in memory, with 16 callers whose transactions interleave at each \`await\`; beside it stand SQLite in memory and lmdb
-unsynced, which run the same bodies one transaction at a time. _Three nodes_ are three processes on loopback, each write synced by a majority before it is acknowledged,
-driven by another process with a session for each transaction in flight; beside them, where a workload reads and writes single records, three members of
-etcd run the same bodies: it compares the revisions of what was read and puts what was written in one call. TPC-C and the scans of YCSB E have no counterpart there. A transaction counts
-once it has committed, however often it ran.`;
+const WHERE = `_Embedded_ is one process in memory, with 16 callers whose transactions interleave at each
+\`await\`. Its peers are SQLite in memory and lmdb without syncing, which run the same bodies one transaction at
+a time. _Three nodes_ are three processes on loopback, where a majority syncs each write before it is
+acknowledged. Another process drives them, with a session for each transaction in flight. If a workload reads
+and writes single records, three members of etcd run the same bodies: one call compares the revisions of the
+keys read and applies the writes. TPC-C and the scans of YCSB E have no counterpart in etcd. A transaction
+counts once it has committed, however often it was retried.`;
 
-const ABORTS = `The tables of aborts are of a run of its own at the size of a round, in which each attempt is recorded: an abort is an attempt that a conflict ended, and that was
-made again. An abort was unnecessary if the transaction, committed in the moment in which it was aborted, would have closed no cycle in the graph of what had committed, orders
-of real time left out. In the cluster that moment is not known: of two figures the first takes all that had asked for its commit to be there already, the
-second none of it that had not been told.`;
+const ABORTS = `The tables of aborts come from a separate run of the size of a round, which records each attempt.
+An abort is an attempt that ended in a conflict and was retried. It was unnecessary if committing the
+transaction at that moment would have closed no cycle in the dependency graph of the committed transactions,
+ignoring real-time order. In a cluster that moment is not known exactly, so there are two figures: the first
+counts every requested commit as committed, and the second only the acknowledged ones.`;
 
-const KINDS = `Kinds of aborts: \`write-write\`, somebody else has written a key since the snapshot (first committer wins; in the embedded store this also ends those that had read the
-key); \`read-write\`, a key that was read is no longer the newest; \`phantom\`, the same of a range that was scanned, or of a key that was absent; \`busy\`, somebody else had prepared to commit the key, and was not
-done within a short wait; \`validation\`, something that a read-only transaction had read was overwritten before its end: its reads are of one moment all the same, but a strictly
-serializable one must not be older than the time at which it began, so these count as unnecessary.`;
+const KINDS = `Kinds of aborts: \`write-write\`, another transaction has written a key since the snapshot (first
+committer wins; in the embedded store this includes transactions that had read the key); \`read-write\`, a key
+that was read has a newer version; \`phantom\`, the same for a scanned range or an absent key; \`busy\`, another
+transaction had prepared to commit the key, and did not finish within a short wait; \`validation\`, data that a
+read-only transaction had read was overwritten before it ended. Its reads are still consistent, but strict
+serializability requires them to be no older than its start, so these aborts count as unnecessary.`;
 
 export const WORKLOAD_NOTES = [WHERE, ABORTS, KINDS].map((text) => text.replaceAll("\n", " "));

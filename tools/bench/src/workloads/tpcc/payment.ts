@@ -5,19 +5,19 @@ import { drawCustomer, drawLastName, drawRemote, type Scale } from "./scale.ts";
 import { loaded, type TableTransaction, type TYPES, WAREHOUSE, Warehouse } from "./schema.ts";
 
 /** A customer by number, or by last name. */
-export type Who = number | string;
+export type CustomerSelector = number | string;
 
 export interface Payment {
   readonly warehouse: number;
   readonly district: number;
   readonly customerWarehouse: number;
   readonly customerDistrict: number;
-  readonly customer: Who;
+  readonly customer: CustomerSelector;
   readonly amount: number;
   readonly date: number;
 }
 
-export function drawWho(random: Prng, scale: Scale): Who {
+export function drawCustomerSelector(random: Prng, scale: Scale): CustomerSelector {
   return random.chance(0.6) ? drawLastName(random, scale) : drawCustomer(random, scale);
 }
 
@@ -29,7 +29,7 @@ export function drawPayment(random: Prng, warehouse: number, date: number, scale
     district,
     customerWarehouse: isRemote ? drawRemote(random, warehouse, scale) : warehouse,
     customerDistrict: isRemote ? random.integer(1, scale.districts) : district,
-    customer: drawWho(random, scale),
+    customer: drawCustomerSelector(random, scale),
     amount: random.integer(100, 500_000),
     date,
   };
@@ -58,8 +58,12 @@ export async function payment(tx: TableTransaction, paid: Payment): Promise<void
 }
 
 /** For a last name, it is the middle one of the customers with that name. */
-export async function find(tables: Warehouse, d: number, who: Who): Promise<RowOf<typeof TYPES.customer>> {
-  if (typeof who === "number") return loaded(tables.customer.get([d, who]));
-  const { rows } = await tables.customer.by("byName").page({ prefix: [d, who] });
+export async function find(
+  tables: Warehouse,
+  d: number,
+  selector: CustomerSelector,
+): Promise<RowOf<typeof TYPES.customer>> {
+  if (typeof selector === "number") return loaded(tables.customer.get([d, selector]));
+  const { rows } = await tables.customer.by("byName").page({ prefix: [d, selector] });
   return loaded(rows[Math.ceil(rows.length / 2) - 1]);
 }

@@ -1,11 +1,16 @@
 /** The two transactions that only read: order-status (clause 2.6) and stock-level (clause 2.8). */
-import { find, type Who } from "./payment.ts";
+import { type CustomerSelector, find } from "./payment.ts";
 import { loaded, type TableTransaction, Warehouse } from "./schema.ts";
 
 /** @returns the lines of the customer's newest order */
-export async function orderStatus(tx: TableTransaction, w: number, d: number, who: Who): Promise<number> {
+export async function orderStatus(
+  tx: TableTransaction,
+  w: number,
+  d: number,
+  selector: CustomerSelector,
+): Promise<number> {
   const tables = new Warehouse(tx, w);
-  const { customer } = await find(tables, d, who);
+  const { customer } = await find(tables, d, selector);
   const { rows } = await tables.order
     .by("byCustomer")
     .page({ prefix: [d, customer], reverse: true, limit: 1 });

@@ -9,7 +9,7 @@ import { checkConsistency } from "./consistency.ts";
 import { delivery } from "./delivery.ts";
 import { load } from "./load.ts";
 import { drawNewOrder, newOrder, UnusedItem } from "./new-order.ts";
-import { drawPayment, drawWho, payment } from "./payment.ts";
+import { drawCustomerSelector, drawPayment, payment } from "./payment.ts";
 import { orderStatus, stockLevel } from "./queries.ts";
 import { type Scale, STANDARD } from "./scale.ts";
 import type { TableStore } from "./schema.ts";
@@ -88,9 +88,9 @@ export class Tpcc implements Workload {
 
   #orderStatus(random: Prng, warehouse: number): Unit {
     const district = random.integer(1, this.scale.districts);
-    const who = drawWho(random, this.scale);
+    const selector = drawCustomerSelector(random, this.scale);
     const run = async (store: TableStore): Promise<Outcome> => {
-      await store.transact((tx) => orderStatus(tx, warehouse, district, who), READ_ONLY);
+      await store.transact((tx) => orderStatus(tx, warehouse, district, selector), READ_ONLY);
       return "committed";
     };
     return { kind: "order-status", run };

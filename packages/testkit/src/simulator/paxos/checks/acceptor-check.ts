@@ -95,8 +95,8 @@ export class AcceptorCheck {
       if (slot < message.from || slot <= message.decided) continue;
       if (message.through !== 0 && slot > message.through) continue;
       if (durable.learned || compare(durable.ballot, message.ballot) >= 0) continue;
-      const told = message.entries.find((entry) => entry.slot === slot);
-      const isReported = told !== undefined && compare(told.ballot, durable.ballot) >= 0;
+      const reportedEntry = message.entries.find((entry) => entry.slot === slot);
+      const isReported = reportedEntry !== undefined && compare(reportedEntry.ballot, durable.ballot) >= 0;
       ensure(
         isReported || (message.doubtful as readonly number[]).includes(slot),
         "promise-hides-entry",

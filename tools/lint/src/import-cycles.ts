@@ -11,7 +11,7 @@ const IMPORTED = /\b(?:from|import)\s*\(?\s*"(\.{1,2}\/[^"]+)"/g;
 /**
  * The groups of files below `folder` that import each other in a cycle, each sorted, as paths relative to it.
  */
-export function importCircles(folder: string): string[][] {
+export function importCycles(folder: string): string[][] {
   const imports = new Map<string, string[]>();
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !/\.[cm]?tsx?$/.test(entry.name)) continue;
@@ -22,14 +22,14 @@ export function importCircles(folder: string): string[][] {
       [...text.matchAll(IMPORTED)].map(([, path]) => join(dirname(file), path!)),
     );
   }
-  return circlesOf(imports)
-    .map((circle) => circle.map((file) => relative(folder, file)).sort())
+  return cyclesOf(imports)
+    .map((cycle) => cycle.map((file) => relative(folder, file)).sort())
     .sort((a, b) => (a[0]! < b[0]! ? -1 : 1));
 }
 
 /** The strongly connected components with more than one node, or with an edge to itself (Tarjan 1972). */
-function circlesOf(edges: ReadonlyMap<string, readonly string[]>): string[][] {
-  const circles: string[][] = [];
+function cyclesOf(edges: ReadonlyMap<string, readonly string[]>): string[][] {
+  const cycles: string[][] = [];
   const order = new Map<string, number>();
   const stack: string[] = [];
 
@@ -46,11 +46,11 @@ function circlesOf(edges: ReadonlyMap<string, readonly string[]>): string[][] {
     }
     if (least === own) {
       const members = stack.splice(stack.lastIndexOf(node));
-      if (members.length > 1 || next.includes(node)) circles.push(members);
+      if (members.length > 1 || next.includes(node)) cycles.push(members);
     }
     return least;
   };
 
   for (const node of edges.keys()) if (!order.has(node)) visit(node);
-  return circles;
+  return cycles;
 }

@@ -18,7 +18,7 @@ interface Used {
   clientSeconds: number;
 }
 
-export class ProcessorTime {
+export class CpuTime {
   readonly #members: readonly MemberProcess[];
   /** The CPU time of all idle members per second. */
   readonly idlePerSecond: number;
@@ -30,12 +30,12 @@ export class ProcessorTime {
   }
 
   /** Measures the idle members. Nothing else may use them during this time. */
-  static async of(members: readonly MemberProcess[]): Promise<ProcessorTime> {
+  static async of(members: readonly MemberProcess[]): Promise<CpuTime> {
     await new Promise((resolve) => setTimeout(resolve, SETTLING_MS));
     const [started, before] = [performance.now(), await secondsOf(members)];
     await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
     const used = (await secondsOf(members)) - before;
-    return new ProcessorTime(members, (used * 1000) / (performance.now() - started));
+    return new CpuTime(members, (used * 1000) / (performance.now() - started));
   }
 
   /** Adds the CPU time of `run` to that of the case `name`. */

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { importCircles } from "./import-circles.ts";
+import { importCycles } from "./import-cycles.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
@@ -11,18 +11,18 @@ const packages = ["apps", "packages", "tools"]
   .filter((path) => existsSync(join(ROOT, path, "src")));
 
 test.each(packages)("%s has no import cycles", (path) => {
-  expect(importCircles(join(ROOT, path, "src"))).toEqual([]);
+  expect(importCycles(join(ROOT, path, "src"))).toEqual([]);
 });
 
 test("finds cycles of any length, including type imports, and ignores comments", () => {
-  const folder = mkdtempSync(join(tmpdir(), "khonsu-circles-"));
+  const folder = mkdtempSync(join(tmpdir(), "khonsu-cycles-"));
   try {
     mkdirSync(join(folder, "b"));
     writeFileSync(join(folder, "a.ts"), 'import type { B } from "./b/b.ts";\n');
     writeFileSync(join(folder, "b", "b.ts"), 'export {\n  type C,\n} from "../c.ts";\n');
     writeFileSync(join(folder, "c.ts"), 'const a = await import("./a.ts");\n');
     writeFileSync(join(folder, "d.ts"), '// import "./d.ts"\nimport "./a.ts";\nimport "vitest";\n');
-    expect(importCircles(folder)).toEqual([["a.ts", "b/b.ts", "c.ts"]]);
+    expect(importCycles(folder)).toEqual([["a.ts", "b/b.ts", "c.ts"]]);
   } finally {
     rmSync(folder, { recursive: true });
   }
