@@ -105,7 +105,10 @@ test("an interrupted restore resumes, and existing keys are kept unless replacin
   expect(result).toEqual({ rows: 150, keys: 150, skipped: 64 });
   expect(await contents(target)).toEqual(await contents(db));
   const again = restore(clientOf(target), place("a.khonsu"), { exists: "fail" }, quiet);
-  await expect(again).rejects.toMatchObject({ code: "KHONSU_KEY_EXISTS" });
+  await expect(again).rejects.toMatchObject({
+    code: "KHONSU_KEY_EXISTS",
+    message: expect.stringMatching(/give --exists replace to overwrite it$/),
+  });
   await target.transact((tx) => tx.delete("k7"));
   await restore(clientOf(target), place("a.khonsu"), { exists: "replace" }, quiet);
   expect(await contents(target)).toEqual(await contents(db));

@@ -1,5 +1,7 @@
 /** `khonsu backup`: writes all keys of one snapshot to a file. */
+
 import { Command } from "commander";
+import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
 import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
 import { type ConnectionFlags, withConnection } from "./options.ts";
@@ -29,5 +31,5 @@ async function backup(
   await using store = await openStore(flags, { readOnly: true });
   const progress = createProgress(flags.quiet === true);
   const { rows, keys } = await copyWith(store, flags, (source) => backUp(source, path, progress));
-  process.stderr.write(`${rows} rows of ${keys} ${keys === 1 ? "key" : "keys"}\n`);
+  process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

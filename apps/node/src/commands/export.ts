@@ -1,5 +1,7 @@
 /** `khonsu export`: writes many keys to one file, or to a directory of files. */
+
 import { Command, Option } from "commander";
+import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
 import { withConsistency } from "./flags/consistency-flags.ts";
 import type { ExportFlags } from "./flags/transfer-flags.ts";
@@ -51,5 +53,5 @@ async function exportFile(path: string, flags: ExportFlags): Promise<void> {
   const progress = createProgress(flags.quiet === true);
   const run = flags.split ? exportToDirectory : exportToFile;
   const { rows, keys } = await copyWith(store, flags, (source) => run(source, path, flags, progress));
-  process.stderr.write(`${rows} rows of ${keys} ${keys === 1 ? "key" : "keys"}\n`);
+  process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

@@ -1,5 +1,7 @@
 /** `khonsu import`: loads files as one table, or splits them into many keys. */
+
 import { Command, Option } from "commander";
+import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
 import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
 import type { ImportFlags } from "./flags/transfer-flags.ts";
@@ -94,5 +96,5 @@ async function importFiles(files: readonly string[], flags: ImportFlags): Promis
   await using store = await openStore(flags, { create: true });
   const { rows, keys, skipped } = await runImport(store, files, flags, createProgress(flags.quiet === true));
   const resumed = skipped > 0 ? `, ${skipped} of them before it was interrupted` : "";
-  process.stderr.write(`${rows} rows under ${keys} ${keys === 1 ? "key" : "keys"}${resumed}\n`);
+  process.stderr.write(`${counted(rows, "row")} under ${counted(keys, "key")}${resumed}\n`);
 }

@@ -1,5 +1,7 @@
 /** `khonsu restore`: writes the content of a backup to a store. */
+
 import { Command, Option } from "commander";
+import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
 import { type ConnectionFlags, withConnection } from "./options.ts";
 
@@ -37,5 +39,5 @@ async function restoreFile(path: string, flags: RestoreFlags): Promise<void> {
   );
   await using store = await openStore(flags, { create: true });
   const { rows, keys } = await restore(store, path, flags, createProgress(flags.quiet === true));
-  process.stderr.write(`${rows} rows under ${keys} ${keys === 1 ? "key" : "keys"}\n`);
+  process.stderr.write(`${counted(rows, "row")} under ${counted(keys, "key")}\n`);
 }

@@ -101,6 +101,9 @@ async function start(flags: StartFlags): Promise<void> {
     const status = node.status();
     announceNode(opened);
     const isFound = addressesHere().includes(node.address);
-    process.stdout.write(welcome({ command: commandName(), status, folder, isFound, config, secret }));
+    const hasOwnFolder = data !== undefined;
+    process.stdout.write(
+      welcome({ command: commandName(), status, folder, hasOwnFolder, isFound, config, secret }),
+    );
   });
 }

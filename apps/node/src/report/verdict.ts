@@ -86,6 +86,7 @@ function cutOffPoint(seenBy: number, silent: readonly NodeReport[]): string {
 }
 
 function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardReport[]): string {
+  if (stopped.length === 0 && shards.length === 1) return "Reads and writes continue.";
   if (stopped.length === 0) return `All ${shards.length} shards continue with reads and writes.`;
   const going =
     stopped.length === shards.length ? "" : ` The other ${shards.length - stopped.length} shards continue.`;

@@ -13,6 +13,8 @@ export interface WelcomeParts {
   readonly command: string;
   readonly status: NodeStatus;
   readonly folder: string;
+  /** Whether `--data` chose the folder. Default: false. */
+  readonly hasOwnFolder?: boolean;
   /** Whether commands find the node without options. */
   readonly isFound: boolean;
   readonly config: Pick<NodeConfig, "listen" | "tls" | "tokens"> & Partial<Pick<NodeConfig, "pages">>;
@@ -45,7 +47,7 @@ export function welcome(parts: WelcomeParts): string {
     isLocal
       ? `Other machines reach a node that is started with --host and the address of its machine.`
       : `On another machine: ${joinFromElsewhere(parts)}`,
-    `Ctrl-C stops this node. ${command} start continues with its data.`,
+    `Ctrl-C stops this node. ${command} start${parts.hasOwnFolder === true ? " with the same --data" : ""} continues with its data.`,
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -1,7 +1,9 @@
 /** Prints the cluster report as text for a terminal. */
+
 import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
 import colors from "picocolors";
+import { counted } from "../../counted.ts";
 import type { ClusterReport, NodeReport, ShardReport, Verdict } from "../../report/cluster-report.ts";
 
 /** With more shards than this, only those with problems are listed, unless the user asks for all. */
@@ -27,7 +29,7 @@ function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: n
   const ready = nodes.filter(({ standing }) => standing === "ready").length;
   const standing = `${ready} of ${nodes.length} nodes ready`;
   const well = verdict.level === "well" ? ", all well" : "";
-  const rest = `${shards.length} shards${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : well}`;
+  const rest = `${counted(shards.length, "shard")}${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : well}`;
   return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(standing) : colors.red(standing)}, ${rest}`;
 }
 

@@ -61,7 +61,11 @@ export async function restore(
   const { digest, bytes, snapshot } = manifest;
   // Earlier releases split a backup into different parts, so their progress records must not match.
   const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-tables`;
-  const run = new Import(store, source, { ...options, prefix: "" });
+  const run = new Import(store, source, {
+    ...options,
+    prefix: "",
+    remedy: "give --exists replace to overwrite it",
+  });
   const phase = progress.begin(`Restoring ${path}`, bytes);
   let read = 0;
   const onEntry = (size: number): void => {

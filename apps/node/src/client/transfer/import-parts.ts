@@ -17,6 +17,8 @@ export interface ImportOptions {
   readonly prefix: string;
   /** What to do if a key already exists. */
   readonly exists: "fail" | "replace" | "append";
+  /** The advice if a key exists, for a command with other options than `import`. */
+  readonly remedy?: string;
   readonly restart?: true;
   /** Runs after the last part, while an interruption can still be resumed. It receives the written keys. */
   readonly finish?: ((keys: ReadonlySet<string>) => Promise<void>) | undefined;
@@ -234,7 +236,7 @@ export class Import {
           fits = false;
           continue;
         }
-        if (code === "KHONSU_VERSION_MISMATCH") throw keyExists(keys, error);
+        if (code === "KHONSU_VERSION_MISMATCH") throw keyExists(keys, error, this.#options.remedy);
         // Without a note, nothing shows whether the part is in the store.
         if (
           this.#source === undefined ||
@@ -281,16 +283,15 @@ function isNoteOf(note: ImportNote | undefined, source: string, { parts, rows }:
   return note !== undefined && note.source === source && note.parts === parts && note.rows === rows;
 }
 
-function keyExists(keys: readonly string[], cause: unknown): CommandError {
+const IMPORT_REMEDY = "give --exists replace, --exists append, or another --prefix";
+
+function keyExists(keys: readonly string[], cause: unknown, remedy = IMPORT_REMEDY): CommandError {
   const which =
     keys.length === 1
       ? JSON.stringify(keys[0])
       : `One of ${JSON.stringify(keys[0])} and ${keys.length - 1} more keys`;
-  return new CommandError(
-    `${which} is there already: give --exists replace, --exists append, or another --prefix`,
-    {
-      code: "KHONSU_KEY_EXISTS",
-      cause,
-    },
-  );
+  return new CommandError(`${which} is there already: ${remedy}`, {
+    code: "KHONSU_KEY_EXISTS",
+    cause,
+  });
 }
