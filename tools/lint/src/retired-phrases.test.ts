@@ -11,8 +11,15 @@ const RETIRED: readonly (readonly [RegExp, string])[] = [
   [/\bunder way\b/i, "in progress"],
   [/\bprocessor time\b/i, "CPU time"],
   [/\b(commits|transactions|writes) a second\b/, "per second"],
-  [/\b(nodes|replicas?) at hand\b/, "reachable"],
+  [/\bat hand\b/, "reachable"],
   [/\bthe giver\b/i, "the source shard"],
+  [/\bthe taker\b/i, "the target shard"],
+  [/\bby itself\b/i, "automatically, or alone"],
+  [/\bby hand\b/i, "manually"],
+  [/\bwhoever\b/i, "the caller, or the name of the component"],
+  [/\b(go|goes) on\b(?! to)/i, "resume, or continue"],
+  [/\bchores?\b/i, "background task"],
+  [/\bthe shifts? of keys\b/i, "key migration"],
   [/\bcertificates are believed\b/, "trusted"],
 ];
 

@@ -3,7 +3,7 @@
  *
  * `codec.ts` describes a message once for both directions, on top of `wire-writer.ts` and `wire-reader.ts`.
  * The messages of a shard are described in the files called `…-codec.ts`. The codecs of messages that each
- * commit sends are written by hand, because they then take half the time.
+ * commit sends are hand-written, because they then take half the time.
  */
 
 export type { Tagged } from "./codec.ts";

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes transactions, commitments, ranges and ids (proto/khonsu/shard/v1/transaction.proto).
- * Most of these codecs are written by hand, because each commit sends them in several messages. Those built
+ * Most of these codecs are hand-written, because each commit sends them in several messages. Those built
  * with `record` take about twice the time.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes the writes of a transaction (`Write` of proto/khonsu/shard/v1/transaction.proto). This
- * codec is written by hand, because each write is encoded and decoded several times during a commit.
+ * codec is hand-written, because each write is encoded and decoded several times during a commit.
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type {

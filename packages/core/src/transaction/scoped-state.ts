@@ -108,7 +108,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     }
     if (this.isManaged) {
       const why = "transact commits when its body returns, and rolls back when it throws";
-      throw new KhonsuError("KHONSU_TRANSACTION_BUSY", `Cannot ${what} by hand: ${why}`);
+      throw new KhonsuError("KHONSU_TRANSACTION_BUSY", `Cannot ${what} manually: ${why}`);
     }
   }
 

@@ -25,7 +25,7 @@ export class FollowerProgress {
   private readonly timeoutTicks: number;
 
   /**
-   * @param patience after this many ticks without a response the leader stops sending entries to the member.
+   * @param timeout after this many ticks without a response the leader stops sending entries to the member.
    */
   constructor(replica: ReplicaId, next: Slot, now: number, timeout: number) {
     this.replica = replica;

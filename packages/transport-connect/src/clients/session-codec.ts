@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes the messages of `ClientService.Session`. This codec is written by hand, because every
+ * Encodes and decodes the messages of `ClientService.Session`. This codec is hand-written, because every
  * transaction sends some of them. Its bytes are the same as those of the generated code. Unknown fields are
  * skipped, because later versions may add some.
  */

@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes ballots. This codec is written by hand, because nearly every message has a ballot. A
+ * Encodes and decodes ballots. This codec is hand-written, because nearly every message has a ballot. A
  * ballot of zeros is an empty message.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes entries of the log. This codec is written by hand, because replication sends entries
+ * Encodes and decodes entries of the log. This codec is hand-written, because replication sends entries
  * all the time. An entry keeps its checksum in transit, so that the receiver also detects corruption on the
  * network. Commands are copied out of the received bytes. A view would keep the whole batch in memory, with
  * hundreds of messages of other groups.

@@ -66,7 +66,7 @@ export class CpuTime {
       "nodes µs an operation": Math.round(nodes),
       "clients µs an operation": Math.round(clients),
       "together µs": Math.round(nodes + clients),
-      "processors used by nodes": rounded(memberSeconds / seconds),
+      "cores used by nodes": rounded(memberSeconds / seconds),
       "by clients": rounded(clientSeconds / seconds),
     };
   }

@@ -67,7 +67,7 @@ function latencyGoal(rows: readonly MeasuredRow[], operation: Operation, name: s
 function idleGoal(details: readonly Detail[]): Goal[] {
   const idle = (subject: string): number => {
     const row = details.find((each) => each["while nothing happens"] === subject);
-    return Number(row?.["processor ms a second, all nodes"] ?? Number.NaN);
+    return Number(row?.["CPU ms per second, all nodes"] ?? Number.NaN);
   };
   const ratio = idle(SUBJECTS.khonsu) / idle(SUBJECTS.etcd);
   if (Number.isNaN(ratio)) return [];
@@ -80,7 +80,7 @@ function replication(details: readonly Detail[]): Goal[] {
   if (leader === undefined) return [];
   const beside = (what: string, column: string): Goal => {
     const percent = Number(leader[column]);
-    const goal = `writes a processor second on the leader: at least two thirds of ${what}`;
+    const goal = `writes per CPU second on the leader: at least two thirds of ${what}`;
     return ratioGoal(goal, percent / 100, { atLeast: REPLICATED_PERCENT / 100 });
   };
   return [

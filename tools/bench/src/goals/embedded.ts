@@ -26,7 +26,7 @@ export const coreGoals: GoalsOf = ({ rows }) => {
     const goal = `transactions per second: at least ${least} ${spoken}`;
     const made = ratioGoal(goal, peer.ratio_to_khonsu, { atLeast: bound });
     const ratio = Number((manual.ops_per_s / peer.ops_per_s).toPrecision(3));
-    return [{ ...made, figure: `${made.figure}; by hand ${ratio} ×` }];
+    return [{ ...made, figure: `${made.figure}; manually ${ratio} ×` }];
   });
 };
 

@@ -26,7 +26,7 @@ test("the cluster: five times etcd, two thirds of its latency, its idle time, tw
   });
   const idle = (subject: string, milliseconds: number) => ({
     "while nothing happens": subject,
-    "processor ms a second, all nodes": milliseconds,
+    "CPU ms per second, all nodes": milliseconds,
   });
   const details = [
     idle(SUBJECTS.khonsu, 30),
@@ -58,13 +58,13 @@ test("core: transact and manual transactions against the peers; a missing peer i
   const name = "2 reads + 2 writes over 10,000 keys";
   const rows = [
     row(name, "khonsu serializable", 1000, 1000),
-    row(name, "khonsu serializable, begin and commit by hand", 1200, 1000),
+    row(name, "khonsu serializable, manual begin and commit", 1200, 1000),
     row(name, "effect 4 TxRef", 40, 1000),
     row(name, "plain Map, no transactions", 10_000, 1000),
   ];
   expect(coreGoals({ rows, details: [] }).map(({ figure, isMet }) => [figure, isMet])).toEqual([
-    ["25 ×; by hand 30 ×", true],
-    ["0.1 ×; by hand 0.12 ×", false],
+    ["25 ×; manually 30 ×", true],
+    ["0.1 ×; manually 0.12 ×", false],
   ]);
 });
 

@@ -35,7 +35,7 @@ export function byTimes(before: Times, after: Times): MachineLoad {
   const others = after.busy - before.busy - (after.own - before.own);
   const share = Math.max(0, others) / Math.max(1, after.total - before.total);
   return {
-    text: `other processes took ${Math.round(share * 100)} % of the processors meanwhile`,
+    text: `other processes took ${Math.round(share * 100)} % of the CPU time meanwhile`,
     isBusy: share > BUSY_SHARE,
   };
 }

@@ -16,7 +16,7 @@ const from: Provenance = {
   command: "pnpm bench core",
   machine: "2 × AMD EPYC",
   versions: ["node 24.0.0"],
-  load: { text: "other processes took 3 % of the processors meanwhile", isBusy: false },
+  load: { text: "other processes took 3 % of the CPU time meanwhile", isBusy: false },
   date: "2026-01-02",
 };
 
@@ -115,14 +115,14 @@ test("the load excludes the suite's own processes and I/O wait", () => {
   const before = timesFrom(machine(100, 100), self(10));
   expect(before).toEqual({ busy: 105, total: 255, own: 16 });
   const quiet = byTimes(before, timesFrom(machine(190, 110), self(90)));
-  expect(quiet).toEqual({ text: "other processes took 10 % of the processors meanwhile", isBusy: false });
+  expect(quiet).toEqual({ text: "other processes took 10 % of the CPU time meanwhile", isBusy: false });
   expect(byTimes(before, timesFrom(machine(190, 110), self(70))).isBusy).toBe(true);
 });
 
 test("the load of this machine is reported", async () => {
   const { text } = await (await watchLoad())();
   expect(text).toMatch(
-    /^(other processes took \d+ % of the processors meanwhile|a load average of [\d.]+ before)$/,
+    /^(other processes took \d+ % of the CPU time meanwhile|a load average of [\d.]+ before)$/,
   );
 });
 

@@ -108,7 +108,7 @@ function row(
     "check s": Number((checkMs / 1000).toFixed(2)),
     // The time of all threads, including the garbage collector's. On a busy machine it says more than elapsed
     // time.
-    "processor s": Number(((cpu.user + cpu.system) / 1e6).toFixed(2)),
+    "CPU s": Number(((cpu.user + cpu.system) / 1e6).toFixed(2)),
     "operations/s": Math.round(count / ((readMs + checkMs) / 1000)),
     "peak memory MB": Math.round(process.resourceUsage().maxRSS / 1024),
   };

@@ -39,7 +39,7 @@ test.runIf(isLong)("three nodes of Khonsu, and their cost of replication", () =>
     const rows = await costOfReplication(cluster, 200);
     expect(rows.map((row) => row["of embedded %"])[0]).toBe(100);
     expect(rows.map((row) => row["of one node %"])[1]).toBe(100);
-    const costs = rows.map((row) => Number(row["processor µs a write"]));
+    const costs = rows.map((row) => Number(row["CPU µs a write"]));
     for (const cost of costs) expect(cost).toBeGreaterThan(0);
     expect(costs[3]).toBeGreaterThanOrEqual(costs[2]!);
   }),

@@ -143,6 +143,6 @@ function cpuRows(driven: readonly Driven[], rows: readonly MeasuredRow[]): Detai
 function idleRow({ subject, time }: Driven): Detail {
   return {
     "while nothing happens": SUBJECTS[subject],
-    "processor ms a second, all nodes": Math.round(time.idlePerSecond * 1000),
+    "CPU ms per second, all nodes": Math.round(time.idlePerSecond * 1000),
   };
 }

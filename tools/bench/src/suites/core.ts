@@ -56,7 +56,7 @@ function readWrite(isolation: IsolationLevel): Subject {
   });
 }
 
-const manual = khonsu("khonsu serializable, begin and commit by hand", (db) => {
+const manual = khonsu("khonsu serializable, manual begin and commit", (db) => {
   const next = pickKeys(keys);
   return async (operations) => {
     for (let i = 0; i < operations; i++) {

@@ -35,8 +35,8 @@ export async function costOfReplication(three: TestCluster, count: number): Prom
   const embedded = await embeddedCost(count);
   const row = (what: string, microseconds: number): Detail => ({
     [`write of one key of ${SEALED.length} bytes, ${IN_FLIGHT} in flight`]: what,
-    "processor µs a write": Math.round(microseconds),
-    "writes a processor second": Math.round(1e6 / microseconds),
+    "CPU µs a write": Math.round(microseconds),
+    "writes per CPU second": Math.round(1e6 / microseconds),
     "of embedded %": Math.round((100 * embedded) / microseconds),
     "of one node %": Math.round((100 * alone.leader) / microseconds),
   });

@@ -96,7 +96,7 @@ function header({ report, problem, isPaused }, { togglePause }) {
     </div>
     <div class="standing">
       <span class="pill ${LEVELS[level]}">${level}</span>
-      <button type="button" class="pill ${live[0]}" aria-pressed=${isPaused ? "true" : "false"} @click=${togglePause} title=${isPaused ? "Go on" : "Pause"}>
+      <button type="button" class="pill ${live[0]}" aria-pressed=${isPaused ? "true" : "false"} @click=${togglePause} title=${isPaused ? "Resume" : "Pause"}>
         <i class="dot"></i>${live[1]}
       </button>
     </div>
