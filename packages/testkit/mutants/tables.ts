@@ -132,6 +132,13 @@ const mutants: readonly Mutant[] = [
     search: "if (isUpsert) yield* checkingDistinct(table, rows, key);",
     replace: "",
   },
+  {
+    name: "tb-13-timeout-during-build",
+    description: "A coordinator gives up while a participant builds an index.",
+    file: cluster("coordination/coordinator-driver.ts"),
+    search: "!participants.some(isPreparing)",
+    replace: "isPreparing !== undefined",
+  },
 ];
 
 export const tablesMutants: MutantSuite = {
@@ -140,7 +147,7 @@ export const tablesMutants: MutantSuite = {
     5,
     { root: "core", args: "declared-tables" },
     { root: "cluster", args: "unique-locks sliced-apply" },
-    { root: "testkit", args: "src/transaction-suite declared-tables" },
+    { root: "testkit", args: "src/transaction-suite declared-tables definition-changes" },
   ),
   mutants,
 };

@@ -18,6 +18,7 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { type Commitment, mergeCommitments, type ShardTransaction } from "../shard/transaction.ts";
+import { uploadApplyMs } from "../shard/uploads/payloads.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
 import { CommitsHere, type LedHere } from "./commits-here.ts";
 import { Participants, type ParticipantsOptions } from "./participants.ts";
@@ -26,6 +27,8 @@ type Effects = readonly CoordinatorEffect<ShardTransaction, Commitment, Refusal>
 
 export interface CoordinatorDriverOptions extends ParticipantsOptions {
   readonly ledHere: LedHere & ParticipantsOptions["ledHere"];
+  /** Whether this node's replica of a shard is building an index, which delays the shard's responses. */
+  readonly isPreparing?: (shard: number) => boolean;
   readonly runtime: Runtime;
   /** The length of a tick, in milliseconds. Default 10. */
   readonly tickMs?: number;
@@ -83,7 +86,7 @@ export class CoordinatorDriver implements CommitCoordinator {
     requests: ReadonlyMap<number, ShardTransaction>,
     beginning: Beginning,
   ): Promise<CommitResult> {
-    const { runtime } = this.#options;
+    const { isPreparing = () => false, runtime } = this.#options;
     const task = {
       id,
       participants: [...participants].sort((a, b) => a - b),
@@ -91,7 +94,7 @@ export class CoordinatorDriver implements CommitCoordinator {
       merge: mergeCommitments,
     };
     const seed = Math.floor(runtime.random() * 2 ** 32);
-    const paced = { pace: this.#pace, seed };
+    const paced = { pace: this.#paceFor(requests), seed };
     const coordinator = new PacedCoordinator<ShardTransaction, Commitment, Refusal>(task, paced);
     return new Promise((resolve) => {
       const carryOut = (effects: Effects, isAgain: boolean): void => {
@@ -108,12 +111,26 @@ export class CoordinatorDriver implements CommitCoordinator {
       };
       const tick = (): void => {
         if (coordinator.state.phase === "done") this.#ticks.delete(tick);
-        else carryOut(coordinator.tick(), true);
+        // TB-13: the time for which a participant builds an index counts towards no timeout.
+        else if (!participants.some(isPreparing)) carryOut(coordinator.tick(), true);
       };
       carryOut(coordinator.begin(beginning), false);
       this.#ticks.add(tick);
       this.#timer.setFor(runtime.now() + this.#tickMs);
     });
+  }
+
+  /** The shards may be on other nodes, or slower than this node's replicas. */
+  #paceFor(requests: ReadonlyMap<number, ShardTransaction>): PaceOptions {
+    const pace = this.#pace;
+    const ticks = Math.ceil(uploadApplyMs(requests) / this.#tickMs);
+    if (ticks === 0) return pace;
+    const { decideTimeoutTicks, prepareTimeoutTicks } = pace;
+    return {
+      ...pace,
+      decideTimeoutTicks: decideTimeoutTicks + ticks,
+      prepareTimeoutTicks: prepareTimeoutTicks + ticks,
+    };
   }
 
   /** @returns when the next tick is due */

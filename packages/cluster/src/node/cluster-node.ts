@@ -114,6 +114,7 @@ export class ClusterNode {
       transport: local,
       leaderOf,
       ledHere: (shard) => this.#ledHere(shard),
+      isPreparing: (shard) => this.#hosted.get(shard)?.replica.log.isPreparing === true,
       ...(tickMs === undefined ? {} : { tickMs }),
     });
   }
@@ -310,6 +311,8 @@ export class ClusterNode {
       hosted.recovery = undefined;
       return;
     }
+    // TB-13: a transaction may stay prepared here while another participant builds an index.
+    if (this.replicas.some(({ log }) => log.isPreparing)) return;
     const { machine } = replica.log;
     if (hosted.recovery?.machine !== machine) {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);

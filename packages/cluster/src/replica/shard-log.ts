@@ -33,6 +33,7 @@ export class ShardLog implements LogApplication {
   /** The command that `prepare` has decoded for the next `apply`. */
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
+  #isPreparing = false;
   #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
@@ -92,7 +93,16 @@ export class ShardLog implements LogApplication {
     this.#next = decodeCommand(command);
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
-    return steps && inSlices(this.#runtime, steps);
+    if (steps === undefined) return undefined;
+    this.#isPreparing = true;
+    return inSlices(this.#runtime, steps).finally(() => {
+      this.#isPreparing = false;
+    });
+  }
+
+  /** Whether later entries are waiting for an expensive one. */
+  get isPreparing(): boolean {
+    return this.#isPreparing;
   }
 
   apply(_index: number, command: Uint8Array): Applied {

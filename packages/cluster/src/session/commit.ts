@@ -12,7 +12,7 @@ import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
+import { type Commitment, changesDefinition, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
@@ -175,6 +175,8 @@ function homeOf(
     ([shard, request]) => [shard, uploadedBytes(request)] as const,
   ).reduce((a, b) => (b[1] > a[1] ? b : a));
   if (bytes > 0) return largest;
+  const indexing = shardOfLargestRedefined(tx, requests);
+  if (indexing !== undefined) return indexing;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.values()) {
     const wanted = session.turnBoard.wanted(key);
@@ -184,6 +186,22 @@ function homeOf(
     }
   }
   return home;
+}
+
+/** TB-13: building an index may take longer than the timeout of a prepare. Undefined: no rows are indexed. */
+function shardOfLargestRedefined(
+  tx: ClusterState,
+  requests: ReadonlyMap<number, ShardTransaction>,
+): number | undefined {
+  let largest: number | undefined;
+  let most = 0;
+  for (const [shard, { writes }] of requests) {
+    for (const write of writes) {
+      const rows = changesDefinition(write) ? tx.tables.knownRowCount(write.key) : 0;
+      if (rows > most) [largest, most] = [shard, rows];
+    }
+  }
+  return largest;
 }
 
 function clockSkew(transactionId: TransactionId): ClusterError {

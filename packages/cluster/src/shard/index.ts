@@ -38,6 +38,7 @@ export type { FoundRows } from "./tables/table-queries.ts";
 export { summaryOf } from "./tables/table-summary.ts";
 export {
   type Commitment,
+  changesDefinition,
   LATEST_VERSION,
   MERGE_VERSION,
   type MergeBy,
@@ -54,5 +55,5 @@ export {
   WIDENING_VERSION,
   type Write,
 } from "./transaction.ts";
-export { uploadedBytes } from "./uploads/payloads.ts";
+export { uploadApplyMs } from "./uploads/payloads.ts";
 export { type Validation, type ValidationResult, validate } from "./validate.ts";

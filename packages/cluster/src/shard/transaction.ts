@@ -146,6 +146,11 @@ export function usesTables({ rows = [], uploads, writes }: ShardTransaction): bo
   return rows.some(({ query, isCountOnly }) => query !== undefined || isCountOnly) || writes.some(isNewWrite);
 }
 
+/** Whether the write defines or alters a table that keeps its rows. @internal */
+export function changesDefinition({ operation }: Write): boolean {
+  return operation.kind === "merge" && operation.steps.some(({ change }) => change !== undefined);
+}
+
 export function versionOf({ knowsTables, rows, writes }: ShardTransaction): number {
   if (knowsTables === true) return TABLES_VERSION;
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")

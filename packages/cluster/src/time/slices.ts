@@ -3,7 +3,8 @@ import type { Runtime } from "@khonsu/core";
 import type { Steps } from "@khonsu/core/tables";
 import { pause } from "./pause.ts";
 
-const SLICE_MS = 20;
+/** A heartbeat and its response need several turns of the event loop on each node. */
+const SLICE_MS = 5;
 
 /** The first step runs in a later turn of the event loop. */
 export async function inSlices(runtime: Runtime, steps: Steps<void>): Promise<void> {

@@ -44,6 +44,7 @@ export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<v
     else yield* sorter.sort(from, to);
     for (let start = from, end = from + 1; start < to; start = end++) {
       while (end < to && keys[end] === keys[start]) end++;
+      if (++work % SLICE_ROWS === 0) yield;
       if (end - start > 1)
         pending.push({
           from: start,

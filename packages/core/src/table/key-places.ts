@@ -113,15 +113,18 @@ export class KeyPlaces {
   /**
    * Whether the version has the key in a row other than `place`. `find` cannot determine this: which of two
    * row ids it returns depends on earlier searches and on other versions.
+   *
+   * @param end rows from this id on are ignored
    */
-  hasOther(key: KeyValue, place: number, version: KeyedPlaces): boolean {
+  hasOther(key: KeyValue, place: number, version: KeyedPlaces, end = Number.POSITIVE_INFINITY): boolean {
     const hash = hashOf(key);
     const { places, tags } = this.#tables[this.#tableOf(hash)]!;
     const mask = places.length - 1;
     const tag = tagOf(hash);
     for (let at = hash & mask; places[at] !== 0; at = (at + 1) & mask) {
       const other = places[at]! - 1;
-      if (tags[at] === tag && other !== place && isSameKey(version.keyAt(other), key)) return true;
+      if (tags[at] === tag && other !== place && other < end && isSameKey(version.keyAt(other), key))
+        return true;
     }
     return false;
   }

@@ -612,7 +612,8 @@ export class Rows implements KeyedPlaces, RowTable {
     for (let place = this.#indexed; place < places; place++) {
       const key = this.keyAt(place);
       if (key === null || key === undefined) continue;
-      if (this.#index.hasOther(key, place, this)) throw this.#duplicate(key, name);
+      // A refused transaction may have indexed later rows, which must not change the reported key (TX-41).
+      if (this.#index.hasOther(key, place, this, place)) throw this.#duplicate(key, name);
       this.#index = this.#index.add(key, place, this);
     }
     this.#indexed = Math.max(this.#indexed, places);

@@ -24,19 +24,14 @@ export interface ApplyQueueOptions {
 export class ApplyQueue {
   private readonly options: ApplyQueueOptions;
   private waiting: OrderedEffect[] = [];
-  private appliedBeforePause: Slot | undefined = undefined;
+  private isPaused = false;
 
   constructor(options: ApplyQueueOptions) {
     this.options = options;
   }
 
-  /** The last slot that was applied; undefined unless the queue is paused. */
-  get pausedAt(): Slot | undefined {
-    return this.appliedBeforePause;
-  }
-
   push(effect: OrderedEffect): void {
-    if (this.appliedBeforePause !== undefined) this.waiting.push(effect);
+    if (this.isPaused) this.waiting.push(effect);
     else if (effect.kind === "decided") this.applyFrom(effect, 0, false);
     else this.options.carryOut(effect);
   }
@@ -50,7 +45,7 @@ export class ApplyQueue {
       const isToPrepare = entry.kind === "command" && !(isPrepared && i === from);
       const preparing = isToPrepare ? options.stateMachine.prepare?.(entry.command) : undefined;
       if (preparing !== undefined) {
-        this.appliedBeforePause = (slot - 1) as Slot;
+        this.isPaused = true;
         preparing.then(() => options.resume(() => this.continueAt(effect, i)), options.fail);
         return;
       }
@@ -61,7 +56,7 @@ export class ApplyQueue {
   private continueAt(effect: EffectOf<"decided">, from: number): void {
     const { waiting } = this;
     this.waiting = [];
-    this.appliedBeforePause = undefined;
+    this.isPaused = false;
     this.applyFrom(effect, from, true);
     for (const each of waiting) this.push(each);
   }

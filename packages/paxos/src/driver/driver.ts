@@ -80,6 +80,8 @@ export class Driver {
   private readonly checkpointGain: CheckpointGain;
   private readonly answers = new PendingResults();
   private readonly applying: ApplyQueue;
+  /** The last slot that the application has. During a pause the replica has delivered later ones. */
+  private applied: Slot;
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
@@ -97,6 +99,7 @@ export class Driver {
   private constructor(options: DriverOptions, replica: Replica) {
     this.options = options;
     this.replica = replica;
+    this.applied = replica.brief().applied;
     this.tickMilliseconds = options.tickMilliseconds ?? 50;
     const pace = () => (this.ticksSinceWork >= IDLE_TICKS ? this.replica.restTicks : 1);
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
@@ -152,8 +155,8 @@ export class Driver {
   }
 
   private asApplied<T extends Pick<Status, "applied">>(status: T): T {
-    const { pausedAt } = this.applying;
-    return pausedAt === undefined ? status : { ...status, applied: pausedAt };
+    const { applied } = this;
+    return applied >= status.applied ? status : { ...status, applied };
   }
 
   /** The configuration as in `status`; undefined if this replica knows none. */
@@ -359,6 +362,7 @@ export class Driver {
 
   private apply(slot: Slot, entry: DecidedEntry): void {
     const { outcomes } = this.answers;
+    this.applied = slot;
     if (entry.kind === "command") {
       const result = this.options.stateMachine.apply(slot, entry.command);
       this.checkpointGain.onApplied(entry.command.length);
@@ -370,7 +374,11 @@ export class Driver {
 
   private restore({ checkpoint }: EffectOf<"restore">): void {
     this.checkpointGain.onImage(checkpoint.size);
-    this.background(restore(this.options, checkpoint));
+    const restored = restore(this.options, checkpoint).then((input) => {
+      this.applied = checkpoint.slot;
+      return input;
+    });
+    this.background(restored);
   }
 
   private onDurable(effects: readonly PersistEffect[]): void {

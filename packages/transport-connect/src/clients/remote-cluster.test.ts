@@ -4,6 +4,7 @@ import {
   encodeCommitResult,
   encodeShardResponse,
   type ShardResponse,
+  type ShardTransaction,
 } from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test } from "vitest";
@@ -170,4 +171,23 @@ test("a final deadline ends the last attempt, and a slow request is reported onc
     clock.pass(100);
   }
   expect([endedAt, slowAt]).toEqual([10_000, [2000]]);
+});
+
+test("a change of a definition is resent for longer, because the shard may be building an index", async () => {
+  const steps = [{ rows: new Uint8Array(0), keyColumn: undefined, change: "{}" }];
+  const never = 0 as CommitTimestamp;
+  const request: ShardTransaction = {
+    ...{ isolation: "serializable", snapshot: never, proposed: never, observed: never },
+    ...{ reads: [], ranges: [], readBack: [], knowsTables: true },
+    writes: [
+      {
+        ...{ key: "t", operation: { kind: "merge", steps }, onConflict: "replace" },
+        ...{ baseline: undefined, mergeBy: undefined, isConditional: false },
+      },
+    ],
+  };
+  const responses = [...Array.from({ length: 150 }, () => IN_DOUBT), encodeCommitResult(ABORTED)];
+  const define = (cluster: RemoteCluster) => cluster.commit(ID, new Map([[0, request]]));
+  expect((await callWith(responses, commit)).result).toEqual({ kind: "inDoubt" });
+  expect((await callWith(responses, define)).result).toEqual(ABORTED);
 });

@@ -14,6 +14,7 @@ import {
   type CommitCoordinator,
   type CommitResult,
   type CoordinatorRequest,
+  changesDefinition,
   decodeCommitResult,
   decodeShardResponse,
   encodeCoordinatorRequest,
@@ -24,7 +25,7 @@ import {
   type ShardAccess,
   type ShardRequest,
   type ShardTransaction,
-  uploadedBytes,
+  uploadApplyMs,
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
@@ -75,8 +76,8 @@ const UNTOUCHED: ReadonlySet<string> = new Set([
 ]);
 
 const NO_RESPONSE = "The cluster did not answer in time";
-/** A low estimate of how fast a shard combines and indexes uploaded rows. */
-const APPLIED_BYTES_PER_MS = 2000;
+/** The client does not know the size of a table, so it allows this time for its indexes, in milliseconds. */
+const INDEX_BUILD_MS = 120_000;
 const SLOW_MS = 2000;
 const PAUSE_MIN_MS = 5;
 const PAUSE_MAX_MS = 200;
@@ -163,21 +164,25 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   }
 
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult> {
-    let bytes = 0;
-    for (const request of requests.values()) bytes += uploadedBytes(request);
-    const result = this.#coordinate({ kind: "commit", id, requests }, bytes / APPLIED_BYTES_PER_MS);
-    return bytes === 0 ? this.#watched(result) : result;
+    const extraMs = uploadApplyMs(requests);
+    const mayIndex = [...requests.values()].some(({ writes }) => writes.some(changesDefinition));
+    const request = { kind: "commit", id, requests } as const;
+    const result = this.#coordinate(request, extraMs, mayIndex ? INDEX_BUILD_MS : 0);
+    return extraMs === 0 && !mayIndex ? this.#watched(result) : result;
   }
 
   recover(id: TransactionId, participants: readonly number[]): Promise<CommitResult> {
     return this.#coordinate({ kind: "recover", id, participants: [...participants].sort((a, b) => a - b) });
   }
 
-  /** @param extraMs the time that the shards may need for uploaded rows */
-  async #coordinate(request: CoordinatorRequest, extraMs = 0): Promise<CommitResult> {
+  /**
+   * @param extraMs the time that the shards may need for uploaded rows
+   * @param resendMs how much longer the request is resent. It does not prolong the wait for one node.
+   */
+  async #coordinate(request: CoordinatorRequest, extraMs = 0, resendMs = 0): Promise<CommitResult> {
     const body = encodeCoordinatorRequest(request);
     const asked: ClientRequest = { shard: undefined, body, patienceMs: 0, isWait: false, isSent: false };
-    const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs;
+    const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs + resendMs;
     for (let attempt = 0; ; attempt++) {
       const wasSent = asked.isSent;
       let link: ClientLink | undefined;

@@ -53,6 +53,8 @@ export class TableReads {
   /** Undefined: the table is absent. */
   readonly #heads = new Map<string, TableHead | undefined>();
 
+  readonly #rowCounts = new Map<string, number>();
+
   constructor(state: ReadingState) {
     this.#state = state;
   }
@@ -60,6 +62,11 @@ export class TableReads {
   /** The head if an earlier read has shown it. */
   known(key: string): TableHead | undefined {
     return this.#heads.get(key);
+  }
+
+  /** The number of rows when `head` last asked the shard, or else 0. */
+  knownRowCount(key: string): number {
+    return this.#rowCounts.get(key) ?? 0;
   }
 
   /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
@@ -70,6 +77,7 @@ export class TableReads {
     const found = (await this.keepsDefinitions(key))
       ? await this.#ask({ key, keyColumn: "", rows: [], query: "" })
       : undefined;
+    this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, toBatch(decodeRows(found.found)));
     const { value } = await this.#state.committed(key);
     const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };

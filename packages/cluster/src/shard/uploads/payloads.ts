@@ -36,3 +36,13 @@ function mapOperation(operation: Operation, replace: (payload: Uint8Array) => Ui
 export function uploadedBytes({ uploads = [] }: ShardTransaction): number {
   return uploads.reduce((sum, { bytes }) => sum + bytes, 0);
 }
+
+/** A low estimate of how fast a shard combines and indexes uploaded rows. */
+const APPLIED_BYTES_PER_MS = 2000;
+
+/** The time that the shards may need for the uploaded rows of a commit, in milliseconds. @internal */
+export function uploadApplyMs(requests: ReadonlyMap<number, ShardTransaction>): number {
+  let bytes = 0;
+  for (const request of requests.values()) bytes += uploadedBytes(request);
+  return bytes / APPLIED_BYTES_PER_MS;
+}

@@ -397,3 +397,11 @@ test("UP-8: a shard without keys begins no upload, because its removal may have 
     const holders = machines(cluster).filter(({ uploads }) => uploads.byteLength > 0);
     expect(new Set(holders.map(({ shard }) => shard))).toEqual(new Set([0]));
   }));
+
+test("an upload of batches without rows writes an empty table", () =>
+  withUploads({ shards: 1 }, async (cluster) => {
+    const session = sessionOf(cluster);
+    const upload = await cluster.runtime.settle(session.upload("t", [BATCH.slice(0, 0)], SENT));
+    await cluster.runtime.settle(session.transact((tx) => tx.load(upload)));
+    expect(await read(cluster, "t")).toEqual([]);
+  }));

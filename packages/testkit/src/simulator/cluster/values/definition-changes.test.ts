@@ -1,0 +1,162 @@
+// Tests changes of a definition next to other reads and writes.
+
+import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { batch, EVEN, inCluster, ODD } from "../in-cluster.ts";
+import type { TestCluster } from "../test-cluster.ts";
+
+const Before = rowType(
+  { id: new Int32(), seat: new Int32() },
+  { key: "id", indexes: { bySeat: { on: ["seat"] } } },
+);
+const After = rowType(
+  { id: new Int32(), place: new Int32() },
+  { key: "id", indexes: { bySeat: { on: ["place"] } } },
+);
+
+const CASES: [string, (tx: ClusterTransaction) => Promise<unknown>, unknown][] = [
+  ["a range", async (tx) => (await tx.table("t", After).page()).rows, [{ id: 1, place: 10 }]],
+  [
+    "the table with its own append",
+    async (tx) => {
+      tx.append("t", After.toBatch([{ id: 2, place: 20 }]));
+      return After.rows((await tx.read("t"))!);
+    },
+    [
+      { id: 1, place: 10 },
+      { id: 2, place: 20 },
+    ],
+  ],
+  [
+    "the description",
+    async (tx) => (await tx.describeTable("t"))?.columns.map(({ name }) => name),
+    ["id", "place"],
+  ],
+];
+
+test.each(CASES)(
+  "after a concurrent rename, read committed reads %s with the new name",
+  (_, read, expected) =>
+    inCluster({ shards: 1 }, async (cluster) => {
+      const session = cluster.node(1).session();
+      const steps = async () => {
+        await session.transact((tx) => tx.table("t", Before).insert({ id: 1, seat: 10 }));
+        await using tx = session.begin({ isolation: "read-committed" });
+        await tx.describeTable("t");
+        await session.transact((other) => other.alterTable("t", { rename: { seat: "place" } }));
+        return await read(tx);
+      };
+      expect(await cluster.runtime.settle(steps())).toEqual(expected);
+    }),
+);
+
+test.each(
+  (["read-committed", "repeatable-read", "serializable"] as const).flatMap((isolation) =>
+    [true, false].map((isFirst) => [isolation, isFirst] as const),
+  ),
+)("%s: an update beside a new index loses no concurrent update (index first: %s)", (isolation, isFirst) =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const raise = async (tx: ClusterTransaction) => {
+      const table = tx.table("t", Before);
+      await table.update(1, { seat: (await table.get(1))!.seat + 1 });
+    };
+    const define = (tx: ClusterTransaction) =>
+      tx.defineTable("t", { key: "id", indexes: { more: { on: ["seat"] } } });
+    const steps = async () => {
+      await session.transact((tx) => tx.table("t", Before).insert({ id: 1, seat: 10 }));
+      let attempts = 0;
+      await session.transact(
+        async (tx) => {
+          await (isFirst ? define : raise)(tx);
+          if (!isFirst && attempts++ === 0) await session.transact(raise);
+          await (isFirst ? raise : define)(tx);
+          if (isFirst && attempts++ === 0) await session.transact(raise);
+        },
+        { isolation },
+      );
+      return session.transact((tx) => tx.table("t", Before).get(1));
+    };
+    expect(await cluster.runtime.settle(steps())).toEqual({ id: 1, seat: 12 });
+  }),
+);
+
+test("TB-13: the shard of the largest redefined table is the home, since the others have to vote in time", () =>
+  inCluster({}, async (cluster) => {
+    const { clock, coordinators, router } = cluster.node(1);
+    let home: number | undefined;
+    const session = new ClusterSession({
+      shards: router,
+      clock,
+      runtime: cluster.runtime,
+      coordinator: {
+        recover: (id, participants) => coordinators.recover(id, participants),
+        commit: (id, requests) => {
+          home = id.home;
+          return coordinators.commit(id, requests);
+        },
+      },
+    });
+    await cluster.runtime.settle(session.transact((tx) => tx.write(ODD, batch(1))));
+    await cluster.runtime.settle(
+      session.transact(async (tx) => {
+        await tx.defineTable(EVEN, Before);
+        await tx.defineTable(ODD, { key: "id" });
+      }),
+    );
+    expect(home).toBe(router.placement.shardOf(ODD));
+  }));
+
+/** Makes every replica of a shard take this long for each expensive entry. */
+function slowDown(cluster: TestCluster, shard: number, milliseconds: number): void {
+  for (const node of [1, 2, 3]) {
+    const { machine } = cluster.node(node).replicaOf(shard)!.log;
+    const process = cluster.machine(node).process!;
+    const [preparing, schedule] = [machine.preparing.bind(machine), process.schedule.bind(process)];
+    let delayMs = 0;
+    machine.preparing = (command) => {
+      const steps = preparing(command);
+      delayMs = steps === undefined ? 0 : milliseconds;
+      return steps;
+    };
+    process.schedule = (ms, run) => {
+      const total = ms + delayMs;
+      delayMs = 0;
+      return schedule(total, run);
+    };
+  }
+}
+
+test("TB-13: a long index build costs no leader and no commit, and other shards continue", () =>
+  inCluster({ nodes: 3, shards: 3, restores: 0 }, async (cluster) => {
+    const { runtime } = cluster;
+    const node = cluster.node(1);
+    const session = node.session();
+    const keyIn = (shard: number, prefix: string) =>
+      Array.from({ length: 50 }, (_, i) => prefix + i).find(
+        (key) => node.router.placement.shardOf(key) === shard,
+      )!;
+    const write = (key: string) => session.transact((tx) => tx.write(key, batch(1)), { maxRetries: 0 });
+    for (const shard of [0, 1, 2]) await runtime.settle(write(keyIn(shard, "t")));
+    // The nodes first spread the leaders among themselves.
+    await runtime.elapse(5000);
+    const leaders = [0, 1, 2].map((shard) => cluster.leaderOf(shard));
+    for (const shard of [0, 1]) slowDown(cluster, shard, 4000);
+    const finished: string[] = [];
+    const defined = session.transact(
+      async (tx) => {
+        for (const shard of [0, 1]) await tx.defineTable(keyIn(shard, "t"), { key: "id" });
+        tx.write(keyIn(2, "t"), batch(2));
+      },
+      { maxRetries: 0 },
+    );
+    const all = [defined.then(() => finished.push("index"))];
+    await runtime.elapse(500);
+    all.push(write(keyIn(1, "other")).then(() => finished.push("same shard")));
+    all.push(write(keyIn(2, "other")).then(() => finished.push("other shard")));
+    await runtime.settle(Promise.all(all));
+    expect(finished).toEqual(["other shard", "same shard", "index"]);
+    expect([0, 1, 2].map((shard) => cluster.leaderOf(shard))).toEqual(leaders);
+  }));
