@@ -70,7 +70,7 @@ test("a dead node is reported with its consequences, and a node's strings cannot
   expect(text).toMatch(
     /^flights-eu {2}3 of 4 nodes ready, 16 shards, 12 in trouble\nNode 4 is missing: all data/,
   );
-  expect(text).toContain("  No more node may fail: without node 1, 2 or 3 up to");
+  expect(text).toContain("  No further node may fail: without node 1, 2 or 3 up to");
   expect(text).toMatch(/│ +4 │ 127\.0\.0\.1:50055 │ no answer/);
   expect(text).toContain("zone a\\u001b[2Jb");
   expect(text).not.toContain("\u001b[2J");

@@ -148,9 +148,11 @@ export function withSelection(command: Command): Command {
 /** Combines several addresses, given with repeated options or separated by commas. */
 function addresses(text: string, before: readonly string[] | undefined): readonly string[] {
   const given = text.split(",").map((address) => address.trim());
+  // The option takes several values, so it also takes an argument that follows it.
+  const hint = before === undefined || before === DEFAULT_ADDRESSES ? "" : " Put arguments before --address.";
   for (const address of given) {
     if (!/^(\[[0-9a-fA-F:.]+\]|[^\s:[\]/]+):\d{1,5}$/.test(address))
-      throw new InvalidArgumentError(`Expected "host:port", such as ${DEFAULT_ADDRESS}.`);
+      throw new InvalidArgumentError(`Expected "host:port", such as ${DEFAULT_ADDRESS}.${hint}`);
   }
   return before === undefined || before === DEFAULT_ADDRESSES ? given : [...before, ...given];
 }

@@ -100,7 +100,7 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
   const silent = replicas.filter(
     (node) => !voting.includes(node) && !heard.some((replica) => replica.node === node),
   );
-  if (silent.length > 0) troubles.push(`not heard of: ${silent.join(" ")}`);
+  if (silent.length > 0) troubles.push(`unreachable: ${silent.join(" ")}`);
   if (lag !== null && lag > LAG_MAX) troubles.push("a replica is far behind");
   return troubles;
 }

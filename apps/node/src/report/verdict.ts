@@ -121,7 +121,7 @@ function sparePoint(shards: readonly ShardReport[], isFurther: boolean): string 
   const stopping = [...stops.keys()].sort((a, b) => a - b);
   const most = Math.max(...stops.values());
   const many = most === 1 ? "one shard stops" : `${stops.size > 1 ? "up to " : ""}${most} shards stop`;
-  return `No${further} node may fail: without node ${listOf(stopping, "or")} ${many}.`;
+  return `No${isFurther ? " further" : ""} node may fail: without node ${listOf(stopping, "or")} ${many}.`;
 }
 
 function directoryPoints({ directoryReplicas, reached }: VerdictFacts): string[] {

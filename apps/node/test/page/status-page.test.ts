@@ -135,7 +135,7 @@ test("names a node that dies, and announces it to screen readers", async (contex
   report = () => sampleReport(301, { silent: [3] });
   await waitForText(page, "header .standing", "weakened");
   await waitForText(page, "#announcer", "Node 3 is missing: all data can be read and written.");
-  await waitForText(page, ".verdict", "No more node may fail");
+  await waitForText(page, ".verdict", "No further node may fail");
   const rows = await page.$$eval(".nodes tbody tr", (rows) => rows.map((row) => row.textContent));
   expect(rows[2]).toContain("no answer");
   expect(await page.title()).toMatch(/^⚠ /);

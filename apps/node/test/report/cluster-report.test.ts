@@ -26,15 +26,15 @@ describe("the verdict", () => {
       points: [
         "Node 3 (127.0.0.1:50054, zone zone-c) does not answer node 1: ECONNREFUSED.",
         "All 16 shards continue with reads and writes.",
-        "No more node may fail: without node 1, 2 or 4 up to 8 shards stop.",
+        "No further node may fail: without node 1, 2 or 4 up to 8 shards stop.",
       ],
     });
     expect(nodes.map(({ standing }) => standing)).toEqual(["ready", "ready", "silent", "ready"]);
     // The replicas of shards 0 to 3 are on nodes 1 2 3, 2 3 4, 3 4 1 and 4 1 2.
     expect(shards.slice(0, 4).map(({ spare, troubles }) => [spare, ...troubles])).toEqual([
-      [0, "not heard of: 3"],
-      [0, "not heard of: 3"],
-      [0, "not heard of: 3"],
+      [0, "unreachable: 3"],
+      [0, "unreachable: 3"],
+      [0, "unreachable: 3"],
       [1],
     ]);
   });

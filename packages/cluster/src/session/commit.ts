@@ -291,7 +291,10 @@ function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; 
     case "conflict":
       return {
         code: CONFLICT_CODES[refusal.conflict],
-        message: `Cannot commit: ${JSON.stringify(refusal.key)} was committed meanwhile, at ${refusal.committedAt}`,
+        message:
+          refusal.conflict === "version"
+            ? `Cannot commit: ${JSON.stringify(refusal.key)} does not have the expected version`
+            : `Cannot commit: ${JSON.stringify(refusal.key)} was committed meanwhile, at ${refusal.committedAt}`,
         isRetryable: refusal.conflict !== "version",
       };
     case "busy":

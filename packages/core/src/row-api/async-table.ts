@@ -8,6 +8,7 @@ import type { RowWrite } from "../table/row-write.ts";
 import { chunksOf, type StoredValue } from "../table/stored-value.ts";
 import type { IndexQuery, IndexRange } from "../table-index/index-range.ts";
 import { type Define, defineOf } from "../table-rules/table-change.ts";
+import { silence } from "../transaction/operation-queue.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
 import { RangeReads, type Selection } from "./range-reads.ts";
@@ -128,7 +129,11 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * const order = await client.transact((tx) => tx.table("orders", Order).get(7));
    * ```
    */
-  async get(key: Key): Promise<R | undefined> {
+  get(key: Key): Promise<R | undefined> {
+    return silence(this.#get(key));
+  }
+
+  async #get(key: Key): Promise<R | undefined> {
     this.#state.checkUsable(this.#scope);
     const type = this.#type;
     const wanted = type?.keyFrom(key);
@@ -361,7 +366,11 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
   }
 
   /** A multi-step read. Later operations wait for it, so that no step sees their writes. */
-  async #read<T>(read: (type: SomeRowType) => MaybePromise<T>): Promise<T> {
+  #read<T>(read: (type: SomeRowType) => MaybePromise<T>): Promise<T> {
+    return silence(this.#readInOrder(read));
+  }
+
+  async #readInOrder<T>(read: (type: SomeRowType) => MaybePromise<T>): Promise<T> {
     this.#state.checkUsable(this.#scope);
     const steps = async () => read(this.#type ?? (await this.#ownType()));
     return await this.#state.operations.modify(steps, (result) => result);

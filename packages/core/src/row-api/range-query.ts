@@ -56,7 +56,7 @@ export class QueryBuilder {
   constructor(type: AnyRowType, head: TableHead, index: string, table: string) {
     const key = head.definition?.key ?? type.keyColumns;
     const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
-    if (on === undefined) throw unknownIndex(table, index);
+    if (on === undefined) throw unknownIndex(table, index, head.definition);
     this.#head = head;
     this.#index = index;
     this.#on = on;

@@ -26,7 +26,7 @@ export function columnCodec(field: Field): ColumnCodec {
   const codec = valueCodec(type, layout);
   const invalid = (value: unknown) => {
     const isNull = value === null || value === undefined;
-    const why = isNull ? "it is not nullable" : `it holds ${codec.name}, this is ${describe(value)}`;
+    const why = isNull ? nullReason(value) : `it holds ${codec.name}, not ${describe(value)}`;
     return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(name)}: ${why}`);
   };
   return {
@@ -58,8 +58,15 @@ export function columnCodec(field: Field): ColumnCodec {
   };
 }
 
+function nullReason(value: unknown): string {
+  return value === null ? "it is not nullable" : "it is not nullable, and the value is missing";
+}
+
 function describe(value: unknown): string {
-  return typeof value === "number" || typeof value === "bigint" ? String(value) : typeof value;
+  if (typeof value === "number") return `the number ${value}`;
+  if (typeof value === "bigint") return `the bigint ${value}n`;
+  if (value instanceof Date) return "a Date (pass its getTime(), or declare the column with date())";
+  return typeof value === "object" ? "this object" : `this ${typeof value}`;
 }
 
 function validity(values: readonly unknown[]): Uint8Array {

@@ -56,7 +56,7 @@ export function integers(type: DataType, bitWidth: number, isSigned: boolean): V
     const clamp = isSigned ? BigInt.asIntN : BigInt.asUintN;
     const accepts = (value: unknown) => typeof value === "bigint" && clamp(64, value) === value;
     return {
-      name: `bigints, ${name}`,
+      name: `${name} as bigints, such as 1n`,
       accepts,
       keep: itself,
       fill: (values) => fixed(type, values, 0n),

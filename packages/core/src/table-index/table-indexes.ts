@@ -8,7 +8,7 @@ import { KhonsuError } from "../errors.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
-import { constraintViolated, type IndexDefinition } from "../table/definition.ts";
+import { constraintViolated, type IndexDefinition, type TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
 import type { KeyPlaces } from "../table/key-places.ts";
 import type { ChangedPlaces } from "../table/row-table.ts";
@@ -157,7 +157,7 @@ export class TableIndexes {
     for (let number = 0; number < plans.length; number++) {
       if (plans[number]!.definition.name === index) return number;
     }
-    throw unknownIndex(table, index);
+    throw unknownIndex(table, index, this.#shape.definition);
   }
 
   #orderedTree(number: number, table: string): IndexTree {
@@ -239,8 +239,14 @@ export function duplicateIn(
   return constraintViolated(table, name, shown.length === 1 ? shown[0]! : `[${shown.join(", ")}]`);
 }
 
-export function unknownIndex(table: string, index: string): KhonsuError {
-  const message = `${JSON.stringify(table)} has no index ${JSON.stringify(index)}. defineTable adds it`;
+export function unknownIndex(
+  table: string,
+  index: string,
+  definition: TableDefinition | undefined,
+): KhonsuError {
+  const names = (definition?.indexes ?? []).map(({ name }) => JSON.stringify(name));
+  const known = names.length === 0 ? "" : `, only ${names.join(", ")}`;
+  const message = `${JSON.stringify(table)} has no index ${JSON.stringify(index)}${known}. defineTable adds it`;
   return new KhonsuError("KHONSU_SCHEMA_MISMATCH", message);
 }
 

@@ -2,7 +2,6 @@
 import { Field, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { columnMismatch } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
@@ -150,7 +149,10 @@ function addedFields(table: Rows, schema: Schema, name: string): Field[] {
   return schema.fields.filter((field) => {
     const present = table.schema.fields.find((each) => each.name === field.name);
     if (present !== undefined && !haveSameValues(present.type, field.type))
-      throw columnMismatch(name, present, field);
+      throw refusal(
+        name,
+        `the type of ${JSON.stringify(field.name)} is ${present.type}, and cannot become ${field.type}`,
+      );
     return present === undefined;
   });
 }

@@ -121,7 +121,11 @@ export class OperationQueue {
   }
 }
 
-/** The transaction reports an ignored failure, so it must not also be an unhandled rejection. */
-function silence(promise: Promise<unknown>): void {
+/**
+ * Keeps an ignored failure from ending the process as an unhandled rejection. The transaction reports the
+ * failure of a write itself, and a read that outlives a body which has thrown has no caller left.
+ */
+export function silence<T>(promise: Promise<T>): Promise<T> {
   Promise.prototype.then.call(promise, undefined, ignore);
+  return promise;
 }

@@ -30,6 +30,18 @@ export const ORDER_CASES: Cases = {
     assert.deepEqual(await allAccounts(stores), [account(1, 3), account(2, 10)]);
   },
 
+  "reads that are still running when the body throws cause no unhandled rejection": async (stores) => {
+    await openAccounts(stores);
+    const failing = run(stores, (tx) => {
+      // Without a row type, each read has a second step, which finds the transaction rolled back.
+      const table = tx.table("accounts");
+      void [table.get(1), table.rows(), table.page(), table.count()];
+      throw new Error("gave up");
+    });
+    await assert.rejects(failing, /gave up/);
+    assert.deepEqual(await allAccounts(stores), [account(1), account(2)]);
+  },
+
   "reads and writes follow an earlier update that was not awaited": async (stores) => {
     await openAccounts(stores);
     const seen = await run(stores, async (tx) => {

@@ -18,7 +18,7 @@ const LIMIT = 1.3;
 
 /** The goal is for `transact`. The result of a manual transaction is shown beside it. */
 export const coreGoals: GoalsOf = ({ rows }) => {
-  const manual = rowOf(rows, CORE_CASE, "khonsu serializable, begin");
+  const manual = rowOf(rows, CORE_CASE, "khonsu serializable, manual");
   return CORE_PEERS.flatMap(([subject, spoken, bound]): Goal[] => {
     const peer = rowOf(rows, CORE_CASE, subject);
     if (peer === undefined || manual === undefined) return [];

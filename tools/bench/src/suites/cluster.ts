@@ -86,7 +86,7 @@ export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteR
     const rows = await compare(cases, { suite: "cluster", rounds, progress });
     const cost = await costOfReplication(driven[0]!.cluster, replicated);
     const notes = [
-      `Before each case each cluster and its clients did ${warm.toLocaleString("en-US")} operations of its kind with ${WARM_IN_FLIGHT} in flight, after a first ${KEYS.toLocaleString("en-US")} writes: none of these counts. The members of both, their clients and this process share the processors of the machine.`,
+      `Before each case each cluster and its clients did ${warm.toLocaleString("en-US")} operations of its kind with ${WARM_IN_FLIGHT} in flight, after a first ${KEYS.toLocaleString("en-US")} writes: none of these counts. The members of both, their clients and this process share the cores of the machine.`,
     ];
     return { rows, notes, details: [...cpuRows(driven, rows), ...driven.map(idleRow), ...cost] };
   } finally {
