@@ -12,8 +12,8 @@ export interface PaceOptions {
    */
   readonly decideTimeoutTicks: number;
   /**
-   * How long recovery waits while home is prepared and undecided, before it proposes an abort there. Default:
-   * 100.
+   * How long recovery queries home for an outcome before it proposes an abort there. It does not wait if home
+   * does not know the transaction. Default: 100.
    */
   readonly inquireTimeoutTicks: number;
   /**

@@ -5,12 +5,15 @@
  */
 import type { Timestamp, TransactionId } from "./transaction-id.ts";
 
-/** The fields of a commit: start timestamp + 1, random part, home, value. 0 marks a free slot. */
+/**
+ * A slot has four numbers: start timestamp + 1, random part, home, and the decision's value packed into a
+ * number. The 1 is added so that 0 can mark a free slot.
+ */
 const FIELDS = 4;
-const PLACES_MIN = 16;
+const SLOTS_MIN = 16;
 
 export class SettledCommits {
-  #numbers = new Float64Array(PLACES_MIN * FIELDS);
+  #numbers = new Float64Array(SLOTS_MIN * FIELDS);
   #size = 0;
 
   get size(): number {

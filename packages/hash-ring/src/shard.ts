@@ -1,6 +1,6 @@
 /**
- * Maps keys to shards (hash slots). The number of shards is fixed when a cluster is created, so a key never
- * changes its shard. Only the nodes of a shard change.
+ * Maps keys to the shards (hash slots) that a cluster is created with. This map never changes. Later splits
+ * and merges are applied on top of it by `KeyMap` of `@khonsu/cluster`.
  *
  * With a delimiter, only the part of a key before it is hashed, the placement prefix. Keys with the same
  * prefix are in one shard, and a scan of them reads only that shard. A key without the delimiter is hashed in
@@ -15,7 +15,7 @@ import { HashSeed, hashBytes, hashIntegers, TOKEN_COUNT, type Token } from "./ha
 export type ShardId = number;
 
 export interface ShardMapOptions {
-  /** The number of shards: an integer from 1 to 16384. It never changes in a cluster. */
+  /** The number of shards at bootstrap: an integer from 1 to 16384. */
   readonly shardCount: number;
   /**
    * The byte that ends the placement prefix, such as 0x2f for "/". Default: none, the whole key is hashed.

@@ -151,6 +151,7 @@ const WITH_FAILED_WRITE: readonly Case[] = [
       const second = await medium.open();
       const kept = await second.read();
       assert.deepEqual(kept.slice(0, 1), records(1));
+      // Record 2 may have reached the medium although its append failed. Record 3 must not have.
       assert.ok(kept.length <= 2, "a rejected record is not stored");
       await second.close();
     },

@@ -17,10 +17,16 @@ export class RecentChanges {
   #first = 0;
   /** All versions above this are here. */
   #since = 0;
-  /** All versions above `since` that have arrived from another shard. They are not reported before `take`. */
+  /**
+   * The versions above `since` that a key migration has delivered. They are held back until `take`, because
+   * the source shard still owns their keys.
+   */
   #coming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
 
-  /** A late decision of two-phase commit has a lower timestamp than some versions, but seldom than many. */
+  /**
+   * Inserts in timestamp order, searching from the end. Only a late decision of two-phase commit is out of
+   * order, and usually by few versions.
+   */
   add(version: Version<ShardValue>): void {
     const versions = this.#versions;
     let at = versions.length;
@@ -29,18 +35,22 @@ export class RecentChanges {
     else versions.splice(at, 0, version);
   }
 
-  /**
-   * Records that no version above `since` has arrived from the other shard yet. Undefined: nothing is known.
-   */
+  /** Starts collecting the migrated versions above `since`. Undefined discards the collection. */
   expect(since: CommitTimestamp | undefined): void {
     this.#coming = since === undefined ? undefined : { since, versions: [] };
   }
 
+  /** Records a version that a key migration has delivered. */
   came(version: Version<ShardValue>): void {
     this.#coming?.versions.push(version);
   }
 
-  /** Makes the received versions reportable. @param clock at or above all of them */
+  /**
+   * Merges the migrated versions into the list. If none were collected, as after a restart, the list is
+   * complete only above `clock`.
+   *
+   * @param clock at or above all of them
+   */
   take(clock: CommitTimestamp): void {
     const { since = clock, versions = [] } = this.#coming ?? {};
     this.#coming = undefined;

@@ -39,15 +39,18 @@ export class Versions {
   readonly #news = new RecentChanges();
   /** The captures in progress. */
   readonly #captures = new Set<Capture>();
-  /** Undefined if the shard owns all its keys. */
+  /** The ownership status of a key during and after a key migration; undefined if the shard owns all keys. */
   #standing: ((key: string) => Standing) | undefined;
-  /** Whether keys of other shards may arrive, in which case `#standing` is kept. */
+  /** Whether a migration to this shard is in progress. `#standing` is then needed for keys that arrive. */
   #isExpecting = false;
   /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
   #byteLength = 0;
   readonly #arrivedTables = new Set<string>();
-  /** Scans all keys to remove those that are gone. */
+  /**
+   * The background scan that removes keys which were migrated away ("gone"). `hasKept` is set once it meets a
+   * key that the shard does not own but must retain.
+   */
   #removing: { readonly cursor: KeyCursor<ShardValue>; hasKept: boolean } | undefined;
 
   constructor(floor: CommitTimestamp) {
@@ -188,7 +191,9 @@ export class Versions {
     for (const { key } of this.#allIn(EVERYTHING, false)) yield key;
   }
 
-  /** Sets the ownership status of the keys after a migration step. */
+  /**
+   * Sets the ownership status of the keys after a migration step, and restarts the scan for keys to remove.
+   */
   sort({ isExpecting, hasGiven, standing }: Standings): void {
     this.#isExpecting = isExpecting;
     if (!isExpecting) this.#news.expect(undefined);
@@ -198,13 +203,18 @@ export class Versions {
   }
 
   /**
-   * Records the end of the first pass. Watches that come from the source shard request the commits after it.
+   * Called on the target of a migration once the bulk copy up to `after` has arrived. Later versions are
+   * recorded as they arrive, because watches that move here from the source shard will request them.
    */
   expectNews(after: CommitTimestamp): void {
     this.#news.expect(after);
   }
 
-  /** Adds the received versions to the recent changes. @param clock at or above their timestamps */
+  /**
+   * Adds the received versions to the recent changes, when this shard becomes their owner.
+   *
+   * @param clock at or above their timestamps
+   */
   takeNews(clock: CommitTimestamp): void {
     this.#news.take(clock);
   }
@@ -301,8 +311,9 @@ export class Versions {
   }
 
   /**
-   * Changes individual rows of a table as of `timestamp` (TX-39). Others may have changed other rows since
-   * then. The changes also appear in all later versions.
+   * Changes individual rows of a table as of `timestamp` (TX-39). A two-phase commit may be decided after
+   * later commits to other rows were installed. Its version is then inserted into the chain, and each later
+   * version is rebuilt on top of it.
    *
    * @returns the value of the version at `timestamp`
    */

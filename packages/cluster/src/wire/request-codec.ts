@@ -100,7 +100,7 @@ const commit: Field<CommitRequest> = {
     if (number === 2) return { kind: "inquire", id: reader.nested(transactionId.read) };
     const command = reader.nested(commandCodec.read);
     switch (command.kind) {
-      // Only the replicas of a shard advance its clock and thresholds, and collect acknowledgements.
+      // Log entries that are not part of two-phase commit must not be proposed through this request.
       case "advance":
       case "floors":
       case "acknowledgements":

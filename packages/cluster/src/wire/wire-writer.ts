@@ -167,8 +167,8 @@ export class WireWriter {
   /**
    * Begins a nested message or a packed list. `end` ends it.
    *
-   * @param lengthMax its maximum size, if known. This determines how much room is reserved for its length; a
-   * wrong guess costs a copy.
+   * @param lengthMax an estimate of its size, which determines how many bytes are reserved for its length. It
+   * is not a limit: if the length needs more or fewer bytes, `end` moves the content.
    * @returns the first argument of `end`
    */
   begin(field: number, lengthMax = 127): number {

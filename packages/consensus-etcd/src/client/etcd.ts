@@ -30,7 +30,7 @@ export interface WatchedRange {
   readonly withDeletions: boolean;
 }
 
-/** A change to a key. The value is undefined if the key was deleted. */
+/** A change to a key. After a deletion, `kv` has only the key and the revision of the deletion. */
 export interface Change {
   readonly kv: KeyValue;
   readonly isDeleted: boolean;

@@ -50,6 +50,7 @@ export class EtcdLeadership {
   /** The leader's node; undefined if there is none. */
   get leader(): number | undefined {
     const { self } = this.#options;
+    // The record names this node, but under another lease: the node has not accepted leadership yet.
     if (this.#leader?.node === self.node && !this.isLeader) return undefined;
     return this.#leader?.node;
   }
@@ -92,7 +93,10 @@ export class EtcdLeadership {
     });
   }
 
-  /** Transfers leadership to `to`. Rejects if that replica does not accept it in time. */
+  /**
+   * Transfers leadership to `to`. This replica writes the other node into the record, still under its own
+   * lease. The other replica accepts by rewriting the record under its lease. Rejects if it does not in time.
+   */
   async handOver(to: ReplicaIdentity): Promise<void> {
     if (!this.isLeader)
       throw new EtcdError("KHONSU_NOT_LEADER", "Cannot transfer leadership: this replica is not the leader");

@@ -82,6 +82,7 @@ export class EtcdMembership {
         learners: without(members.learners, replica),
       }));
     } else if (!includes(this.#members.voters, replica)) {
+      // A learner promotes itself in `promoteAfter`, so "promote" only checks that it has.
       const message = `Cannot promote the replica on node ${replica.node}: it has not caught up`;
       throw new EtcdError("KHONSU_LEARNER_BEHIND", message);
     }

@@ -59,7 +59,7 @@ export type Append = Source<Txn, Appended>;
 /** Reads two ranges at one revision, which is not older than the moment when `next` is called. */
 export type Read = Source<readonly [Range, Range], readonly [RangeRead, RangeRead]>;
 
-class Gatherer<Q, A> {
+class RequestBatcher<Q, A> {
   readonly #send: (requests: readonly Q[]) => Promise<readonly A[]>;
   readonly #ready = new Set<Source<Q, A>>();
   #inFlight = 0;
@@ -112,6 +112,7 @@ class Gatherer<Q, A> {
     let room = REQUEST_BYTES_MAX;
     for (const source of [...this.#ready]) {
       if (parts.length === PARTS_MAX) break;
+      // A source leaves the set only if it has no part for an empty request. Otherwise it may just not fit.
       const part = source.next(room);
       if (part !== undefined) {
         parts.push(part);
@@ -126,8 +127,8 @@ class Gatherer<Q, A> {
 }
 
 export class SharedRequests {
-  readonly #appends: Gatherer<Txn, Appended>;
-  readonly #reads: Gatherer<readonly [Range, Range], readonly [RangeRead, RangeRead]>;
+  readonly #appends: RequestBatcher<Txn, Appended>;
+  readonly #reads: RequestBatcher<readonly [Range, Range], readonly [RangeRead, RangeRead]>;
 
   /** @param onWrite receives the outcome of each request with appends */
   constructor(etcd: Etcd, onWrite: (error: EtcdError | undefined) => void = () => {}) {
@@ -141,7 +142,7 @@ export class SharedRequests {
         throw error;
       }
     };
-    this.#appends = new Gatherer(async (parts) => {
+    this.#appends = new RequestBatcher(async (parts) => {
       // A request with one part needs no nesting.
       if (parts.length === 1) return [appended(await write(parts[0]!))];
       const success = parts.map((value) => ({ request: { case: "requestTxn", value } }) as const);
@@ -151,7 +152,7 @@ export class SharedRequests {
         return appended(response.value, header?.revision);
       });
     });
-    this.#reads = new Gatherer(async (pairs) => {
+    this.#reads = new RequestBatcher(async (pairs) => {
       const success = pairs.flat().map((value) => ({ request: { case: "requestRange", value } }) as const);
       const { responses } = await etcd.txn({ success });
       const answers = responses.map(({ response }): RangeRead => {

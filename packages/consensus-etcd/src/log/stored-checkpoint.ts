@@ -35,6 +35,7 @@ export class StoredCheckpoint {
     for (let number = 0; number < pieces; number++) {
       const piece = await this.#next(number);
       checksum = crc32(piece, checksum);
+      // The first `imageBytes` are the application's data. The rest is kept for `remainder`.
       const left = Math.max(0, imageBytes - this.received);
       this.received += piece.length;
       if (left > 0) yield piece.subarray(0, left);

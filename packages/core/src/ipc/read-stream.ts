@@ -1,6 +1,6 @@
 /**
- * Reads Arrow IPC streams and files with apache-arrow 21, and works around two of its bugs. The caller has
- * already validated the bytes.
+ * Reads Arrow IPC streams and files with apache-arrow 21, which needs aligned bytes and loses empty column
+ * names. The caller has already validated the bytes.
  */
 import { type Field, type RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { alignedBytes } from "../arrow/copy-buffers.ts";

@@ -70,7 +70,10 @@ export abstract class ReplicaHost extends StoreHost {
     return new ReadCommittedState(this, active, policy, isManaged);
   }
 
-  /** Writers read only current versions, so every snapshot is safe. */
+  /**
+   * A read-only transaction needs no certification. A writer commits only if its reads are still current, so
+   * the log order is a serial order and every snapshot is a prefix of it.
+   */
   protected override commitReads({ active }: TransactionState): void {
     this.manager.rollback(active);
   }
@@ -88,7 +91,7 @@ export abstract class ReplicaHost extends StoreHost {
   /**
    * Installs the evaluated effects of the next entry of the log.
    *
-   * @returns the commit timestamp; undefined for an entry that only protects keys
+   * @returns the commit timestamp; undefined for an entry with only `ensure` operations
    */
   protected replay(effects: readonly Entry[]): CommitTimestamp | undefined {
     if (effects.every(isProtection)) {

@@ -45,6 +45,7 @@ export class EmbeddedRanges implements RangeAccess {
     const isTracked =
       declared === undefined ? this.#isTrackedByRange() : this.#state.active.reads !== undefined;
     if (query.limit === 0 || !isTracked) return { table, places };
+    // A read that stopped at its limit depends only on the range up to its last row.
     const last = places.length === query.limit ? places.at(-1) : undefined;
     this.#track(() => {
       const number = indexes.numberOf(query.index, this.#name);
@@ -55,6 +56,7 @@ export class EmbeddedRanges implements RangeAccess {
     if (!(own instanceof RowsOperation) && !isReadCommitted) return { table, places };
     for (const place of places) {
       const key = table.keyAt(place)!;
+      // `readBack` also marks the transaction's own write as read, so it runs at every isolation level.
       const isOwn = own instanceof RowsOperation && own.readBack(key) !== undefined;
       // A later write of the row is based on this read (RW-11).
       if (isReadCommitted && !isOwn) noteRowRead(this.#state, this.#name, key);
@@ -101,7 +103,10 @@ export class EmbeddedRanges implements RangeAccess {
     );
   }
 
-  /** Only the commits of declared tables touch the names of index entries. */
+  /**
+   * Whether a read can depend on an index range instead of the whole table. Only commits to declared tables
+   * produce conflict keys for index entries.
+   */
   #isByRange(): boolean {
     const kind = this.#state.entry(this.#name)?.operation.kind;
     const isByRow = kind === undefined || kind === "rows" || kind === "ensure";

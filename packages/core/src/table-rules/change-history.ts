@@ -8,14 +8,19 @@ import type { ChangedPlaces } from "../table/row-table.ts";
 /** A history restarts after this many changed rows and versions. Readers then read the whole table. */
 const WEIGHT_MAX = 16_384;
 
+/** One version in a history: a linked list from the newest version to the first one that was read. */
 export class Step {
   readonly before: Step | undefined;
   /** The ids of the rows that differ from the previous version. */
   readonly changed: readonly number[];
   /** The number of row ids, or of rows in a value without a key. */
   readonly places: number;
+  /** The number of changed rows and versions since the history began, for `WEIGHT_MAX`. */
   readonly weight: number;
-  /** Names the committed version that a reader has seen this value as. */
+  /**
+   * The store, commit timestamp and key under which a reader saw this version. The next read walks back to
+   * this label to collect the changed rows.
+   */
   label: string | undefined = undefined;
 
   constructor(places: number, before?: Step, changed: readonly number[] = []) {

@@ -17,6 +17,12 @@ export interface Convention {
   readonly ofCommas?: Decimal;
 }
 
+/**
+ * Weighs the evidence of all columns. If columns need different marks, or none needs a mark, the delimiter
+ * decides: a semicolon suggests the decimal comma.
+ *
+ * @param given the mark that the user has specified
+ */
 export function findConvention(
   all: readonly ColumnTypes[],
   delimiter: string,
@@ -32,6 +38,7 @@ export function findConvention(
   const isSemicolon = delimiter === ";";
   if (certain.length > 0) {
     if (hasPoints) return { mark: isSemicolon ? "," : "." };
+    // In a comma-separated file, 2,50 alone is too weak to make 12.500 an integer. 1.234,50 is enough.
     const isShown = delimiter !== "," || certain.some(({ seen }) => seen & SEEN_POINT);
     return isShown ? certainly(",") : { mark: ",", ofCommas: "," };
   }
@@ -40,6 +47,7 @@ export function findConvention(
     const isContested = columns.some((column) => column.seen & SEEN_POINT && isAmbiguous(column));
     return isSemicolon || !isContested ? certainly(",") : {};
   }
+  // Dates such as 31.03.2024 suggest a locale in which the point in 12.500 separates thousands.
   const hasDottedDates = columns.some(({ fits, example }) => fits & TIMES && /^\d\d?\./.test(example));
   return isSemicolon || hasDottedDates ? {} : { mark: ".", ofPoints: "." };
 }

@@ -43,7 +43,7 @@ export function settleTypes(
     const isPointOpen = mark === undefined && convention.ofPoints === undefined;
     const format = { decimal: mark, isPointOpen, dates: order, hasShortYears: dates !== undefined };
     const text = { type: new Utf8(), format, isEmpty: (seen & SEEN_VALUE) === 0 };
-    const open = (why: string): Judgement => {
+    const textWithNote = (why: string): Judgement => {
       onNote?.(`column ${JSON.stringify(name)} stays text: ${JSON.stringify(example)} ${why}`);
       return text;
     };
@@ -52,17 +52,17 @@ export function settleTypes(
     if (fits & (POINTS | COMMAS)) {
       if (!hasMarks(column)) return { ...text, type: numberType(column, ".") };
       if (mark === undefined)
-        return open("may have a thousands separator or a decimal mark: specify which with --decimal");
+        return textWithNote("may have a thousands separator or a decimal mark: specify which with --decimal");
       if (mark === convention.mark || ownMarkOf(column) === undefined)
         return { ...text, type: numberType(column, mark) };
-      return open(`is a number only with --decimal ${mark}`);
+      return textWithNote(`is a number only with --decimal ${mark}`);
     }
     const found = (fits & TIMES) === TIMES ? (order ?? "ymd") : (orderOf(column) ?? order);
     if (found === undefined)
-      return open("may have the day or the month first: specify --dates dmy or --dates mdy");
-    const isRefused = dates !== undefined && found !== dates && (fits & TIMES) !== TIMES;
-    const hasBoth = (seen & SEEN_ZONE) !== 0 && (seen & SEEN_NO_ZONE) !== 0;
-    if (isRefused || hasBoth || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;
+      return textWithNote("may have the day or the month first: specify --dates dmy or --dates mdy");
+    const contradictsOption = dates !== undefined && found !== dates && (fits & TIMES) !== TIMES;
+    const hasMixedZones = (seen & SEEN_ZONE) !== 0 && (seen & SEEN_NO_ZONE) !== 0;
+    if (contradictsOption || hasMixedZones || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;
     const unit = seen & SEEN_FINE ? TimeUnit.NANOSECOND : TimeUnit.MICROSECOND;
     const type = seen & SEEN_CLOCK ? new Timestamp(unit, seen & SEEN_ZONE ? "UTC" : null) : new DateDay();
     return { type, format: { ...format, dates: found }, isEmpty: false };
@@ -78,8 +78,8 @@ function only<T>(found: readonly (T | undefined)[]): T | undefined {
 
 function orderOf({ fits, isText }: ColumnTypes): DateOrder | undefined {
   if (isText || (fits & TIMES) === TIMES) return undefined;
-  const isOpen = fits & TIME_DMY && fits & TIME_MDY;
-  if (isOpen) return undefined;
+  const isAmbiguous = fits & TIME_DMY && fits & TIME_MDY;
+  if (isAmbiguous) return undefined;
   return fits & TIME_DMY ? "dmy" : fits & TIME_MDY ? "mdy" : undefined;
 }
 

@@ -55,7 +55,9 @@ export class Sources implements AsyncDisposable {
   readonly #options: FilesOptions;
   readonly #resources: AsyncDisposable[] = [];
   readonly #notes = new Set<string>();
-  /** Exists if there are several files. */
+  /**
+   * Collects the column types of all text files, so that they get one schema. Undefined for a single file.
+   */
   #pool: Pool | undefined;
 
   constructor(options: FilesOptions) {
@@ -96,7 +98,9 @@ export class Sources implements AsyncDisposable {
   }
 
   async #add(open: (onRead: OnRead) => Promise<Input>, origin: Origin): Promise<void> {
-    /** The size of text, which is read twice. */
+    /**
+     * Set for text, which is read twice: for its types and for its rows. Each pass is half of the progress.
+     */
     let size: number | undefined;
     const input = await open((bytes, reading) =>
       origin.onRead(size === undefined ? bytes : Math.floor((Math.min(reading, 1) * size + bytes) / 2)),

@@ -10,7 +10,9 @@ import type { Beginning, Scanner } from "./scanner.ts";
 
 /** Observations for the columns of all files of one input, by name. */
 export class Pool {
-  /** Files with another separator come from another program, and may have other conventions. */
+  /**
+   * By delimiter, then by column. Files with different delimiters may have different number and date formats.
+   */
   readonly csv = new Map<string, Map<string, ColumnTypes>>();
   readonly json = new Map<string, JsonTypes>();
 }

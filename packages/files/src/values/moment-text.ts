@@ -2,7 +2,7 @@
 import type { DateOrder } from "./cell-format.ts";
 
 export interface Moment {
-  /** Days since 1970. They are below 2^47 in every unit of Arrow, so a double is exact. */
+  /** Days since 1970. No date or timestamp of Arrow has 2^47 days or more, so a double is exact. */
   readonly days: number;
   /** The time of day; undefined for a date alone. */
   readonly time: TimeOfDay | undefined;
@@ -79,7 +79,10 @@ function dateIn(date: string, order: DateOrder): number | undefined {
   return month === null ? undefined : daysFrom(month[3]!, monthOf(month[1]!), month[2]!);
 }
 
-/** With points all parts have two digits, since 1.2.10 is more often a version. */
+/**
+ * Dates with a two-digit year. With points, day and month need two digits too, since 1.2.10 is more often a
+ * version. Both patterns have the same three groups, so that `withCentury` can use either.
+ */
 const SHORT_YEAR_LAST = /^(\d\d?([-/])\d\d?\2|\d\d\.\d\d\.|\d\d?[ -][a-z]{3,9}[ -])(\d\d)(?=$|T|,? )/i;
 const SHORT_YEAR_FIRST = /^()()(\d\d)(?=(?:-\d\d?-\d\d?|\/\d\d?\/\d\d?|\.\d\d\.\d\d)(?:$|T|,? ))/;
 

@@ -7,7 +7,10 @@ export interface ByteAccount {
   readonly close: () => void;
 }
 
-/** A call of this size is always served, so that deletions work under any load. */
+/**
+ * A call up to this size is always served, so that deletions work under any load. A larger one is rejected
+ * only if the other calls together hold more than this, so a call that is alone may exceed the limit.
+ */
 const SMALL_BYTES = 16 * 1024;
 
 export class ReceivedBytes {

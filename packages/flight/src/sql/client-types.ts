@@ -14,7 +14,7 @@ export function parametersForClients({ fields }: Schema): Schema {
   );
 }
 
-/** JDBC cannot list a column of views. A query returns it as plain text or bytes anyway. */
+/** JDBC cannot list a column of type Utf8View or BinaryView. A query returns it as Utf8 or Binary anyway. */
 export function columnsForClients({ fields, metadata }: Schema): Schema {
   return new Schema(fields.map(withoutViews), metadata);
 }

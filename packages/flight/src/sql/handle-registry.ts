@@ -29,7 +29,7 @@ export class FlightConnection {
 
 const HANDLE_BYTES = 16;
 /** The maximum number of resources kept for disconnected clients. The newest are kept. */
-const LEFT_MAX = 10_000;
+const ORPHANS_MAX = 10_000;
 
 /** Called once per connection, with a function that returns whether its client has a resource in use. */
 export type OnConnection = (session: Http2Session, isInUse: () => boolean) => void;
@@ -40,7 +40,7 @@ export class HandleRegistry {
   /** The connection that owns the resource of each handle. */
   readonly #holders = new Map<string, FlightConnection>();
   /** The handles of disconnected clients, oldest first. */
-  readonly #left = new Set<string>();
+  readonly #orphans = new Set<string>();
 
   constructor(onConnection: OnConnection) {
     this.#onConnection = onConnection;
@@ -88,7 +88,7 @@ export class HandleRegistry {
         "KHONSU_FLIGHT_UNKNOWN",
         "The server has nothing under this handle: it was closed, or the client's connection was closed",
       );
-    if (holder.isGone) holder = this.#takeUp(holder, this.connectionOf(call));
+    if (holder.isGone) holder = this.#adopt(holder, this.connectionOf(call));
     return [item, holder];
   }
 
@@ -97,12 +97,12 @@ export class HandleRegistry {
   }
 
   /** Moves the resources of an ended connection to the client's new one. */
-  #takeUp(former: FlightConnection, connection: FlightConnection): FlightConnection {
+  #adopt(former: FlightConnection, connection: FlightConnection): FlightConnection {
     if (connection.isGone) return former;
     for (const [name, item] of former.held) {
       connection.held.set(name, item);
       this.#holders.set(name, connection);
-      this.#left.delete(name);
+      this.#orphans.delete(name);
     }
     former.held.clear();
     return connection;
@@ -115,11 +115,11 @@ export class HandleRegistry {
 
   #leave({ held }: FlightConnection): void {
     for (const [name, item] of held) {
-      if (item.onGone()) this.#left.add(name);
+      if (item.onGone()) this.#orphans.add(name);
       else this.#forget(name);
     }
-    for (const name of this.#left) {
-      if (this.#left.size <= LEFT_MAX) break;
+    for (const name of this.#orphans) {
+      if (this.#orphans.size <= ORPHANS_MAX) break;
       this.#forget(name);
     }
   }
@@ -127,10 +127,13 @@ export class HandleRegistry {
   #forget(name: string): void {
     this.#holders.get(name)?.held.delete(name);
     this.#holders.delete(name);
-    this.#left.delete(name);
+    this.#orphans.delete(name);
   }
 }
 
+/**
+ * The map key of a handle. One extra byte keeps an overlong handle from matching, without copying all of it.
+ */
 function nameOf(handle: Uint8Array): string {
   return Buffer.from(handle.subarray(0, HANDLE_BYTES + 1)).toString("latin1");
 }

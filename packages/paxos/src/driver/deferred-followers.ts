@@ -44,6 +44,7 @@ interface Follower {
   /** The slot in its last response. */
   through: number;
   sentAt: number;
+  /** Until this time it is not deferred, because its own clients wait for entries (`SERVING_DELAYS`). */
   servesUntil: number;
   held: Held | undefined;
 }
@@ -108,10 +109,10 @@ export class DeferredFollowers {
   }
 
   /** @returns false if the caller has to send `accept` itself */
-  private take(follower: Follower, accept: MessageOf<"accept">, isReserve: boolean): boolean {
+  private take(follower: Follower, accept: MessageOf<"accept">, isDeferred: boolean): boolean {
     const { clock, delayMs } = this.options;
     const now = clock.now();
-    const mayWait = isReserve && now >= follower.servesUntil && now < follower.sentAt + RACE_AT * delayMs;
+    const mayWait = isDeferred && now >= follower.servesUntil && now < follower.sentAt + RACE_AT * delayMs;
     if (!mayWait) follower.sentAt = now;
     if (!mayWait && follower.held === undefined) return false;
     const bytes = accept.entries.reduce((sum, entry) => sum + sizeOf(entry), 0);

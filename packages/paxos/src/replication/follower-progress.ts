@@ -44,6 +44,7 @@ export class FollowerProgress {
   }
 
   sent(next: Slot, decided: Slot, now: number): void {
+    // Nothing was outstanding, so the retry timeout starts with this message.
     if (this.lastAcknowledged >= this.next - 1) this.progressAt = now;
     this.next = next;
     this.wasNotified(decided, now);

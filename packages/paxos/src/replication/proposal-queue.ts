@@ -30,7 +30,10 @@ export class ProposalQueue {
     return true;
   }
 
-  /** Takes at most `entries` proposals from the front, with at most `bytes` in total. */
+  /**
+   * Takes at most `entries` proposals from the front, with at most `bytes` in total. Takes none if the first
+   * is larger. It fits once earlier entries are decided, since no command exceeds `batchBytesMax`.
+   */
   take(entries: number, bytes: number): Proposal[] {
     let end = this.head;
     let size = 0;

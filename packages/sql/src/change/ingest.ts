@@ -8,7 +8,7 @@ import { keyOf } from "../tables/names.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { fitted } from "./fitted.ts";
 
-/** Where whole tables go, and what becomes of a table that is there or not. */
+/** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
   readonly schema?: string | undefined;
   readonly table: string;
@@ -27,7 +27,7 @@ export async function ingest(
   const key = keyOf({ schema: target.schema, name: target.table });
   const isShared = call.transaction !== undefined || call.tx !== undefined;
   const check = async (tx: TransactionContext): Promise<Schema | undefined> => {
-    // A list fetches no rows, but does not show the transaction's own writes.
+    // `listTables` avoids fetching the rows, but would miss earlier writes of the caller's transaction.
     const table = isShared ? await tx.readTable(key) : (await transferOf(tx).listTables({ key }))[0];
     if (table === undefined && target.ifAbsent === "fail") {
       throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${JSON.stringify(key)}`);

@@ -50,7 +50,10 @@ export function columnNamed({ columns, schemaOfRows, key }: FoundTable, name: st
   );
 }
 
-/** Makes a duplicate in a new key or unique index fail the statement, and not only the commit. */
+/**
+ * Makes a duplicate in a new key or unique index fail the statement, and not only the commit. Reading the
+ * table applies the transaction's pending definition changes, which checks them.
+ */
 export async function verify({ tx }: Snapshot, key: string): Promise<void> {
   await tx.has(key);
 }

@@ -14,7 +14,7 @@ export interface Inputs {
   readonly setup: string;
   /** A statement of the user that defines a table. It runs after `setup`. */
   readonly definition?: string | undefined;
-  /** The rows of the table for `Lease.inline`, which `setup` creates. */
+  /** A few rows that are sent with the statement instead of being cached. `setup` creates their table. */
   readonly rows?: Uint8Array | undefined;
   /** Statements that run after `setup`, for each run again. */
   readonly fill?: string | undefined;
@@ -38,7 +38,12 @@ export function valueOfRows(rows: RecordBatch): TableValue {
   return { schema: rows.schema, batches: [rows], identity: undefined };
 }
 
-/** @returns undefined if a table has changed its columns since the statement was planned */
+/**
+ * Loads the tables into the engine, and returns the SQL that exposes them as views.
+ *
+ * @param given rows already found by key or index, which replace the statement's only table
+ * @returns undefined if a table has changed its columns since the statement was planned
+ */
 export async function openInputs(
   cache: TableCache,
   snapshot: Snapshot,

@@ -12,7 +12,10 @@ const TEXT_MAX = 10_000;
 
 export class PlanCache {
   readonly #engine: Engine;
-  /** In the order of their last use. A direct statement is kept under its text without the literals. */
+  /**
+   * In the order of their last use. A direct statement, one that runs without the engine, is kept under its
+   * text without the literals, so that `id = 1` and `id = 2` share a plan.
+   */
   readonly #plans = new Map<string, Plan>();
 
   constructor(engine: Engine) {
@@ -21,6 +24,7 @@ export class PlanCache {
 
   /** @throws as `planStatement` */
   async get(snapshot: Snapshot, text: string, signal: AbortSignal | undefined): Promise<Plan> {
+    // `withoutLiterals` marks literals with NUL, so a text with NUL could match another statement's entry.
     const isShort = text.length <= TEXT_MAX && !text.includes("\0");
     const tokens = isShort && !this.#plans.has(text) ? tokensOf(text) : undefined;
     const form = tokens && withoutLiterals(text, tokens);
@@ -34,7 +38,7 @@ export class PlanCache {
     const plan = isValid ? known : await planStatement(this.#engine, snapshot, text, signal);
     const name = plan.direct === undefined ? text : (form ?? text);
     this.#plans.delete(name);
-    // A name that was found in another case may stand for another key next time.
+    // A table name that matched only case-insensitively may resolve to another key next time.
     const isStable =
       plan.definition === undefined && plan.tables.every((table) => table.ref.key === keyOf(table));
     if (isStable && isShort) this.#plans.set(name, plan);

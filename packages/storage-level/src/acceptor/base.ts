@@ -42,6 +42,7 @@ export function highestSlot(records: readonly DurableRecord[]): number {
 export function fold(base: Base, record: Scalar): Base {
   switch (record.kind) {
     case "checkpoint": {
+      // A partly received checkpoint is still needed only if it is newer than this one.
       const { chunk, ...rest } = base;
       const kept = chunk !== undefined && chunk.checkpoint.slot > record.checkpoint.slot ? { chunk } : {};
       return decide(
@@ -66,6 +67,7 @@ export function recordsOf(base: Base): Scalar[] {
 function decide(base: Base, slot: Slot, chain: number): Base {
   const before = base.decided;
   if (before !== undefined && slot < before.slot) return base;
+  // A chain checksum of 0 means unknown. It must not replace a known checksum of the same slot.
   const isKnown = chain !== 0 || before === undefined || slot > before.slot;
   return { ...base, decided: { kind: "decided", slot, chain: isKnown ? chain : before.chain } };
 }

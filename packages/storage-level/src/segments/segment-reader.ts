@@ -30,9 +30,9 @@ export function decodeSegment(
   value: Uint8Array,
   schemas: SchemaTable,
 ): DecodedSegment {
-  const place = `segment ${number} of key ${quoted(key)}`;
-  const header = headerOf(place, recordKey, value);
-  return decoded(place, () => {
+  const subject = `segment ${number} of key ${quoted(key)}`;
+  const header = headerOf(subject, recordKey, value);
+  return decoded(subject, () => {
     return { header, batches: decodeContent(header, value.subarray(SEGMENT_HEADER_BYTES), schemas) };
   });
 }
@@ -41,6 +41,7 @@ export function decodeSegment(
 export interface DecodedChunk {
   readonly header: SegmentHeader;
   readonly rows: RecordBatch;
+  /** The row ids in the chunk's range that have no row. */
   readonly missing: readonly number[];
 }
 
@@ -52,9 +53,9 @@ export function decodeChunk(
   value: Uint8Array,
   schemas: SchemaTable,
 ): DecodedChunk {
-  const place = `chunk ${number} of table ${quoted(key)}`;
-  const header = headerOf(place, recordKey, value);
-  return decoded(place, () => {
+  const subject = `chunk ${number} of table ${quoted(key)}`;
+  const header = headerOf(subject, recordKey, value);
+  return decoded(subject, () => {
     const { missing, rest } = decodeMissing(value.subarray(SEGMENT_HEADER_BYTES));
     const [rows] = decodeContent(header, rest, schemas);
     return { header, rows: rows!, missing };
@@ -63,6 +64,7 @@ export function decodeChunk(
 
 /** The record of a row as stored in the database. */
 export interface RowRecord {
+  /** The row id. */
   readonly place: number;
   readonly recordKey: Uint8Array;
   readonly value: Uint8Array;
@@ -103,17 +105,17 @@ export function decodeRows(
   return { rows, timestamp };
 }
 
-function headerOf(place: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
+function headerOf(subject: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
   const header = unseal(recordKey, value) === undefined ? undefined : decodeSegmentHeader(value);
-  if (header === undefined) throw corrupt(`the checksum of ${place} does not match`);
+  if (header === undefined) throw corrupt(`the checksum of ${subject} does not match`);
   return header;
 }
 
-function decoded<T>(place: string, decode: () => T): T {
+function decoded<T>(subject: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    throw corrupt(`${place} does not match its header`, error);
+    throw corrupt(`${subject} does not match its header`, error);
   }
 }
 

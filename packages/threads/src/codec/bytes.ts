@@ -16,13 +16,13 @@ export class Writer {
   bytes = Buffer.alloc(BYTES_MIN);
   words = new Int32Array(this.bytes.buffer);
   length = 0;
-  /** The attachments, and the size of those that were made for this entry. */
+  /** The attachments: shared buffers with large columns, which are sent beside the entry (TH-4, TH-11). */
   buffers: SharedArrayBuffer[] = [];
   allocated = 0;
   #view = new DataView(this.bytes.buffer);
   #limit = Number.POSITIVE_INFINITY;
 
-  /** @param limit for the size of the body, and for that of new attachments */
+  /** @param limit the maximum total size of new attachments. The body has its own limit, `BODY_BYTES_MAX`. */
   reset(limit: number): void {
     if (this.bytes.length > KEPT_BYTES_MAX) this.#use(Buffer.alloc(BYTES_MIN));
     if (this.buffers.length > 0) this.buffers = [];

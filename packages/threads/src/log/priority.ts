@@ -10,6 +10,7 @@ const DURATION_MAX_MS = 5000;
 
 export class Priority {
   readonly #control: Int32Array<SharedArrayBuffer>;
+  /** The expiry time that this thread wrote to the shared word, which also identifies it as the holder. */
   #held = 0;
 
   constructor(control: Int32Array<SharedArrayBuffer>) {
@@ -29,6 +30,7 @@ export class Priority {
 
   /** @param attemptMs how long the lost attempt took */
   take(attemptMs: number): void {
+    // `| 1` truncates to 32 bits and avoids 0, which means that no writer has the priority.
     const expiry = (now() + Math.min(DURATION_MAX_MS, DURATION_MIN_MS + 4 * attemptMs)) | 1;
     const before = Atomics.compareExchange(this.#control, Control.priority, this.#held, expiry);
     this.#held = before === this.#held ? expiry : 0;

@@ -2,9 +2,9 @@
  * One member's view of the commit log. A position of the log is a slot of a ring, which holds the address of
  * an entry in its writer's entry space. One compare-and-swap of the slot appends the entry (TH-1).
  *
- * Slots and entry spaces are reused once the horizon has passed them. A writer that moves the horizon first
- * sends the entries to the members that have not read them (TH-6). The invariants are in
- * docs/internals/spec/threads.md.
+ * The horizon is the first position that the ring still holds. Slots and entry spaces below it are reused.
+ * Before a writer moves the horizon, it copies the entries to the mailboxes of members that have not read
+ * them (TH-6). Such a copy is a spill. The invariants are in docs/internals/spec/threads.md.
  */
 import { type Mailbox, type Message, type Spill, weigh } from "./mailbox.ts";
 import { Control, Field, OPENER, SEGMENTS, type SharedMemory, Status } from "./shared-memory.ts";

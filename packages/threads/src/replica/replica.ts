@@ -33,6 +33,7 @@ import {
 import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
 
 const LOSSES_BEFORE_PRIORITY = 3;
+/** After this many entries, a replay fixes its end instead of following the writers. */
 const CHASED_ENTRIES_MAX = 64;
 /** A request for a checkpoint is repeated after this many polls, and then with increasing backoff. */
 const POLLS_BEFORE_REPEAT = 8;
@@ -158,7 +159,12 @@ export class ThreadReplica extends ReplicaHost {
     }
   }
 
-  /** Returns whether the commit is in the log. Either way, all commits that it has read are replayed. */
+  /**
+   * The fast path (TH-13): appends the commit without certification, skipping commits of other rows that won
+   * a slot first. The skipped commits are replayed before it returns.
+   *
+   * @returns whether the commit is in the log; if not, it needs ordinary certification
+   */
   #appendRows(state: TransactionState): boolean {
     const log = this.#log;
     writeRowCommit(log.compose(), state.writes.entries);

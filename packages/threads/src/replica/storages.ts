@@ -59,7 +59,10 @@ export function publishingStorage(storage: Storage, memory: SharedMemory): Stora
   };
 }
 
-/** The storage refers to rows by their ids, so a table with gaps between them stays as it was loaded. */
+/**
+ * Moves a loaded value to shared memory. That renumbers the rows of a table, and the storage refers to rows
+ * by id, so a table with gaps in its ids stays as it was loaded.
+ */
 function sharedEntry(entry: StoredEntry): StoredEntry {
   const { key, table } = entry;
   if (table !== undefined && (table.places !== table.numRows || table.numRows === 0)) return entry;

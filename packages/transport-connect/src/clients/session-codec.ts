@@ -16,7 +16,7 @@ export interface ReceivedRequest {
   readonly shard: number | undefined;
   /** The request body, as a view of the message; undefined if the request is empty. */
   readonly body: Uint8Array | undefined;
-  /** 0 lets the node decide. */
+  /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
   readonly patienceMs: number;
 }
 
@@ -76,13 +76,13 @@ export function readRequest(bytes: Uint8Array): ReceivedRequest[] {
   const reader = readerOf(bytes);
   const requests: ReceivedRequest[] = [];
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) requests.push(reader.nested(readQuestion));
+    if (field === 1) requests.push(reader.nested(readOneRequest));
     else reader.skip();
   }
   return requests;
 }
 
-function readQuestion(reader: WireReader): ReceivedRequest {
+function readOneRequest(reader: WireReader): ReceivedRequest {
   let number = 0;
   let asked = {
     shard: undefined as number | undefined,

@@ -105,7 +105,7 @@ export class PeerNetwork {
    * also delivered asynchronously. The bytes are copied before the call returns.
    *
    * @param group a safe integer of 0 or more
-   * @param isBulk whether the message is large and may arrive after later ones. Default: false
+   * @param options `bulk` marks a large message, which may arrive after later ones. Default: false
    * @throws RangeError if `group` is out of range
    */
   send(node: number, group: number, message: Uint8Array, { bulk: isBulk = false } = {}): void {

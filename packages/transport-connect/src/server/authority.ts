@@ -5,12 +5,12 @@
 import { isIPv6 } from "node:net";
 import type { NodeRequest } from "./connection-info.ts";
 
-const TEST_CA = ":authority";
+const AUTHORITY_HEADER = ":authority";
 
 /** Puts an IPv6 address in the authority into brackets. All other authorities are unchanged. */
 export function correctAuthority({ headers }: NodeRequest): void {
-  const authority = headers[TEST_CA];
-  if (typeof authority === "string") headers[TEST_CA] = bracketed(authority);
+  const authority = headers[AUTHORITY_HEADER];
+  if (typeof authority === "string") headers[AUTHORITY_HEADER] = bracketed(authority);
 }
 
 function bracketed(authority: string): string {

@@ -70,8 +70,8 @@ interface Found {
 }
 
 /**
- * Runs the operations in a transaction.
- * @returns the results of their reads
+ * Runs one operation of the script.
+ * @returns the keys that it has read, with their rows
  */
 async function carryOut(
   tx: TransactionContext,

@@ -16,7 +16,10 @@ export class Telemetry {
   readonly #resources: NodeResources;
   #syncs = 0;
 
-  /** @param now returns milliseconds from a monotonic clock */
+  /**
+   * @param now returns milliseconds from a monotonic clock
+   * @param isProcess whether this node also exports the metrics of the process, which only one node may do
+   */
   constructor(node: number, log: Logger, now: () => number, status: () => NodeStatus, isProcess: boolean) {
     this.log = log;
     this.metrics = new NodeMetrics(node, status, isProcess);
@@ -37,11 +40,11 @@ export class Telemetry {
   /** A group has stopped permanently. This is reported in the log and in the metrics. */
   onFenced(group: number, error: GroupError): void {
     this.metrics.onFenced();
-    const isWanted = error.code === "KHONSU_REPLICA_RETIRED";
-    const what = isWanted
+    const isRetired = error.code === "KHONSU_REPLICA_RETIRED";
+    const what = isRetired
       ? "the replica was removed from its group"
       : "THE GROUP IS FENCED: its replica has stopped permanently";
-    this.log[isWanted ? "info" : "fatal"]({ group, code: error.code, err: error }, what);
+    this.log[isRetired ? "info" : "fatal"]({ group, code: error.code, err: error }, what);
   }
 
   onPeerEvent(event: PeerEvent): void {

@@ -32,10 +32,10 @@ const MARKS_MAX = 32;
 /**
  * The starts after one more start.
  *
- * @param before undefined on a new disk, and on one that an earlier version has written
+ * @param before undefined on a new disk, and on one that an older release has written
  * @param mark a random integer of 32 bits
- * @param wallClock in milliseconds. An earlier version does not keep the starts of a later one. A count of
- * seconds is then higher than any count that other nodes remember.
+ * @param wallClock in milliseconds. A downgrade loses the count, while other nodes still remember it. So
+ * counting begins at the current time in seconds, which is above any remembered count.
  */
 export function startedAgain(before: Starts | undefined, mark: number, wallClock: number): Starts {
   if (before === undefined) return { count: Math.floor(wallClock / 1000), marks: [mark] };

@@ -21,7 +21,7 @@ import { microsOf } from "./micros.ts";
 const WIDTH_MAX = 16;
 const DAY_MS = 86_400_000;
 
-/** Rows `start` to `start + length`. */
+/** The bytes of `length` rows from `start`, in the layout of a DuckDB vector of type `logical`. */
 export function fixedValues(
   data: Data,
   logical: LogicalType,
@@ -83,7 +83,7 @@ function wholeNumbers(
 function micros(data: Data, unit: TimeUnit, start: number, length: number): BigInt64Array {
   const values = wholeNumbers(data, start, length);
   const target = new BigInt64Array(length);
-  // What stands in a null row is no time.
+  // A null row may contain any value, which must not cause a range error.
   for (let row = 0; row < length; row++)
     if (data.nullCount === 0 || data.getValid(start + row))
       target[row] = microsOf(BigInt(values[row]!), unit);

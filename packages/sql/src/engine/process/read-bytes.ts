@@ -1,18 +1,18 @@
 /**
- * Copies text and bytes out of vectors of the engine. Long values mostly lie side by side, so that one call
- * reads many of them.
+ * Copies text and bytes out of DuckDB vectors. A short value is stored in its entry, and a long one behind a
+ * pointer. Long values are mostly adjacent in memory, so one native call copies many of them.
  */
 import duckdb, { type Vector } from "@duckdb/node-bindings";
 import { EngineFault } from "./fault.ts";
 import { addressAt, ENTRY_BYTES, ENTRY_WORDS, INLINE_BYTES } from "./text-entry.ts";
 
-/** Between two values that are no further apart than a page, all memory can be read. */
+/** A gap smaller than a page lies in the pages of the two values around it, so reading it cannot fault. */
 const GAP_MAX = 4096;
 
 /** The offsets of an Arrow column have 32 bits. */
 const BYTES_MAX = 2 ** 31 - 1;
 
-/** A range of memory from the value of `row` on. */
+/** Memory that one call copies. The call starts at a pointer, so `row` is the row with the lowest address. */
 interface Range {
   row: number;
   start: number;

@@ -42,16 +42,16 @@ export class ListHistory {
 
   addAppend(transaction: number, element: Value, isFailed: boolean, history: History): void {
     const append = this.elements.length;
-    const twin = this.appendOf.get(element);
-    if (twin !== undefined && !isFailed) {
-      const other = this.appendedBy[twin]!;
+    const earlier = this.appendOf.get(element);
+    if (earlier !== undefined && !isFailed) {
+      const other = this.appendedBy[earlier]!;
       if (history[other]!.outcome !== "fail") {
         throw new HistoryError(
           `T${other} and T${transaction} both append ${JSON.stringify(element)} to ${JSON.stringify(this.key)}; elements of a list must be unique`,
         );
       }
     }
-    if (twin === undefined || !isFailed) this.appendOf.set(element, append);
+    if (earlier === undefined || !isFailed) this.appendOf.set(element, append);
     if (append > 0 && this.appendedBy[append - 1] === transaction) this.isLast[append - 1] = false;
     this.elements.push(element);
     this.appendedBy.push(transaction);
@@ -100,13 +100,14 @@ export class RegisterHistory {
 
   addWrite(transaction: number, value: Value, isFailed: boolean, history: History): void {
     const write = this.values.length;
-    const twin = this.writeOf.get(value);
+    const earlier = this.writeOf.get(value);
+    // A read of the initial value could have seen this write or no write at all.
     if (value === this.initial) {
       if (!isFailed) this.writeOf.set(value, AMBIGUOUS);
-    } else if (twin === undefined) this.writeOf.set(value, write);
-    else if (twin === AMBIGUOUS || !isFailed) {
-      const isTwinFailed = twin !== AMBIGUOUS && history[this.writtenBy[twin]!]!.outcome === "fail";
-      this.writeOf.set(value, isTwinFailed ? write : AMBIGUOUS);
+    } else if (earlier === undefined) this.writeOf.set(value, write);
+    else if (earlier === AMBIGUOUS || !isFailed) {
+      const hasEarlierFailed = earlier !== AMBIGUOUS && history[this.writtenBy[earlier]!]!.outcome === "fail";
+      this.writeOf.set(value, hasEarlierFailed ? write : AMBIGUOUS);
     }
     if (write > 0 && this.writtenBy[write - 1] === transaction) this.isLast[write - 1] = false;
     this.values.push(value);
@@ -123,7 +124,7 @@ export class KeyHistories {
   private readonly byKey = new Map<Key, KeyHistory>();
   private readonly initial: Value;
   private sorted: string[] = [];
-  private sortedOf = -1;
+  private sortedKeyCount = -1;
 
   constructor(history: History, initial: Value) {
     this.initial = initial;
@@ -158,8 +159,8 @@ export class KeyHistories {
   /** The keys that a scan of this range covers. */
   keysIn(range: Extract<MicroOp, readonly ["scan", ...unknown[]]>[1]): Iterable<Key> {
     if (!("prefix" in range) && range.from === undefined && range.to === undefined) return this.byKey.keys();
-    if (this.sortedOf !== this.byKey.size) {
-      this.sortedOf = this.byKey.size;
+    if (this.sortedKeyCount !== this.byKey.size) {
+      this.sortedKeyCount = this.byKey.size;
       this.sorted = [...this.byKey.keys()].filter((key) => typeof key === "string").sort();
     }
     return "prefix" in range

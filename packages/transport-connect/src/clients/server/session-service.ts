@@ -81,10 +81,10 @@ class Session {
   readonly #admission: Admission;
   /** The owner of the token when the last frame arrived. */
   #principal: Principal;
-  readonly #seat: ClientAccount;
+  readonly #account: ClientAccount;
   readonly #replies: SendQueue<ReplyItem>;
-  readonly #silence: IdleTimer;
-  readonly #leave: () => void;
+  readonly #idleTimer: IdleTimer;
+  readonly #stopLeaderHints: () => void;
   #writer = new WireWriter(1024);
   #inProgress = 0;
   /** Whether the client has sent its last request and waits for replies. */
@@ -98,7 +98,7 @@ class Session {
     this.#stream = stream;
     this.#admission = admission;
     this.#principal = admission.principal;
-    this.#seat = desk.seat(
+    this.#account = desk.seat(
       () => limits.replyBytesMax - this.#replies.bytes,
       () => this.#principal,
     );
@@ -109,30 +109,33 @@ class Session {
       encode: (items) => this.#encode(items),
       onSent: () => this.#onSent(),
     });
-    this.#silence = new IdleTimer(runtime, limits.silenceMs, () => {
+    this.#idleTimer = new IdleTimer(runtime, limits.silenceMs, () => {
       const message = `Cannot serve the client: it was silent for ${limits.silenceMs} ms`;
       this.#end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
     });
-    this.#silence.begin();
+    this.#idleTimer.begin();
     stream.handlers = {
       onMessage: (message) => this.#onFrame(message),
       onDrain: () => this.#replies.resume(),
       onEnd: (error) => this.#onEnd(error),
     };
-    this.#leave = leaders.join((hints) => this.#put({ kind: "leaders", leaders: hints }, CLOCK_BYTES));
+    this.#stopLeaderHints = leaders.join((hints) =>
+      this.#put({ kind: "leaders", leaders: hints }, CLOCK_BYTES),
+    );
   }
 
   #onFrame(message: Uint8Array): void {
     const { clock, guard, limits } = this.#options;
     this.#principal = assertStillAdmitted(guard.authenticator, this.#admission);
     const requests = readRequest(message);
+    // A frame without requests is a keepalive, and the reply to it is the node's clock.
     if (requests.length === 0) this.#put({ kind: "clock", milliseconds: clock.milliseconds() }, CLOCK_BYTES);
     this.#inProgress += requests.length;
-    for (const request of requests) this.#seat.answer(request, this.#onReply);
-    if (this.#replies.bytes <= limits.replyBytesSoft) this.#silence.begin();
+    for (const request of requests) this.#account.answer(request, this.#onReply);
+    if (this.#replies.bytes <= limits.replyBytesSoft) this.#idleTimer.begin();
     else if (!this.#isPaused && !this.#isEnded) {
       this.#isPaused = true;
-      this.#silence.pause();
+      this.#idleTimer.pause();
       this.#stream.pause();
     }
   }
@@ -153,7 +156,7 @@ class Session {
   #onSent(): void {
     if (this.#isPaused && this.#replies.bytes <= this.#options.limits.replyBytesSoft) {
       this.#isPaused = false;
-      this.#silence.begin();
+      this.#idleTimer.begin();
       this.#stream.resume();
     }
     if (this.#isClosing && this.#inProgress === 0 && this.#replies.isEmpty) this.#end(undefined);
@@ -161,18 +164,18 @@ class Session {
 
   #onEnd(error: TransportError | undefined): void {
     this.#isClosing = true;
-    this.#silence.pause();
-    this.#leave();
+    this.#idleTimer.pause();
+    this.#stopLeaderHints();
     if (error !== undefined || (this.#inProgress === 0 && this.#replies.isEmpty)) this.#end(error);
   }
 
   #end(error: TransportError | undefined): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    this.#silence.stop();
-    this.#leave();
+    this.#idleTimer.stop();
+    this.#stopLeaderHints();
     this.#replies.end();
-    this.#seat.leave();
+    this.#account.leave();
     this.#stream.handlers = NO_HANDLERS;
     this.#stream.end(error);
   }
