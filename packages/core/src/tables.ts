@@ -12,7 +12,14 @@ export type { Selection } from "./row-api/range-reads.ts";
 export { exactRowOf, tableBy } from "./row-api/row-access.ts";
 export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
 export { describeTable, headOf, type TableHead } from "./row-api/table-head.ts";
-export { columnsOfKey, isInferredKey, keyNameOf, plainKeyName } from "./row-codec/composite-key.ts";
+export {
+  columnsOfKey,
+  isInferredKey,
+  isSameKeyName,
+  keyNameAfter,
+  keyNameOf,
+  plainKeyName,
+} from "./row-codec/composite-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   constraintViolated,

@@ -242,6 +242,15 @@ test.for(KINDS.filter(({ sql }) => sql !== "DECIMAL(38, 30)"))(
   },
 );
 
+test.for(KINDS.filter(({ sql }) => sql === "VARCHAR"))(
+  "the engine gets the byte order mark of $arrow",
+  async (kind) => {
+    await create("marked", { k: kind, a: kind });
+    await run("insert into marked values ('\ufeffa', '')");
+    expect(await run("select length(k)::int as n from marked")).toEqual([{ n: 2 }]);
+  },
+);
+
 test("each row of parameters sees the changes of the rows before it", async () => {
   await run("create or replace table counts (k int primary key, n tinyint not null default 100)");
   const keys = (...values: number[]) => batchOf(parseSchema("k: int32"), [values]);

@@ -459,7 +459,7 @@ const rowsMutants: readonly Mutant[] = [
     name: "rw-9-any-key-column-has-names",
     description: "Rows get conflict keys from whichever column a transaction uses to look them up.",
     file: source("row-api/row-writes.ts"),
-    search: "value instanceof Rows && value.keyColumn === keyColumn ? value : undefined",
+    search: "value instanceof Rows && isSameKeyName(value.keyColumn, keyColumn) ? value : undefined",
     replace: "value instanceof Rows ? value : undefined",
   },
   {

@@ -31,8 +31,8 @@ const mutants: readonly Mutant[] = [
     name: "rw-9-unnamed-rows",
     description: "Rows have conflict keys in a value that was written whole.",
     file: shard("row-conflicts.ts"),
-    search: "  if (newest.value?.keyColumn !== keyColumn) return () => true;",
-    replace: "  if (newest.value?.keyColumn !== keyColumn) return () => false;",
+    search: "  if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;",
+    replace: "  if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => false;",
   },
   {
     name: "tx-7-rows",

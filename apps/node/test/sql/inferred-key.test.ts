@@ -52,6 +52,29 @@ describe.for(STORES)("$name", ({ store, session, run, restart }) => {
     },
   );
 
+  test("a program's change of a row does not conflict with SQL's changes of others, and makes the key its own", async () => {
+    for (const isSqlLast of [false, true]) {
+      await write();
+      await run(changes[0]!);
+      const [program, statement] = [store.begin({}), { transaction: await session.begin() }];
+      await program.table("t", Row).update(1, { n: 7 });
+      await run("delete from t where id = 3", statement);
+      const commits = [() => statement.transaction.commit(), () => program.commit()];
+      for (const commit of isSqlLast ? commits.reverse() : commits) await commit();
+      expect(await run("select n from t")).toEqual([{ n: 7 }, { n: 1 }]);
+      await expect(append()).rejects.toMatchObject(DUPLICATE);
+    }
+  });
+
+  test("SQL and a program that change the same row conflict", async () => {
+    await write();
+    await run(changes[0]!);
+    const program = store.begin({ isolation: "repeatable-read" });
+    await program.table("t", Row).update(1, { n: 7 });
+    await run("update t set n = 8 where id = 1");
+    await expect(async () => program.commit()).rejects.toMatchObject({ retryable: true });
+  });
+
   test("changes of different rows by an inferred key do not conflict, and it can become the primary key", async () => {
     await write();
     await run(changes[0]!);

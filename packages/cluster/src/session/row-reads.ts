@@ -1,4 +1,5 @@
 /** The individual rows that a transaction has read. Reading a row again returns the same result. */
+import { isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
@@ -62,6 +63,6 @@ export class RowReads {
   }
 
   #find(key: string, keyColumn: string): SeenRows | undefined {
-    return this.#tables.find((table) => table.key === key && table.keyColumn === keyColumn);
+    return this.#tables.find((table) => table.key === key && isSameKeyName(table.keyColumn, keyColumn));
   }
 }

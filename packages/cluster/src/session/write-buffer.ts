@@ -108,7 +108,7 @@ export function withChanges(
   changes: RowChange[],
 ): Intent {
   if (former?.kind === "rows" && former.rows.continuesWith(keyColumn, schema)) {
-    return { kind: "rows", rows: former.rows.with(changes, schema) };
+    return { kind: "rows", rows: former.rows.with(changes, schema, keyColumn) };
   }
   const rows = new RowsOperation(key, keyColumn, schema, changes);
   if (former === undefined || former.kind === "ensure") return { kind: "rows", rows };
@@ -118,7 +118,7 @@ export function withChanges(
     const isContinued = last instanceof RowsOperation && last.continuesWith(keyColumn, schema);
     return {
       kind: "merge",
-      steps: isContinued ? steps.with(-1, last.with(changes, schema)) : [...steps, rows],
+      steps: isContinued ? steps.with(-1, last.with(changes, schema, keyColumn)) : [...steps, rows],
     };
   }
   const value = rows.merge(former.kind === "put" ? former.value : undefined);

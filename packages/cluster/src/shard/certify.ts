@@ -10,6 +10,7 @@ import { compareTransactionIds } from "@khonsu/2pc";
 import type { KhonsuError } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
+import { isSameKeyName } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable } from "./lock-table.ts";
@@ -249,7 +250,7 @@ export function resolveWrites(
       if (operation.kind === "rows") {
         const changes = fittingChanges(base, write, operation, dropped, rules);
         if (changes.length === 0) continue;
-        const isByKey = base?.keyColumn === operation.keyColumn;
+        const isByKey = isSameKeyName(base?.keyColumn, operation.keyColumn);
         const value = ShardValue.change(base, changes, key, rules);
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;

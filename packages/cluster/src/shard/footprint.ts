@@ -6,6 +6,7 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
+import { isSameKeyName } from "@khonsu/core/tables";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
 import { affectsRange } from "./tables/range-locks.ts";
@@ -109,5 +110,5 @@ function namesIn({ key, rows }: RowsRead): RowFootprint[] {
 }
 
 function hasNames(versions: Versions, key: string, keyColumn: string): boolean {
-  return versions.newest(key)?.value?.keyColumn === keyColumn;
+  return isSameKeyName(versions.newest(key)?.value?.keyColumn, keyColumn);
 }

@@ -4,6 +4,7 @@
  */
 
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
+import { isSameKeyName } from "@khonsu/core/tables";
 import { encodeBatches, fromChunks, type KeyValue, keysIn, toBatch } from "@khonsu/core/values";
 import { changedRows, type RowsChange } from "./rows-change.ts";
 import { aboutRows, type ShardValue } from "./shard-value.ts";
@@ -39,7 +40,7 @@ export function changedSince(
 ): (row: KeyValue | null) => boolean {
   const newest = versions.newest(key);
   if (newest === undefined || newest.timestamp <= since) return never;
-  if (newest.value?.keyColumn !== keyColumn) return () => true;
+  if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;
   const changed: ReadonlySet<KeyValue>[] = [];
   for (let at: Version<ShardValue> | undefined = newest; at !== undefined && at.timestamp > since; ) {
     const keys = changedBy(at);
@@ -73,7 +74,8 @@ export function unchangedSince(
   rows: readonly KeyValue[],
 ): CommitTimestamp {
   let at = version;
-  for (let count = 1; count < LOOKED_AT_MAX && at.older?.value?.keyColumn === keyColumn; count++) {
+  for (let count = 1; count < LOOKED_AT_MAX && at.older !== undefined; count++) {
+    if (!isSameKeyName(at.older.value?.keyColumn, keyColumn)) break;
     const changed = keysChangedBy(at);
     if (changed === undefined || rows.some((row) => changed.has(row))) break;
     at = at.older;

@@ -16,6 +16,8 @@ import {
   definitionOf,
   type EncodedChange,
   finish,
+  isSameKeyName,
+  keyNameAfter,
   mergeInSteps,
   type Steps,
   withDefinition,
@@ -148,7 +150,8 @@ export class ShardValue {
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
     this.byteLength = (before?.byteLength ?? 0) + last.length;
     this.hash = hashWith(before?.hash, last, chunk);
-    this.keyColumn = (chunk?.kind === "merge" ? undefined : chunk?.keyColumn) ?? before?.keyColumn;
+    const used = chunk?.kind === "merge" ? undefined : chunk?.keyColumn;
+    this.keyColumn = used === undefined ? before?.keyColumn : keyNameAfter(before?.keyColumn, used);
     this.definition =
       chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : before?.definition;
     this.#changesBytes = changesBytesOf(last, chunk);
@@ -194,7 +197,7 @@ export class ShardValue {
       value = new ShardValue(before, chunk, undefined, read);
       // The whole table replaces the previous version, so the chunks after it are changes.
       if (value.#isWhole) from = value.chunkCount;
-      else isByKey &&= read?.kind === "change" && value.keyColumn === before.keyColumn;
+      else isByKey &&= read?.kind === "change" && isSameKeyName(value.keyColumn, before.keyColumn);
     }
     if (isByKey && !value.#isWhole) value.#changedFrom = from;
     return value;
@@ -286,7 +289,7 @@ export class ShardValue {
     key: string,
     rules: RowRules = { version: LATEST_VERSION },
   ): ShardValue | undefined {
-    const isByKey = base !== undefined && base.keyColumn === changes[0]?.keyColumn;
+    const isByKey = base !== undefined && isSameKeyName(base.keyColumn, changes[0]?.keyColumn);
     const start = isByKey ? base.#withoutManyChanges(rules) : base;
     const value = ShardValue.#changed(start, changes, key, rules);
     if (isByKey) {

@@ -3,10 +3,12 @@
  * It wrote the whole key, but `onConflict` still decides for each row: the rows that the other transactions
  * have changed are found by comparing the committed table with the one that this transaction saw.
  */
+
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { identityReader } from "../arrow/value-identity.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { Rows } from "../table/rows.ts";
 import { findRows } from "../table/rows-by-key.ts";
@@ -29,7 +31,7 @@ export function resolveByRow(
   if (!changes.some(({ policy }) => policy.onConflict === "ignore")) return undefined;
   const { keyColumn } = operation;
   // A value that was written whole has replaced every row, as in RW-4.
-  const isByKey = committed instanceof Rows && committed.keyColumn === keyColumn;
+  const isByKey = committed instanceof Rows && isSameKeyName(committed.keyColumn, keyColumn);
   for (const change of changes) {
     if (isByKey && (change.key === null || isSameRow(key, keyColumn, change.key, seen, committed))) continue;
     const { onConflict } = change.policy;
@@ -49,7 +51,7 @@ function isSameRow(
   committed: Rows,
 ): boolean {
   const after = findRows(committed, [row], keyColumn, key);
-  const hasColumn = seen?.schema.fields.some(({ name }) => name === keyColumn) === true;
+  const hasColumn = seen?.schema.fields.some(({ name }) => isSameKeyName(name, keyColumn)) === true;
   const before = hasColumn ? findRows(seen!, [row], keyColumn, key) : undefined;
   if (before === undefined || before.numRows === 0 || after.numRows === 0) {
     return (before?.numRows ?? 0) === after.numRows;

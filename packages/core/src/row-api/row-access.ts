@@ -1,6 +1,7 @@
 /** Reads rows of a table for a transaction of an embedded store, with its own writes. */
 
 import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
@@ -49,7 +50,7 @@ function locate<R extends object>(
 ): ChangedRow | StoredValue | undefined {
   const entry = state.entry(table);
   const operation = entry?.operation;
-  if (operation instanceof RowsOperation && operation.keyColumn === type.keyColumn) {
+  if (operation instanceof RowsOperation && isSameKeyName(operation.keyColumn, type.keyColumn)) {
     const own = operation.readBack(key);
     if (own !== undefined && (own === DELETED || operation.hasSchema(type.schema))) return own;
     if (own !== undefined) {
@@ -71,7 +72,7 @@ function locate<R extends object>(
   }
   const value = visibleValue(state, table);
   // Rows of another value have no names, so the whole value counts as read.
-  if (!(value instanceof Rows) || value.keyColumn !== type.keyColumn)
+  if (!(value instanceof Rows) || !isSameKeyName(value.keyColumn, type.keyColumn))
     return readCommitted(state, table)?.value;
   noteRowRead(state, table, key);
   return value;

@@ -10,6 +10,7 @@ import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { ANY_COMMIT } from "../isolation/write-validation.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import type { StoredValue } from "../table/stored-value.ts";
@@ -31,7 +32,7 @@ export function visibleValue({ active, host }: TransactionState, key: string): S
 /** The table with this key column that the transaction sees; undefined if its rows have no names. */
 export function namedTable(state: TransactionState, key: string, keyColumn: string): Rows | undefined {
   const value = visibleValue(state, key);
-  return value instanceof Rows && value.keyColumn === keyColumn ? value : undefined;
+  return value instanceof Rows && isSameKeyName(value.keyColumn, keyColumn) ? value : undefined;
 }
 
 /** Like `changeRows`, with less allocation for a row that continues the changes of the same table. */
@@ -77,7 +78,8 @@ export function changeRows(
 ): void {
   const former = state.entry(key);
   const old = former?.operation instanceof RowsOperation ? former.operation : undefined;
-  const isNamed = former === undefined || former.operation.kind === "ensure" || old?.keyColumn === keyColumn;
+  const isNamed =
+    former === undefined || former.operation.kind === "ensure" || isSameKeyName(old?.keyColumn, keyColumn);
   let table = isNamed ? namedTable(state, key, keyColumn) : undefined;
   if (table !== undefined && !(table.fits(schema) && (old === undefined || table.fits(old.schema)))) {
     // This rejects rows that do not fit. The commit converts them again, with the rows that they replace.
@@ -97,7 +99,8 @@ export function changeRows(
   const operation =
     table === undefined
       ? wholeWrite(state, former, key, keyColumn, schema, changes as RowChange[])
-      : (old?.with(changes, schema) ?? new RowsOperation(key, keyColumn, schema, changes as RowChange[]));
+      : (old?.with(changes, schema, keyColumn) ??
+        new RowsOperation(key, keyColumn, schema, changes as RowChange[]));
   // In a write of the whole key, one resolution applies to all rows, and none may apply to an `insert`.
   const isStrict = table === undefined && operation instanceof MergeOperation && operation.hasInserts;
   const entry = new WriteEntry<StoredValue, ConflictPolicy>(

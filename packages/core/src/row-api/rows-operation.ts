@@ -8,12 +8,13 @@ import { rebuildBatch } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { type ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { isSameKey } from "../table/key-places.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
-import { type StoredValue, tableOver } from "../table/stored-value.ts";
+import { type StoredValue, tableToChange } from "../table/stored-value.ts";
 import { checkKeyColumn, conformWrites } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 
@@ -107,11 +108,11 @@ export class RowsOperation {
   }
 
   /** @param schema must fit the schema of the earlier rows. */
-  with(changes: readonly RowChange[], schema: Schema): RowsOperation {
+  with(changes: readonly RowChange[], schema: Schema, keyColumn: string = this.#keyColumn): RowsOperation {
     const isLast = this.#changes.length === this.#length;
     const all = isLast ? this.#changes : this.#changes.slice(0, this.#length);
     for (const change of changes) all.push(this.#following(change));
-    const next = new RowsOperation(this.#table, this.#keyColumn, schema, all);
+    const next = new RowsOperation(this.#table, keyNameAfter(this.#keyColumn, keyColumn), schema, all);
     next.#view = this.#view;
     // The map moves to the next operation. This one needs it again only after a rollback to a savepoint.
     next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
@@ -163,7 +164,7 @@ export class RowsOperation {
    * @internal
    */
   continuesWith(keyColumn: string, schema: Schema): boolean {
-    return keyColumn === this.#keyColumn && this.hasSchema(schema);
+    return isSameKeyName(keyColumn, this.#keyColumn) && this.hasSchema(schema);
   }
 
   /**
@@ -248,9 +249,7 @@ export class RowsOperation {
 
   #tableOf(value: StoredValue): Rows {
     if (value instanceof Rows && value.keyColumn === this.#keyColumn) return value;
-    return tableOver(value, keyColumnIndex(value.schema, this.#keyColumn, this.#table)).keyedAs(
-      this.#keyColumn,
-    );
+    return tableToChange(value, keyColumnIndex(value.schema, this.#keyColumn, this.#table), this.#keyColumn);
   }
 
   #own(): readonly RowChange[] {

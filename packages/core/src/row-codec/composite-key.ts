@@ -58,3 +58,13 @@ export function splitKey(key: string): string[] {
   }
   return parts;
 }
+
+/** Whether both name the same columns. Rows then conflict one by one, however the key arose. */
+export function isSameKeyName(a: string | undefined, b: string | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && plainKeyName(a) === plainKeyName(b));
+}
+
+/** The name of a key after a change by `used`. A key that a program has asked for stays one. */
+export function keyNameAfter(former: string | undefined, used: string): string {
+  return former !== undefined && isInferredKey(used) && isSameKeyName(former, used) ? former : used;
+}

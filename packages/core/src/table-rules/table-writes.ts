@@ -9,7 +9,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
-import { columnsOfKey, isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
@@ -181,7 +181,7 @@ export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): Reco
  * @internal
  */
 export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string, key: string): void {
-  if (base instanceof Rows && base.keyColumn !== keyColumn && base.declaration !== undefined) {
+  if (base instanceof Rows && base.declaration !== undefined && !isSameKeyName(base.keyColumn, keyColumn)) {
     throw keyMismatch(key, base.declaration.key, columnsOfKey(keyColumn));
   }
 }

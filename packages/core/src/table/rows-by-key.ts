@@ -11,7 +11,7 @@ import { IncomingRows } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
-import { type StoredValue, tableOver } from "./stored-value.ts";
+import { type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 
 /**
  * The column by which rows of the value were changed last; undefined if the value was written whole.
@@ -69,9 +69,9 @@ export function deleteRows(
   keyColumn: string,
   key: string,
 ): StoredValue {
-  const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
+  const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
   const writes = new Map(deletionsOf(keys, keyColumn, key).map((write) => [write.key, write]));
-  return table.keyedAs(keyColumn).apply([...writes.values()], key);
+  return table.apply([...writes.values()], key);
 }
 
 /** The deletions of the rows with the keys in a batch. */

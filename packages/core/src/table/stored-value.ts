@@ -3,12 +3,14 @@
  * added at the end it is a `ChunkedValue`, and once they are merged in by key it is a table of `Rows`. The
  * functions here accept all three.
  */
+
 import { type RecordBatch, Table } from "apache-arrow";
 import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
+import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
 import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
@@ -74,9 +76,7 @@ export function appendRows(
     return rows;
   }
   if (keyColumn !== undefined) {
-    return tableOver(value, keyColumns(value, rows, keyColumn, key))
-      .keyedAs(keyColumn)
-      .upsert(rows, key);
+    return tableToChange(value, keyColumns(value, rows, keyColumn, key), keyColumn).upsert(rows, key);
   }
   if (value instanceof Rows) return value.append(rows, key);
   const longer = (value instanceof ChunkedValue ? value : ChunkedValue.of(value)).append(rows, key);
@@ -130,6 +130,12 @@ export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch
 /** The value as a table by a key column: the same one each time. */
 export function tableOver(value: StoredValue, column: KeyColumns): Rows {
   return value instanceof Rows && value.column === column ? value : Rows.over(toBatch(value), column);
+}
+
+/** As `tableOver`, with the name that its key has after a change by `keyColumn`. */
+export function tableToChange(value: StoredValue, column: KeyColumns, keyColumn: string): Rows {
+  const table = tableOver(value, column);
+  return table.keyedAs(keyNameAfter(table === value ? table.keyColumn : undefined, keyColumn));
 }
 
 /** The position of the key column, which the value and the rows must have. */

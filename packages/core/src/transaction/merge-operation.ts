@@ -131,7 +131,7 @@ export class MergeOperation {
   followedByChanges(keyColumn: string, schema: Schema, changes: RowChange[]): MergeOperation {
     const last = this.#steps[this.#steps.length - 1]!;
     if (last instanceof RowsOperation && last.continuesWith(keyColumn, schema)) {
-      const steps = [...this.#steps.slice(0, -1), last.with(changes, schema)];
+      const steps = [...this.#steps.slice(0, -1), last.with(changes, schema, keyColumn)];
       const next = new MergeOperation(this.#key, steps, this, this.#beforeChanges, changes);
       next.seen = this.seen;
       return next;

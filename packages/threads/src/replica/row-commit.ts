@@ -3,8 +3,10 @@
  * reject it unless another commit has touched one of these rows. So it is appended before its rows are
  * merged, and it keeps its entry when it loses a slot to a commit of other rows.
  */
+
 import { nameOfRow } from "@khonsu/core/isolation";
 import { CommitConflict, type Entry, type Manager, type TransactionState } from "@khonsu/core/replication";
+import { isSameKeyName } from "@khonsu/core/tables";
 import { type RowChange, RowsOperation } from "@khonsu/core/transactions";
 import type { Rows } from "@khonsu/core/values";
 import { arePlainRows } from "../codec/rows.ts";
@@ -69,7 +71,10 @@ export function conflictWith(effects: readonly Entry[], state: TransactionState)
   for (let i = 0; i < effects.length; i++) {
     const { key: table, operation } = effects[i]!;
     const own = state.entry(table)?.operation as RowsOperation | undefined;
-    if (!(operation instanceof RowsOperation) || operation.keyColumn !== keyColumnIn(state, table)) {
+    if (
+      !(operation instanceof RowsOperation) ||
+      !isSameKeyName(operation.keyColumn, keyColumnIn(state, table))
+    ) {
       if (own !== undefined) return writeConflict(table);
       if (operation.kind !== "ensure" && reads.some((read) => read.table === table)) return staleRead(table);
       continue;

@@ -4,6 +4,7 @@ import {
   definitionOf,
   emptyBatchOf,
   headOf,
+  isSameKeyName,
   replaceRows,
   type TableChange,
   type TableHead,
@@ -129,7 +130,8 @@ export function changeRows(
   policy: ConflictPolicy,
 ): void {
   const former = state.writes.get(table)?.intent;
-  const own = former?.kind === "rows" && former.rows.keyColumn === keyColumn ? former.rows : undefined;
+  const own =
+    former?.kind === "rows" && isSameKeyName(former.rows.keyColumn, keyColumn) ? former.rows : undefined;
   const changes = writes.map((write) => {
     const { key } = write;
     const baselines =

@@ -8,6 +8,7 @@ import {
   foundRowOf,
   type IndexQuery,
   type IndexRange,
+  isSameKeyName,
   rangeRead,
   type Selection,
   type SomeRowType,
@@ -61,7 +62,7 @@ export class ShardRows implements TableAccess {
     const written = this.#state.writes.get(this.#name);
     const intent = written?.intent;
     if (intent === undefined || intent.kind === "ensure") return this.#findCommitted(type, key);
-    if (intent.kind === "rows" && intent.rows.keyColumn === type.keyColumn) {
+    if (intent.kind === "rows" && isSameKeyName(intent.rows.keyColumn, type.keyColumn)) {
       const own = intent.rows.readBack(key);
       if (own === undefined) return this.#findCommitted(type, key);
       if (own === DELETED || intent.rows.hasSchema(type.schema)) return ownRow(type, own);

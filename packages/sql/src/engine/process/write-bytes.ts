@@ -4,7 +4,16 @@
  */
 import { isUtf8 } from "node:buffer";
 import duckdb, { type Vector as EngineVector } from "@duckdb/node-bindings";
-import { type Data, type FixedSizeBinary, Type, Vector } from "apache-arrow";
+import {
+  Binary,
+  BinaryView,
+  type Data,
+  type DataType,
+  type FixedSizeBinary,
+  LargeBinary,
+  Type,
+  Vector,
+} from "apache-arrow";
 import { addressAt, ENTRY_BYTES, ENTRY_WORDS, INLINE_BYTES, setAddress } from "./text-entry.ts";
 
 /** Where the value of each row stands in `bytes`. */
@@ -24,10 +33,10 @@ export function writeBytes(vector: EngineVector, data: Data, start: number, leng
 /** @param rows the row of the dictionary for each row of the vector */
 export function writeChosenBytes(vector: EngineVector, dictionary: Data, rows: ArrayLike<number>): void {
   const { length } = rows;
-  const all = new Vector([dictionary]);
+  const bytesAt = bytesReader(dictionary);
   const places = new Map<number, number>();
   for (let i = 0; i < length; i++) if (!places.has(rows[i]!)) places.set(rows[i]!, places.size);
-  const distinct = joined([...places.keys()].map((row) => bytesOf(all.get(row))));
+  const distinct = joined([...places.keys()].map((row) => bytesAt(row)));
   const starts = Array.from({ length }, (_, i) => distinct.starts[places.get(rows[i]!)!]!);
   const ends = Array.from({ length }, (_, i) => distinct.ends[places.get(rows[i]!)!]!);
   writeSpans(vector, { bytes: distinct.bytes, starts, ends }, length);
@@ -55,14 +64,26 @@ function spansOf(data: Data, start: number, length: number): Spans {
   }
 }
 
-/** The values as apache-arrow reads them, which makes text of any bytes. */
 function encoded(data: Data, start: number, length: number): Spans {
-  const vector = new Vector([data]);
-  return joined(Array.from({ length }, (_, row) => bytesOf(vector.get(start + row))));
+  const bytesAt = bytesReader(data);
+  return joined(Array.from({ length }, (_, row) => bytesAt(start + row)));
 }
 
-function bytesOf(value: unknown): Uint8Array {
-  return value instanceof Uint8Array ? value : Buffer.from(typeof value === "string" ? value : "");
+/** apache-arrow drops a byte order mark at the start of a text, so text is read as bytes. */
+const AS_BYTES: ReadonlyMap<Type, DataType> = new Map<Type, DataType>([
+  [Type.Utf8, new Binary()],
+  [Type.LargeUtf8, new LargeBinary()],
+  [Type.Utf8View, new BinaryView()],
+]);
+
+/** In text, bytes that are not UTF-8 become replacement characters. */
+function bytesReader(data: Data): (row: number) => Uint8Array {
+  const type = AS_BYTES.get(data.typeId);
+  const vector = new Vector([type === undefined ? data : data.clone(type)]);
+  return (row) => {
+    const bytes: Uint8Array = vector.get(row) ?? new Uint8Array(0);
+    return type === undefined || isUtf8(bytes) ? bytes : Buffer.from(Buffer.from(bytes).toString());
+  };
 }
 
 function joined(values: readonly Uint8Array[]): Spans {
