@@ -582,6 +582,9 @@ importers:
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5
+      damerau-levenshtein:
+        specifier: ^1.0.8
+        version: 1.0.8
       fzstd:
         specifier: ^0.1.1
         version: 0.1.1
@@ -600,6 +603,10 @@ importers:
       yauzl:
         specifier: ^3.4.0
         version: 3.4.0
+    devDependencies:
+      '@types/damerau-levenshtein':
+        specifier: ^1.0.0
+        version: 1.0.2
 
   packages/flight:
     dependencies:
@@ -664,9 +671,6 @@ importers:
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
-      damerau-levenshtein:
-        specifier: ^1.0.8
-        version: 1.0.8
     devDependencies:
       '@duckdb/node-bindings':
         specifier: 2.0.0-r.1
@@ -674,9 +678,6 @@ importers:
       '@khonsu/flight':
         specifier: workspace:^
         version: link:../flight
-      '@types/damerau-levenshtein':
-        specifier: ^1.0.0
-        version: 1.0.2
 
   packages/storage-level:
     dependencies:

@@ -1,6 +1,6 @@
 /** `pnpm test:long`: the test files that ask how much they are to do, with the large amount. */
 import { globSync, readFileSync } from "node:fs";
-import { defineConfig, mergeConfig } from "vitest/config";
+import { configDefaults, defineConfig, mergeConfig } from "vitest/config";
 import shortConfig from "./vitest.config.ts";
 
 const files = globSync("{packages,apps,tools,examples}/*/{src,test}/**/*.test.ts", {
@@ -14,7 +14,7 @@ const include = files.filter((file) =>
 const HANGING_MS = 1_800_000;
 
 export default mergeConfig(
-  shortConfig,
+  { ...shortConfig, test: { ...shortConfig.test, exclude: configDefaults.exclude } },
   defineConfig({
     test: { include, env: { KHONSU_LONG: "1" }, testTimeout: HANGING_MS, hookTimeout: HANGING_MS },
   }),

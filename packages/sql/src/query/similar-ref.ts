@@ -1,5 +1,5 @@
 /** Finds a table whose name is written in another case, and else names those that look most like it. */
-import distance from "damerau-levenshtein";
+import { editDistance } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
 import { nameOf, type TableRef } from "../tables/names.ts";
 import type { Snapshot } from "../tables/table-value.ts";
@@ -34,7 +34,7 @@ function nearest(wanted: string, keys: readonly string[]): readonly string[] {
   return keys
     .map((key) => ({ key, name: key.slice(key.lastIndexOf("/") + 1).toLowerCase() }))
     .filter(({ name }) => Math.abs(name.length - last.length) <= most)
-    .map(({ key, name }) => ({ key, far: distance(last, name).steps }))
+    .map(({ key, name }) => ({ key, far: editDistance(last, name) }))
     .filter(({ far }) => far <= most)
     .sort((a, b) => a.far - b.far)
     .slice(0, SUGGESTIONS_MAX)

@@ -112,6 +112,9 @@ function structValue({ type, children }: Data, row: number): Value {
   return duckdb.create_struct_value(duckdb.create_struct_type(types, names), members);
 }
 
+/** Lists without an item that shows their type. An outer list must not cast its other items to the guess. */
+const guessedLists = new WeakSet<Value>();
+
 function listValue(list: Vector): Value {
   const items = list.data.flatMap((data) => {
     return Array.from({ length: data.length }, (_, row) => {
@@ -119,14 +122,17 @@ function listValue(list: Vector): Value {
       return item === null ? undefined : boundValue(data, item, row);
     });
   });
-  const known = items.find((item) => item !== undefined);
+  const certain = items.find((item) => item !== undefined && !guessedLists.has(item));
+  const known = certain ?? items.find((item) => item !== undefined);
   const fallback = duckdb.create_logical_type(
     list.type.typeId === Type.Utf8 ? duckdb.Type.VARCHAR : duckdb.Type.INTEGER,
   );
-  return duckdb.create_list_value(
+  const value = duckdb.create_list_value(
     known === undefined ? fallback : duckdb.get_value_type(known),
     items.map((item) => item ?? duckdb.create_null_value()),
   );
+  if (certain === undefined) guessedLists.add(value);
+  return value;
 }
 
 function rawMicros(data: Data, unit: TimeUnit, row: number): bigint {
