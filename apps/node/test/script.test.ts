@@ -12,7 +12,7 @@ test.each([
   ["put a {}", "line 1: rows without columns need a schema"],
   ["put a @none.csv", "line 1: Cannot read"],
   ["schema n", 'line 1: Cannot use the schema "n"'],
-  ['schema n: int8\nput a {"n": 1000}', 'line 2: column "n": 1000 is not between -128 and 127'],
+  ['schema n: int8\nput a {"n": 1000}', 'line 2: column "n": 1000 is not from -128 to 127'],
   ['schema n: int8\nput a {"m": 1}', 'line 2: there is a column "m" that the schema does not have'],
   ["expect a version x", 'line 1: "version x" is not one of absent, exists'],
   ['get ""', "line 1: Cannot use the key: it is empty"],

@@ -88,7 +88,7 @@ test.each([
   ['a\n"1\n', {}, "line 2: a quoted cell has no closing quotation mark"],
   ["a\n1\n", { schema: parseSchema("b: int8") }, 'there is no column "b", which the schema has'],
   ["a,b\n1,2\n", { schema: parseSchema("b: int8") }, 'the schema has no column "a", which the file has'],
-  ["a\n128\n", { schema: parseSchema("a: int8") }, 'line 2: column "a": "128" is not between -128 and 127'],
+  ["a\n128\n", { schema: parseSchema("a: int8") }, 'line 2: column "a": "128" is not from -128 to 127'],
   ["a\n1\n\n", { schema: parseSchema("a: int8 not null") }, 'line 3: column "a" may not be null'],
   [
     "a\n1.234\n",
@@ -100,7 +100,7 @@ test.each([
   [
     'a\n"[1,300]"\n',
     { schema: parseSchema("a: list<uint8>") },
-    'line 2: an item of column "a": 300 is not between 0 and 255',
+    'line 2: an item of column "a": 300 is not from 0 to 255',
   ],
   ["a\n2026-13-01\n", { schema: parseSchema("a: date") }, "is not a date such as 2026-11-22"],
   ["a\nabc\n", { schema: parseSchema("a: binary") }, '"abc" is not bytes in base64'],

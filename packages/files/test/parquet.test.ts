@@ -145,7 +145,7 @@ test("a schema is applied, or rejected with the value that does not fit", async 
     "1111111.00",
   ]);
   await expect(read(CHECKSUMS, { schema: parseSchema("n: int8") })).rejects.toThrow(
-    "is not between -128 and 127",
+    "is not from -128 to 127",
   );
   await expect(read(CHECKSUMS, { schema: parseSchema("m: int8") })).rejects.toThrow(
     '--schema has no column "n"',

@@ -141,7 +141,7 @@ function integers({ bitWidth, isSigned }: Int, length: number, format: CellForma
   const max = 2n ** BigInt(isSigned ? bitWidth - 1 : bitWidth) - 1n;
   const check = (value: Plain) => {
     const whole = wholeNumber(value, format);
-    if (whole < min || whole > max) throw new ValueError(`is not between ${min} and ${max}`);
+    if (whole < min || whole > max) throw new ValueError(`is not from ${min} to ${max}`);
     return whole;
   };
   if (bitWidth === 64) {
