@@ -153,6 +153,9 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+      '@types/damerau-levenshtein':
+        specifier: ^1.0.0
+        version: 1.0.2
       '@types/node':
         specifier: ^24.0.0
         version: 24.19.2
