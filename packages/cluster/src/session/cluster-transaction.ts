@@ -295,7 +295,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   ): void {
     const state = this.#state;
     this.delete(key, options);
-    const value = definition === undefined ? rows : declaredTable(rows, definition, key);
+    const batch = toRecordBatch(rows);
+    const value = definition === undefined ? batch : declaredTable(batch, definition, key);
     const policy = mergePolicy(state.policy, options);
     const put = () => state.setWrite(key, { kind: "put", value }, policy);
     if (definition === undefined) state.operations.write(put);

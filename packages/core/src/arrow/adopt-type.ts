@@ -7,6 +7,7 @@ import {
   Binary,
   BinaryView,
   Bool,
+  type Data,
   DataType,
   Date_,
   Decimal,
@@ -24,6 +25,7 @@ import {
   List,
   Map_,
   Null,
+  type RecordBatch,
   Schema,
   Struct,
   Time,
@@ -34,10 +36,32 @@ import {
   Utf8View,
 } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
+import { DEPTH_MAX } from "./check-type.ts";
 
 /** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */
 export function isForeign(type: DataType): boolean {
-  return !(type instanceof DataType);
+  return hasForeignType(type, 0);
+}
+
+function hasForeignType(type: DataType, depth: number): boolean {
+  if (!(type instanceof DataType)) return true;
+  // `checkType` refuses deeper types, which could overflow the stack here.
+  if (depth > DEPTH_MAX) return false;
+  if (DataType.isDictionary(type))
+    return hasForeignType(type.indices, depth + 1) || hasForeignType(type.dictionary, depth + 1);
+  return (type.children as Field[] | null)?.some((child) => hasForeignType(child.type, depth + 1)) === true;
+}
+
+/** Whether the schema or any column has a foreign type. A column carries its own type object. */
+export function isForeignBatch({ schema, data }: RecordBatch): boolean {
+  return schema.fields.some(({ type }) => isForeign(type)) || data.children.some((c) => isForeignData(c, 0));
+}
+
+function isForeignData(data: Data | undefined, depth: number): boolean {
+  // `checkBatch` refuses a missing column and one that is nested too deeply.
+  if (data === undefined || data === null || depth > DEPTH_MAX) return false;
+  const parts = data.dictionary?.data ?? data.children;
+  return isForeign(data.type) || parts.some((part) => isForeignData(part, depth + 1));
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { RecordBatch, Schema, Table } from "apache-arrow";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
-import { adoptSchema, isForeign } from "./adopt-type.ts";
+import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
 import { checkBatch, isChecked } from "./check-batch.ts";
 import { concatBatches } from "./concat.ts";
 import { adoptBatch } from "./retype.ts";
@@ -31,7 +31,7 @@ export function toRecordBatch(input: RecordBatch | Table): RecordBatch {
 }
 
 function checkedBatch(batch: RecordBatch): RecordBatch {
-  const own = batch.schema.fields.some((field) => isForeign(field.type)) ? adopt(batch) : batch;
+  const own = isForeignBatch(batch) ? adopt(batch) : batch;
   checkBatch(own);
   return own;
 }

@@ -66,7 +66,8 @@ export function defineOf(type: DefiningType | TableOptions): Define {
     if (!isNames(index.on)) throw invalid(`the index ${JSON.stringify(name)} needs { on: [columns] }`);
     return { name, on: [...index.on], unique: index.unique === true };
   });
-  if ("keyColumns" in type) return { kind: "define", schema: type.schema, key: type.keyColumns, indexes };
+  if ("keyColumns" in type)
+    return { kind: "define", schema: ownSchema(type.schema), key: type.keyColumns, indexes };
   refuseUnknownOptions("defineTable", type, ["schema", "key", "indexes", "reuseNames"]);
   const key = typeof type.key === "string" ? [type.key] : type.key;
   if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");

@@ -69,7 +69,7 @@ export function loadRows(
   rows: RecordBatch,
   { mode = "write", definition, ...options }: LoadOptions,
 ): void {
-  if (mode === "replace") transferOf(tx).replaceTable(key, toRecordBatch(rows), definition, options);
+  if (mode === "replace") transferOf(tx).replaceTable(key, rows, definition, options);
   else if (mode === "write" || mode === "append" || mode === "upsert") tx[mode](key, rows, options);
   else
     throw new KhonsuError(

@@ -334,7 +334,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): void {
     const state = this.#state;
     if (definition !== undefined) requireDefinitions(state, key);
-    const value = definition === undefined ? rows : declaredTable(rows, definition, key);
+    const batch = toRecordBatch(rows);
+    const value = definition === undefined ? batch : declaredTable(batch, definition, key);
     this.delete(key, options);
     if (definition !== undefined) state.host.hasTables = state.host.hasDefinitions = true;
     put(state, key, { kind: "put", value }, options);

@@ -209,6 +209,19 @@ describe("another copy of apache-arrow", () => {
     expect(decodeBatches(encodeBatches([taken])).flatMap(tuplesOf)).toEqual(tuplesOf(mine));
   });
 
+  test("is adopted if only a nested type or only a column comes from it", () => {
+    const numbers = foreign.makeData({ type: new foreign.Int32(), data: Int32Array.of(7, 8) }) as Data;
+    const type = new List(new Field("item", numbers.type, true));
+    const valueOffsets = Int32Array.of(0, 2);
+    const nested = new RecordBatch({ a: makeData({ type, length: 1, valueOffsets, child: numbers }) });
+    const column = new RecordBatch({ a: int32(1, 2) });
+    column.data.children[0] = numbers;
+    const stored = (batch: RecordBatch) => decodeBatches(encodeBatches([toRecordBatch(batch)]))[0]!;
+    expect([...stored(nested).getChildAt(0)!.get(0)]).toEqual([7, 8]);
+    expect(toRecordBatch(column).data.children[0]!.type).toBeInstanceOf(DataType);
+    expect(columnsOf(stored(column))).toEqual([[7, 8]]);
+  });
+
   test("incomplete batches are rejected", () => {
     const batch = foreign.tableFromArrays({ a: Int32Array.of(1, 2) }).batches[0]!;
     expect(() =>
