@@ -70,7 +70,7 @@ export type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } fro
 export { type Runtime, systemRuntime } from "./store/runtime.ts";
 export type { ConflictCounts, Stats } from "./store/stats.ts";
 export { Khonsu } from "./store/store.ts";
-export type { AlterOptions, TableOptions } from "./table-rules/table-change.ts";
+export type { AlterOptions, DefineOptions, TableOptions } from "./table-rules/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-policy.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";

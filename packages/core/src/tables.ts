@@ -48,8 +48,10 @@ export {
   type Alter,
   alterOf,
   applyTableChange,
+  changesNullability,
   type Define,
   defineOf,
+  strictDefineOf,
   type TableChange,
 } from "./table-rules/table-change.ts";
 export { differenceSince, type TableDifference, type TableVersion } from "./table-rules/table-difference.ts";

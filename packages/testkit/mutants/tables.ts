@@ -112,6 +112,13 @@ const mutants: readonly Mutant[] = [
     replace: "change.reusesNames === true && names.includes(each);",
   },
   {
+    name: "tb-14-null-stays",
+    description: "A column that holds null becomes required.",
+    file: core("table-rules/nullability.ts"),
+    search: "(before.nullable && !after.nullable)",
+    replace: "(!before.nullable && after.nullable)",
+  },
+  {
     name: "tb-13-changes-missed",
     description: "A new index misses the rows that were changed during its build.",
     file: core("store/index-builds.ts"),

@@ -6,6 +6,7 @@ import {
   type AlterOptions,
   type BatchInput,
   checkKey,
+  type DefineOptions,
   KhonsuError,
   type MergeOptions,
   type OpenTransaction,
@@ -21,12 +22,12 @@ import {
   alterOf,
   BatchTable,
   declaredTable,
-  defineOf,
   describeTable,
   type ListOptions,
   type LoadOptions,
   loadRows,
   type SomeRowType,
+  strictDefineOf,
   type TableChange,
   type TableDefinition,
   type TableSummary,
@@ -378,8 +379,9 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     type: RowType<R, K, Key, I> | TableOptions,
+    options?: DefineOptions,
   ): Promise<void> {
-    return this.#changeDefinition(key, () => defineOf(type));
+    return this.#changeDefinition(key, () => strictDefineOf(type, options));
   }
 
   /**

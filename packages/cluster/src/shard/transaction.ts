@@ -126,8 +126,11 @@ export const TABLES_VERSION = WIDENING_VERSION;
 /** The feature version from which a transaction can upload its rows in pieces. */
 export const UPLOADS_VERSION = TABLES_VERSION;
 
+/** The feature version from which a definition may be strict, and so change the nullability of columns. */
+export const NULLABILITY_VERSION = 4;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = WIDENING_VERSION;
+export const LATEST_VERSION = NULLABILITY_VERSION;
 
 /** Whether the shard may have to combine rows of the transaction with committed ones. */
 export function mergesRows({ writes }: ShardTransaction): boolean {

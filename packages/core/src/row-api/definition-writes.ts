@@ -3,12 +3,12 @@
 import { KhonsuError } from "../errors.ts";
 import { type Operation, WriteEntry } from "../isolation/write-set.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import { applyTableChange, type TableChange } from "../table-rules/table-change.ts";
+import { applyTableChange, changesNullability, type TableChange } from "../table-rules/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { noteRowRead } from "./row-names.ts";
-import { definingValue, wholeBaseline } from "./row-writes.ts";
+import { definingValue, visibleValue, wholeBaseline } from "./row-writes.ts";
 import { RowsOperation } from "./rows-operation.ts";
 
 /**
@@ -22,7 +22,10 @@ export function changeDefinition(state: TransactionState, key: string, change: T
   const former = state.entry(key);
   const own = former?.operation;
   const isMerged = own instanceof MergeOperation || own instanceof RowsOperation;
-  const before = definingValue(state, key) ?? (isMerged ? own.merge(undefined) : undefined);
+  const defining = definingValue(state, key);
+  // The transaction may have replaced the nulls of a column that becomes required.
+  const needsOwnRows = isMerged && (defining === undefined || changesNullability(defining.schema, change));
+  const before = needsOwnRows ? own.merge(visibleValue(state, key)) : defining;
   const after = applyTableChange(before, change, key);
   if (after === before) {
     noteRowRead(state, key, undefined);

@@ -1,5 +1,6 @@
 /** Turns the options of `page`, `count` and `get` into a range of an index. */
 import { KhonsuError } from "../errors.ts";
+import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { entryColumns } from "../table-index/index-entries.ts";
@@ -23,7 +24,7 @@ const buildersOfType = new WeakMap<object, Map<string, QueryBuilder>>();
 
 /**
  * @param index "" for the primary key
- * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table has no such index
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table has no such index, or has it on other columns
  */
 export function queryBuilder<R extends object>(
   type: SomeRowType<R>,
@@ -57,6 +58,7 @@ export class QueryBuilder {
     const key = head.definition?.key ?? type.keyColumns;
     const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
     if (on === undefined) throw unknownIndex(table, index, head.definition);
+    checkSameColumns(index === "" ? type.keyColumns : type.indexes[index]?.on, on, index, table);
     this.#head = head;
     this.#index = index;
     this.#on = on;
@@ -103,6 +105,22 @@ export class QueryBuilder {
       values[i] = given[i] === null ? null : this.#converters[i]!(given[i]);
     return values;
   }
+}
+
+/** Through an index on other columns, a read would return rows that do not match its values (TB-14). */
+function checkSameColumns(
+  declared: readonly string[] | undefined,
+  stored: readonly string[],
+  index: string,
+  table: string,
+): void {
+  if (declared === undefined || keyNameOf(declared) === keyNameOf(stored)) return;
+  const what = index === "" ? "the primary key" : `the index ${JSON.stringify(index)}`;
+  throw new KhonsuError(
+    "KHONSU_SCHEMA_MISMATCH",
+    `Cannot use ${what} of ${JSON.stringify(table)}: it is on (${stored.join(", ")}) in the table, and on ` +
+      `(${declared.join(", ")}) in the row type. Correct the row type, or define an index with a new name`,
+  );
 }
 
 /** The query for the first entry that starts with the values. */

@@ -246,7 +246,10 @@ export function unknownIndex(
 ): KhonsuError {
   const names = (definition?.indexes ?? []).map(({ name }) => JSON.stringify(name));
   const known = names.length === 0 ? "" : `, only ${names.join(", ")}`;
-  const message = `${JSON.stringify(table)} has no index ${JSON.stringify(index)}${known}. defineTable adds it`;
+  const advice = definition?.retiredIndexes.includes(index)
+    ? "It was dropped, and defineTable adds it only with { reuseNames: true }"
+    : "defineTable adds it";
+  const message = `${JSON.stringify(table)} has no index ${JSON.stringify(index)}${known}. ${advice}`;
   return new KhonsuError("KHONSU_SCHEMA_MISMATCH", message);
 }
 

@@ -26,7 +26,7 @@ export function encodeTableChange(change: TableChange): EncodedChange {
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless it is a result of `encodeTableChange`
  */
 export function decodeTableChange({ change, rows }: EncodedChange): TableChange {
-  const { kind, key, indexes, reusesNames, rename, drop, dropIndexes } = parseObject(change);
+  const { kind, key, indexes, reusesNames, isStrict, rename, drop, dropIndexes } = parseObject(change);
   if (
     kind === "define" &&
     isNames(key) &&
@@ -35,7 +35,7 @@ export function decodeTableChange({ change, rows }: EncodedChange): TableChange 
     indexes.every(isIndex)
   ) {
     const schema = rows.length === 0 ? new Schema([]) : decodeBatches(rows)[0]!.schema;
-    return { kind, schema, key, indexes, reusesNames: reusesNames === true };
+    return { kind, schema, key, indexes, reusesNames: reusesNames === true, isStrict: isStrict === true };
   }
   const isPair = (pair: unknown): pair is [string, string] => isNames(pair) && pair.length === 2;
   if (

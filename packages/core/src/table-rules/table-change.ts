@@ -12,6 +12,7 @@ import type { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { withOwnDictionaryIds } from "./dictionary-ids.ts";
+import { columnWithNull, withNullability } from "./nullability.ts";
 import { definitionOf, keyMismatch } from "./table-writes.ts";
 
 /** The options of `alterTable`. Indexes are dropped first, then columns are dropped, and then renamed. */
@@ -31,6 +32,11 @@ export interface Define {
   readonly indexes: readonly IndexDefinition[];
   /** Whether names that were dropped or renamed are added again, as an explicit SQL statement does. */
   readonly reusesNames?: boolean | undefined;
+  /**
+   * Whether existing columns take the declared nullability, and a unique index is refused instead of skipped
+   * (TB-14). Log entries of earlier releases lack it, and so keep their outcomes.
+   */
+  readonly isStrict?: boolean | undefined;
 }
 
 /** @internal */
@@ -44,14 +50,18 @@ export interface Alter {
 /** @internal */
 export type TableChange = Define | Alter;
 
+/** The options of `defineTable`. */
+export interface DefineOptions {
+  /** Adds a column or index even if `alterTable` dropped or renamed that name. Default: false. */
+  readonly reuseNames?: boolean | undefined;
+}
+
 /** An alternative to a row type for `defineTable`, for programs that learn the columns at run time. */
-export interface TableOptions {
+export interface TableOptions extends DefineOptions {
   /** Default: the columns that the table has. */
   readonly schema?: Schema | undefined;
   readonly key: string | readonly string[];
   readonly indexes?: Readonly<Record<string, IndexOptions>> | undefined;
-  /** Adds a column or index even if `alterTable` dropped or renamed that name. Default: false. */
-  readonly reuseNames?: boolean | undefined;
 }
 
 /** The parts of a row type that define a table. @internal */
@@ -59,7 +69,18 @@ export type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & {
   readonly keyColumns: readonly string[];
 };
 
-/** @internal */
+/** The change that a call of `defineTable` makes. @internal */
+export function strictDefineOf(type: DefiningType | TableOptions, options: DefineOptions = {}): Define {
+  refuseUnknownOptions("defineTable", options, ["reuseNames"]);
+  const change = defineOf(type);
+  return {
+    ...change,
+    reusesNames: change.reusesNames === true || options.reuseNames === true,
+    isStrict: true,
+  };
+}
+
+/** The change that declares a table with its first write. Existing columns stay as they are. @internal */
 export function defineOf(type: DefiningType | TableOptions): Define {
   const indexes = Object.entries(type.indexes ?? {}).map(([name, index]) => {
     refuseUnknownOptions(`the index ${JSON.stringify(name)}`, index, ["on", "unique"]);
@@ -118,27 +139,65 @@ function define(base: StoredValue | undefined, change: Define, name: string): Ro
       `the new column ${JSON.stringify(field.name)} must be optional, since the table has rows`,
     );
   }
-  const fields = [...table.schema.fields, ...withOwnDictionaryIds(added, table.schema)];
-  const schema = added.length === 0 ? table.schema : new Schema(fields, table.schema.metadata);
+  const existing = existingColumns(table.schema, change);
+  const fields = [...existing.fields, ...withOwnDictionaryIds(added, table.schema)];
+  const schema = added.length === 0 ? existing : new Schema(fields, table.schema.metadata);
   const isGone = (column: string) =>
     !fields.some((field) => field.name === column) && isRetired(retiredColumns, column);
   if (new Set(change.indexes.map((index) => index.name)).size < change.indexes.length)
     throw invalid("two indexes have the same name");
-  const indexes = change.indexes.filter(
-    (index) =>
-      !isRetired(retiredIndexes, index.name) && !index.on.some(isGone) && isNewIndex(old, index, name),
-  );
+  const indexes = change.indexes.filter((index) => {
+    const gone = index.on.find(isGone);
+    if (gone === undefined && !isRetired(retiredIndexes, index.name)) return isNewIndex(old, index, name);
+    if (change.isStrict === true) refuseSkippedUnique(old!, index, gone, name);
+    return false;
+  });
   for (const index of indexes) checkedIndex(schema, index.name, { on: index.on, unique: index.unique });
-  if (old !== undefined && added.length === 0 && indexes.length === 0) return table;
+  if (old !== undefined && schema === table.schema && indexes.length === 0) return table;
+  const withNull = columnWithNull(table.schema, existing, () => table.batches());
+  if (withNull !== undefined) {
+    const advice = "Replace its nulls first, or keep it optional()";
+    throw refusal(
+      name,
+      `the column ${JSON.stringify(withNull)} holds null, so it cannot be required. ${advice}`,
+    );
+  }
   const definition: TableDefinition = {
     key: change.key,
     indexes: [...(old?.indexes ?? []), ...indexes],
     retiredColumns: retiredColumns.filter((each) => !added.some((field) => field.name === each)),
     retiredIndexes: retiredIndexes.filter((each) => !indexes.some((index) => index.name === each)),
   };
-  if (added.length === 0) return table.declared(definition);
+  if (schema === table.schema) return table.declared(definition);
   const sources = fields.map((_, i) => (i < table.schema.fields.length ? i : -1));
   return table.reshaped(schema, sources, definition);
+}
+
+/** Whether the change alters the nullability of a column of a table with this schema. @internal */
+export function changesNullability(schema: Schema | undefined, change: TableChange): boolean {
+  return schema !== undefined && change.kind === "define" && existingColumns(schema, change) !== schema;
+}
+
+function existingColumns(schema: Schema, change: Define): Schema {
+  return change.isStrict === true ? withNullability(schema, change.schema, change.key) : schema;
+}
+
+/**
+ * A read through any other skipped index fails, but without a unique index duplicates would go unnoticed.
+ *
+ * @param gone an indexed column that was dropped or renamed
+ */
+function refuseSkippedUnique(
+  old: TableDefinition,
+  index: IndexDefinition,
+  gone: string | undefined,
+  table: string,
+): void {
+  // An index follows its renamed column.
+  if (!index.unique || old.indexes.some(({ name, unique }) => name === index.name && unique)) return;
+  const cause = gone === undefined ? "was dropped" : `uses the former column ${JSON.stringify(gone)}`;
+  const advice = "Pass { reuseNames: true } to create it, or remove it from the definition";
+  throw refusal(table, `the unique index ${JSON.stringify(index.name)} ${cause}. ${advice}`);
 }
 
 function emptyBatch(schema: Schema, name: string): StoredValue {
@@ -164,7 +223,8 @@ function isNewIndex(old: TableDefinition | undefined, index: IndexDefinition, ta
   if (present.unique === index.unique && keyNameOf(present.on) === keyNameOf(index.on)) return false;
   throw refusal(
     table,
-    `its index ${JSON.stringify(index.name)} is defined differently. Drop it, or use a new name`,
+    `its index ${JSON.stringify(index.name)} is defined differently. Use a new name, or drop it with ` +
+      "alterTable and then pass { reuseNames: true }",
   );
 }
 

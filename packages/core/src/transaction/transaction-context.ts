@@ -8,7 +8,7 @@ import type { KeySelection } from "../key.ts";
 import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType } from "../row-codec/row-type.ts";
-import type { AlterOptions, TableOptions } from "../table-rules/table-change.ts";
+import type { AlterOptions, DefineOptions, TableOptions } from "../table-rules/table-change.ts";
 import type { ConflictResolution } from "./conflict-policy.ts";
 import type { MaybePromise } from "./promise.ts";
 import type { TransactionStatus } from "./scoped-state.ts";
@@ -91,10 +91,11 @@ export interface TransactionContext {
     type?: RowType<Row, string, unknown>,
     options?: Pick<MergeOptions, "onConflict">,
   ): RowTableContext<Row, never, unknown>;
-  /** Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing. */
+  /** Creates a declared table, or adds missing columns and indexes and sets which columns are optional. */
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     type: RowType<R, K, Key, I> | TableOptions,
+    options?: DefineOptions,
   ): MaybePromise<void>;
   /** Renames and drops columns of a declared table, and drops indexes. */
   alterTable(key: string, options: AlterOptions): MaybePromise<void>;

@@ -11,7 +11,7 @@ import { describeTable, headOf } from "../row-api/table-head.ts";
 import { keepsNoDefinitions, wholeTableAccess } from "../row-api/whole-table.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
-import type { AlterOptions, TableOptions } from "../table-rules/table-change.ts";
+import type { AlterOptions, DefineOptions, TableOptions } from "../table-rules/table-change.ts";
 import { andThen, type MaybePromise } from "./promise.ts";
 import { isResolverRunning } from "./resolver.ts";
 import type { ScopedState, TransactionStatus } from "./scoped-state.ts";
@@ -82,6 +82,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     _type: RowType<R, K, Key, I> | TableOptions,
+    _options?: DefineOptions,
   ): MaybePromise<void> {
     throw keepsNoDefinitions(key);
   }

@@ -20,7 +20,13 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { chunksOf, toBatch, toTable } from "../table/stored-value.ts";
-import { type AlterOptions, alterOf, defineOf, type TableOptions } from "../table-rules/table-change.ts";
+import {
+  type AlterOptions,
+  alterOf,
+  type DefineOptions,
+  strictDefineOf,
+  type TableOptions,
+} from "../table-rules/table-change.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../table-rules/table-transfer.ts";
 import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "./conflict-policy.ts";
@@ -269,8 +275,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * Creates a declared table, or adds the columns and indexes that it lacks. Otherwise it does nothing, so a
-   * program can call it at every startup.
+   * Creates a declared table, or adds the columns and indexes that it lacks and makes its columns optional or
+   * required as declared. Otherwise it does nothing, so a program can call it at every startup.
    *
    * @example
    * ```ts
@@ -283,10 +289,11 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     type: RowType<R, K, Key, I> | TableOptions,
+    options?: DefineOptions,
   ): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    changeDefinition(this.#state, key, defineOf(type));
+    changeDefinition(this.#state, key, strictDefineOf(type, options));
   }
 
   /**

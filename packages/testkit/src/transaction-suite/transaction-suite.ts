@@ -21,6 +21,7 @@ import type { SuiteStore, SuiteStores } from "./store.ts";
 import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
+import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
 
 export type { SuiteStore, SuiteStores };
 
@@ -43,6 +44,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...ORDER_CASES,
     ...LOST_UPDATE_CASES,
     ...DEFINITION_CASES,
+    ...REDEFINITION_CASES,
     ...CONSTRAINT_CASES,
     ...RANGE_CASES,
   })) {

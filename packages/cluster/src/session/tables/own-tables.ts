@@ -1,6 +1,7 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
 import {
   applyTableChange,
+  changesNullability,
   definitionOf,
   emptyBatchOf,
   headOf,
@@ -14,6 +15,7 @@ import { type ConflictPolicy, RowChange, RowsOperation, type RowWrite } from "@k
 import type { StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
+import { NULLABILITY_VERSION } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type Intent, stepsOf, withChanges, withDefinitionChange } from "../write-buffer.ts";
 
@@ -90,6 +92,7 @@ export async function prepareDefinition(
     if (state.writes.get(key)?.ownsDefinition !== true) state.reads.rows.addQuery(key, head!.keyColumn!, "");
     return () => {};
   }
+  const sent = await supportedChange(state, key, head, change);
   return () => {
     const former = state.writes.get(key);
     const own =
@@ -98,8 +101,26 @@ export async function prepareDefinition(
         : former?.intent;
     // A change of the definition alone applies to whatever rows are committed by then (TB-13).
     const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
-    state.setWrite(key, withDefinitionChange(own, change, key), policy, undefined, true);
+    state.setWrite(key, withDefinitionChange(own, sent, key), policy, undefined, true);
   };
+}
+
+/** Replicas of earlier releases ignore `isStrict`, so it may enter a log only once all nodes know it. */
+async function supportedChange(
+  state: ClusterState,
+  key: string,
+  head: TableHead | undefined,
+  change: TableChange,
+): Promise<TableChange> {
+  if (change.kind !== "define" || change.isStrict !== true) return change;
+  const isNeeded = changesNullability(head?.schema, change);
+  if (await state.tables.hasVersion(key, NULLABILITY_VERSION, isNeeded)) return change;
+  if (!isNeeded) return { ...change, isStrict: undefined };
+  throw new ClusterError(
+    "KHONSU_STORAGE_FORMAT",
+    `Cannot make columns of ${JSON.stringify(key)} optional or required: first upgrade all nodes of the ` +
+      "cluster, which have to be reachable once",
+  );
 }
 
 /** @throws ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has nodes of earlier releases */

@@ -178,19 +178,21 @@ export class TableReads {
     return { version, schema: rows.schema, difference: updated && deleted && { updated, deleted, rows } };
   }
 
+  /** Whether the shard of `key` may have declared tables. @throws as `hasVersion` */
+  keepsDefinitions(key: string): Promise<boolean> {
+    return this.hasVersion(key, TABLES_VERSION, true);
+  }
+
   /**
-   * Whether the shard of `key` may have declared tables.
+   * Whether the shard of `key` has at least this feature version.
    *
+   * @param isExact whether to ask again although the shard has recently reported an earlier version
    * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be reached
    */
-  async keepsDefinitions(key: string): Promise<boolean> {
+  async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
     const { runtime, shards } = this.#state.host;
-    const version = await versionOfOwner(shards, runtime, key, {
-      wanted: TABLES_VERSION,
-      mayAsk: true,
-      isExact: true,
-    });
-    if (version !== undefined) return version >= TABLES_VERSION;
+    const version = await versionOfOwner(shards, runtime, key, { wanted, mayAsk: true, isExact });
+    if (version !== undefined) return version >= wanted;
     throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {
       retryable: true,
     });

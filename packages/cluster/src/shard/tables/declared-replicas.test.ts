@@ -56,6 +56,20 @@ test("TX-41: the duplicate key that a refusal names does not depend on earlier r
   expect(stateHash(restarted)).toBe(stateHash(log.machine));
 });
 
+test("TB-14: entries of earlier releases still skip a dropped unique index and keep nullability", () => {
+  const schemaOf = (nullable: boolean) =>
+    new Schema([new Field("id", new Int32()), new Field("seat", new Int32(), nullable)]);
+  const log = declaredLog(schemaOf(true));
+  log.commit(redefine({ kind: "alter", rename: [], drop: [], dropIndexes: ["bySeat"] }));
+  const change = { kind: "define", schema: schemaOf(false), key: ["id"], indexes: [BY_SEAT] } as const;
+  const isNullable = () =>
+    restored(log.machine).versions.newest("table")!.value!.decode().schema.fields[1]!.nullable;
+  expect([log.commit(redefine(change)), isNullable()]).toEqual(["committed", true]);
+  expect(log.commit(redefine({ ...change, isStrict: true }))).toBe("KHONSU_SCHEMA_MISMATCH");
+  expect(log.commit(redefine({ ...change, isStrict: true, reusesNames: true }))).toBe("committed");
+  expect(isNullable()).toBe(false);
+});
+
 class RandomWrites {
   #state: number;
   readonly #keys: number;
@@ -102,6 +116,10 @@ class RandomWrites {
     if (kind === 0) return put(this.rows());
     if (kind === 1) return { kind: "ensure" };
     if (kind === 2) return redefine({ kind: "alter", rename: [], drop: ["city"], dropIndexes: ["byCity"] });
+    if (kind === 3 || kind === 4) {
+      const schema = new Schema([new Field("note", new Utf8(), kind === 3)]);
+      return redefine({ kind: "define", schema, key: ["id"], indexes: [], isStrict: true });
+    }
     if (kind < 7) {
       const schema = new Schema([new Field("city", CITY, true)]);
       return redefine({ kind: "define", schema, key: ["id"], indexes: [BY_CITY], reusesNames: true });

@@ -8,17 +8,7 @@ import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
 import { interleave } from "../interleave.ts";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
-import {
-  allOrders,
-  codeOfCall,
-  idsOf,
-  ORDER_COLUMNS,
-  Order,
-  openOrders,
-  order,
-  ordersOf,
-  VIOLATED,
-} from "./orders.ts";
+import { allOrders, idsOf, ORDER_COLUMNS, Order, openOrders, order, ordersOf, VIOLATED } from "./orders.ts";
 
 const PlainOrder = rowType(ORDER_COLUMNS, { key: "id" });
 
@@ -90,7 +80,7 @@ export const DEFINITION_CASES: Cases = {
     await run(stores, (tx) =>
       tx.alterTable("orders", { rename: { note: "remark" }, dropIndexes: ["byNumber"] }),
     );
-    await codeOfCall(() => run(stores, (tx) => tx.defineTable("orders", Order)));
+    await run(stores, (tx) => tx.defineTable("orders", PlainOrder));
     assert.deepEqual(await shapeOf(stores), {
       columns: ["id", "customer", "number", "remark"],
       indexes: ["byCustomer"],

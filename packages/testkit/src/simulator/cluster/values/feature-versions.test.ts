@@ -1,6 +1,6 @@
 // Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42, TX-43).
 
-import { KeyMap, type ShardChange } from "@khonsu/cluster";
+import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -56,7 +56,7 @@ test("writes of whole values switch nothing, and the first append does", () =>
     await migration(cluster, SPLIT);
     expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 1]);
     await cluster.runtime.settle(session.transact((tx) => tx.append(MOVED, cities(128, 1))));
-    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, LATEST_VERSION]);
   }));
 
 test.each([2, 3])("a transaction that read a row before a split commits after it, at version %i", (version) =>
@@ -81,7 +81,7 @@ test("a client with an old key map asks the new owner for its feature version", 
     const stale = outsideSession(cluster);
     await migration(cluster, SPLIT);
     await cluster.runtime.settle(stale.transact((tx) => tx.table(MOVED, Note).get(1)));
-    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 3]);
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, LATEST_VERSION]);
   }));
 
 test("a value that fills a message moves in fragments, while replicas restart from checkpoints", () =>

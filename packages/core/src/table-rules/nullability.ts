@@ -1,0 +1,59 @@
+/** Changes which columns of a table may hold null (TB-14). */
+import { DataType, Field, type RecordBatch, type Schema } from "apache-arrow";
+import { withChildFields, withFields } from "../arrow/index-types.ts";
+import { hasForbiddenNull } from "../row-codec/recode.ts";
+
+/**
+ * The stored schema with the nullable flags of the declared columns, at every depth. It is the same object if
+ * no flag differs. Key columns are left alone, because they never hold null whatever their flag says.
+ *
+ * @param declared its columns have the same values as the stored columns of the same names
+ */
+export function withNullability(stored: Schema, declared: Schema, key: readonly string[]): Schema {
+  const fields = stored.fields.map((field) => {
+    const wanted = declared.fields.find(({ name }) => name === field.name);
+    return wanted === undefined || key.includes(field.name) ? field : withFlagsOf(wanted, field);
+  });
+  return withFields(stored, fields);
+}
+
+function withFlagsOf(declared: Field, stored: Field): Field {
+  const children = childrenOf(stored).map((child, i) => {
+    const wanted = childrenOf(declared)[i];
+    return wanted === undefined ? child : withFlagsOf(wanted, child);
+  });
+  const field = withChildFields(stored, children);
+  return field.nullable === declared.nullable
+    ? field
+    : new Field(field.name, field.type, declared.nullable, field.metadata);
+}
+
+function childrenOf({ type }: Field): readonly Field[] {
+  return DataType.isDictionary(type) ? [] : (type.children ?? []);
+}
+
+/**
+ * The name of the first column whose rows have a null that `after` no longer allows.
+ *
+ * @param after a result of `withNullability` for `before`
+ * @param rows returns all rows of the table. It is called only if a column has become stricter.
+ */
+export function columnWithNull(
+  before: Schema,
+  after: Schema,
+  rows: () => readonly RecordBatch[],
+): string | undefined {
+  return after.fields.find(
+    (field, i) =>
+      isStricter(field, before.fields[i]!) &&
+      rows().some(({ data }) => hasForbiddenNull(data.children[i]!, field)),
+  )?.name;
+}
+
+function isStricter(after: Field, before: Field): boolean {
+  const former = childrenOf(before);
+  return (
+    (before.nullable && !after.nullable) ||
+    childrenOf(after).some((child, i) => isStricter(child, former[i]!))
+  );
+}
