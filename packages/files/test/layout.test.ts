@@ -64,6 +64,24 @@ test.each<[string, string]>([
   expect((await csv(content)).schema).toBe(schema);
 });
 
+test.each(["\n", ",,,\n"])(
+  "labelled notes above a header of years are skipped, with the gap %j",
+  async (gap) => {
+    const content = `Made by,Kim\nAs of,2026-10-01\n${gap}town,area,2025,2026\nBonn,west,1,2.5\nUlm,south,3,4\nHof,east,5,6\n`;
+    expect((await csv(content)).schema).toBe("town: utf8, area: utf8, 2025: int64, 2026: float64");
+  },
+);
+
+test("a short row near the top suggests --header-line", async () => {
+  await expect(csv("a,b,c\nd,e\n1,2,3\n4,5,6\n")).rejects.toThrow("If line 1 is a title, use --header-line");
+});
+
+test.each([",", ";", "|"])("a stray quotation mark does not hide the separator %s", async (delimiter) => {
+  const content = 'no,ship\n1,Ada\n2,"Grace" II\n'.replaceAll(",", delimiter);
+  await expect(csv(content)).rejects.toThrow(/line 3: .*closing quotation mark.*--quoting none/);
+  expect((await csv(content, { quoting: "none" })).rows[1]).toEqual([2, '"Grace" II']);
+});
+
 test("headerLine selects the header line, or none", async () => {
   expect(await csv("x,y\na,b\n1,2\n", { headerLine: 2 })).toMatchObject({
     schema: "a: int64, b: int64",

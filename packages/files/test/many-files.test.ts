@@ -226,3 +226,8 @@ describe("rows for a key", () => {
     ]);
   });
 });
+
+test("names in an archive are read as UTF-8, even without the flag for it", async () => {
+  const archive = file("towns.zip", zip({ "town=Łódź/a.csv": "n\n1\n" }));
+  expect((await table(archive)).rows).toEqual([[1, "Łódź"]]);
+});

@@ -27,3 +27,7 @@ export const NARROW_DICTIONARY = unpacked(
 export const INTERVAL = unpacked(
   "eNolj8FqwkAQhodtFQ9NbrPswhxyMajE4JYWbQ+CxUtvwRcIibvi4iaBWHPoo/VZfJgOePhh5uef72eK3cEgoELKUPAwxjHASxYDwBPrPgJAobN3UJG9HS+2Lq/Hs2sqFIAxn4F6/nF9M12AFJo0pUAYawT98FFIIT/lNp18E9OZxVA2RDqRW9Ck6EHNfcvxoQplHbquKU8+8K6ituubKvhfZ5eDATXbc3r/lQyuv/quTYbXfJWbZFbffLDJxq43xry5j9VcE3HRH6vgB/8BilAwgA==",
 );
+/** `id` is a UUID, `doc` is JSON and `ids` is a list of UUIDs. No Arrow schema is recorded. */
+export const UUID_AND_JSON = unpacked(
+  "eNoLcAwyFGUQVRBV0RFlAjLYRNkYGARsGASVjF1C08o7Zq7afebuu/9AGT5RISQl7BLMDAwM0YaxQAELUQskGRkRJqAMEwMrmwMThjFMkjmmDBK8KaXJ2SlJ8cXJGam5iUBNQMMVRBkkmDJTct4ANYvyqDJIMKfkJ6uq+ZwB8oFamDNTioF2sDGYskiw5GQWl4gyQXQxSbCn5qTmpuaVgLWKMUnKSNqoMciI8kmKMkiCjBRlEmMScxJzU+OwkRBAdxGmiBiDBhGqBAUZJGWAXmYQBfkWZB8P2D6Qq8EWGoiZqPnZSDADgwhMAI2FszE1gx1rAfIk2HMwL4FNihKLUmtipJnbxc4wijGpcYhdYWTQ0HABRoyLk0JZalFxZn6eQpmRnoGeoYJGUmlmToqCRYq5haGhSaqlgaakjQwwpsGI4SojA0MAMBkBAPD9koc=",
+);

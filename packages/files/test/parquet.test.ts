@@ -16,13 +16,14 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { ELEMENT, encodeFooter, FILE, REPEATED, readFooter } from "../src/parquet/footer.ts";
+import { ELEMENT, encodeFooter, FILE, REPEATED, readFooter, topColumns } from "../src/parquet/footer.ts";
 import { withLibrary } from "../src/parquet/library.ts";
 import { thrift } from "../src/parquet/thrift.ts";
 import { readWhole } from "../src/read-whole.ts";
 import type { FilesOptions } from "../src/source/read-files.ts";
 import { readBatches } from "../src/source/read-input.ts";
 import { batchOf, batchOfRows } from "../src/values/build-batch.ts";
+import { leafFields } from "../src/values/map-columns.ts";
 import type { Plain } from "../src/values/plain.ts";
 import { columnReaders } from "../src/values/rows.ts";
 import { parseSchema, schemaText } from "../src/values/type-text.ts";
@@ -35,6 +36,7 @@ import {
   INT96_NEAR,
   INTERVAL,
   NARROW_DICTIONARY,
+  UUID_AND_JSON,
 } from "./parquet-samples.ts";
 import { columnsOf, schemas } from "./random-rows.ts";
 
@@ -184,4 +186,19 @@ test("a row group that is decoded in several steps gives each row once", async (
     .batches;
   const back = await readWhole(file("a.parquet", await bytesOf(batch!)));
   expect(Buffer.compare(back.getChild("c69")!.toArray(), numbers.toArray())).toBe(0);
+});
+
+test("UUID and JSON become extension types, and are written as Parquet's logical types again", async () => {
+  const batch = await readWhole(file("a.parquet", UUID_AND_JSON));
+  const names = batch.schema.fields
+    .flatMap(leafFields)
+    .map(({ metadata }) => metadata.get("ARROW:extension:name"));
+  expect(names).toEqual(["arrow.uuid", "arrow.json", "arrow.uuid"]);
+  const bytes = await bytesOf(batch);
+  const read = async (at: number, length: number) => bytes.subarray(at, at + length);
+  const columns = topColumns(await readFooter({ size: bytes.length, read }));
+  const logicalTypes = columns.map(({ leaves }) =>
+    Object.keys(leaves[0]!.element.struct(ELEMENT.logicalType)?.fields ?? {}),
+  );
+  expect(logicalTypes).toEqual([["14"], ["12"], ["14"]]);
 });

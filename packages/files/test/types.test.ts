@@ -17,6 +17,8 @@ test.each<[string[], string, unknown[]]>([
   [["173858728039859.62"], "float64", [173858728039859.62]],
   [[".5", "-.25"], "float64", [0.5, -0.25]],
   [["1.", "2."], "utf8", ["1.", "2."]],
+  [["1.", "2"], "utf8", ["1.", "2"]],
+  [["-3.", "0.75"], "float64", [-3, 0.75]],
   [["2.5", "nan", "-inf"], "float64", [2.5, Number.NaN, Number.NEGATIVE_INFINITY]],
   [["nan", "inf"], "utf8", ["nan", "inf"]],
   [["3", "NA", "NULL"], "int64", [3, null, null]],

@@ -34,6 +34,8 @@ export const SEEN_NO_ZONE = 32768;
 export const SEEN_FINE = 65536;
 /** A year outside the range of nanoseconds. */
 export const SEEN_FAR = 131072;
+/** A number such as `5.`, which may also be an ordinal. */
+export const SEEN_TRAILING_POINT = 262144;
 
 /** The types of numbers with a decimal point, and those with a decimal comma. */
 export const POINTS = WHOLE_POINT | FLOAT_POINT;
@@ -70,7 +72,7 @@ function numberTypes(text: string): number {
   const types =
     (point && isWritten(text, point) ? typesOfNumber(point, WHOLE_POINT, FLOAT_POINT) : 0) |
     (comma && isWritten(text, comma) ? typesOfNumber(comma, WHOLE_COMMA, FLOAT_COMMA) : 0);
-  if (types === 0) return 0;
+  if (types === 0) return /^-?(?:0|[1-9]\d{0,14})\.$/.test(text) ? FLOAT_POINT | SEEN_TRAILING_POINT : 0;
   return types | SEEN_NUMBER | (text.includes(".") ? SEEN_POINT : 0) | (text.includes(",") ? SEEN_COMMA : 0);
 }
 

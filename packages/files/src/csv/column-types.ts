@@ -24,6 +24,7 @@ import {
   SEEN_NO_ZONE,
   SEEN_NUMBER,
   SEEN_POINT,
+  SEEN_TRAILING_POINT,
   SEEN_VALUE,
   SEEN_ZONE,
   TIMES,
@@ -37,6 +38,9 @@ const DATE = TIMES | SEEN_VALUE | SEEN_NO_ZONE;
 /** A last group of 000 is more likely a round number. */
 const ADDRESS = /^(?:(?:[01]?\d?\d|2[0-4]\d|25[0-5])\.){3}(?!000)(?:[01]?\d?\d|2[0-4]\d|25[0-5])$/;
 
+/** How many values of a text column are examined to explain why it is text. */
+const SAMPLE_SIZE = 100;
+
 export class ColumnTypes {
   /** The types that fit all cells, as bits of `cell-types`. */
   fits = ANY;
@@ -44,6 +48,11 @@ export class ColumnTypes {
   seen = 0;
   /** The first value of the column, for messages. */
   example = "";
+  /** The first value that is text, and whether only its cell in a sheet says so. */
+  firstText: { readonly text: string; readonly line: number; readonly isByCell: boolean } | undefined;
+  /** How many of the examined values read as numbers, dates or booleans, and how many do not. */
+  #typed = 0;
+  #untyped = 0;
   /** Whether all values have the form of IPv4 addresses. */
   areAddresses = true;
   /** Whether each value with a comma could be a list of two small numbers, such as 1,3. */
@@ -64,11 +73,18 @@ export class ColumnTypes {
     return this.#arePairs && !this.#haveCents;
   }
 
+  get isMostlyTyped(): boolean {
+    return this.#typed > this.#untyped;
+  }
+
   /** Merges the observations for the same column of another file. */
   merge(other: ColumnTypes): void {
     this.fits &= other.fits;
     this.seen |= other.seen;
     this.example ||= other.example;
+    this.firstText ??= other.firstText;
+    this.#typed += other.#typed;
+    this.#untyped += other.#untyped;
     this.areAddresses &&= other.areAddresses;
     this.#arePairs &&= other.#arePairs;
     this.#haveCents &&= other.#haveCents;
@@ -78,6 +94,8 @@ export class ColumnTypes {
 
   /** Whether only text can hold all cells. */
   get isText(): boolean {
+    // 1. and 2. are ordinals, unless another cell has digits after its point.
+    if ((this.seen & (SEEN_TRAILING_POINT | SEEN_POINT)) === SEEN_TRAILING_POINT) return true;
     // If all cells are quoted, an empty one is a missing value. Among unquoted values, a quoted empty cell is
     // empty text.
     return this.fits === 0 || (this.seen & SEEN_VALUE) === 0 || (this.#hasQuotedEmpty && this.#hasBareValue);
@@ -85,7 +103,8 @@ export class ColumnTypes {
 
   add(cells: Cells, column: number): void {
     const { first, rows, kind, start, end, bytes } = cells;
-    for (let row = 0; row < rows && this.fits !== 0; row++) {
+    for (let row = 0; row < rows; row++) {
+      if (this.fits === 0 && this.#typed + this.#untyped >= SAMPLE_SIZE) return;
       const at = first[row]! + column;
       if (at >= first[row + 1]! || kind[at] === MISSING) continue;
       const from = start[at]!;
@@ -100,6 +119,8 @@ export class ColumnTypes {
         (!isText && quickTypes(bytes, from, to)) || this.#slowTypes(cells.textAt(at).trim(), isText);
       this.fits &= types;
       if (types === ANY) continue;
+      if ((types & ANY) === 0) this.#addText(cells.textAt(at).trim(), cells, row, isText);
+      else this.#typed++;
       // A value with a mark shows best why a column is ambiguous.
       if (this.example === "" || (types & ~this.seen & (SEEN_POINT | SEEN_COMMA)) !== 0)
         this.example = cells.textAt(at);
@@ -108,6 +129,13 @@ export class ColumnTypes {
       if (this.#haveCents) this.#haveCents = bytes[to - 3] === COMMA;
       if (this.#arePairs && types & SEEN_COMMA) this.#arePairs = isPair(bytes, from, to);
     }
+  }
+
+  #addText(text: string, cells: Cells, row: number, isTextCell: boolean): void {
+    const isByCell = isTextCell && (typesOf(text) & ANY) !== 0;
+    if (isByCell) this.#typed++;
+    else this.#untyped++;
+    this.firstText ??= { text, line: cells.lineOf(row), isByCell };
   }
 
   #slowTypes(text: string, isText: boolean): number {

@@ -3,7 +3,7 @@
  * separator, the header, and the form of numbers and dates are detected from the file.
  */
 import type { RecordBatch } from "apache-arrow";
-import type { Cells } from "../text/cells.ts";
+import { type Cells, MISSING } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
@@ -12,6 +12,7 @@ import type { TextOptions, TextSource } from "../text/text-options.ts";
 import { ColumnTypes } from "./column-types.ts";
 import { CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { type CsvOptions, type Dialect, findDialect, quotingsOf } from "./dialect.ts";
+import { TITLE_ROWS_MAX } from "./find-header.ts";
 import { settleTypes } from "./settle-types.ts";
 
 /**
@@ -50,6 +51,7 @@ class CsvLayout implements Layout {
   readonly #columns: readonly ColumnTypes[];
   /** The columns of this file, and of the others that share its conventions. */
   #pooled: ReadonlyMap<string, ColumnTypes>;
+  #nullRowLine: number | undefined;
 
   constructor(dialect: Dialect, options: CsvOptions, isQuotingGiven: boolean) {
     this.#dialect = dialect;
@@ -73,6 +75,7 @@ class CsvLayout implements Layout {
 
   look(cells: Cells): void {
     for (const [i, column] of this.#columns.entries()) column.add(cells, i);
+    if (this.names.length > 1) this.#nullRowLine ??= findNullRow(cells);
   }
 
   check(cells: Cells): void {
@@ -86,9 +89,12 @@ class CsvLayout implements Layout {
       while (filled > width && start[first[row]! + filled - 1]! >= end[first[row]! + filled - 1]!) filled--;
       if (filled === width) continue;
       const text = JSON.stringify(cells.textAt(first[row]!).slice(0, 40));
+      const line = cells.lineOf(row);
+      const mayBeTitle = this.#options.headerLine === undefined && line <= TITLE_ROWS_MAX;
+      const advice = mayBeTitle ? `. If line ${this.headerLine || 1} is a title, use --header-line` : "";
       throw new RowFault(
-        cells.lineOf(row),
-        `it has ${filled} cells but the header has ${width}; the first one is ${text}`,
+        line,
+        `it has ${filled} cells but the header has ${width}; the first one is ${text}${advice}`,
       );
     }
   }
@@ -108,9 +114,25 @@ class CsvLayout implements Layout {
   judge(): readonly Judgement[] {
     const { decimal, dates, schema, onNote } = this.#options;
     for (const note of this.#notes) if (note !== undefined) onNote?.(note);
+    if (this.#nullRowLine !== undefined)
+      onNote?.(`lines with only separators, such as line ${this.#nullRowLine}, were read as rows of nulls`);
     // With a schema no column stays text for lack of a type.
     const given = { decimal, dates, onNote: schema === undefined ? onNote : undefined };
     const judged = settleTypes(this.#pooled, this.#dialect.form.delimiter, given);
     return this.names.map((name) => judged.get(name)!);
   }
+}
+
+/**
+ * The first line without values. Spreadsheets leave such lines behind, but they cannot be dropped, because a
+ * row of nulls is exported in the same way.
+ */
+function findNullRow(cells: Cells): number | undefined {
+  const { first, kind, rows } = cells;
+  for (let row = 0; row < rows; row++) {
+    let at = first[row]!;
+    while (at < first[row + 1]! && kind[at] === MISSING) at++;
+    if (at === first[row + 1]) return cells.lineOf(row);
+  }
+  return undefined;
 }

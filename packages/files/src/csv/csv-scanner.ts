@@ -167,7 +167,8 @@ export class CsvScanner implements Scanner {
       const text = bytes.toString("utf8", open, Math.min(to, end + 10));
       throw this.#fault(
         open,
-        `there is text after the closing quotation mark of a cell: ${JSON.stringify(text)}`,
+        `there is text after the closing quotation mark of a cell: ${JSON.stringify(text)}. ` +
+          "If quotation marks are part of the text, use --quoting none",
       );
     }
     if (close - open > 1) this.#linesInCells += countLines(bytes, open, close);

@@ -63,12 +63,15 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
     delimiter === undefined
       ? bestSample(text, isWhole, options)
       : sampleOf(text, isWhole, delimiter, options);
-  if (sample === undefined) throw new RowFault(0, "it has no header line");
+  if (sample === undefined) throw new RowFault(0, "it has no header line: it is empty");
   const known = options.schema?.fields.map(({ name }) => name) ?? [];
   const isCertain = sample.header > 0 || sample.rows[0]!.cells.some((cell) => known.includes(cell));
   const kind = options.headerLine !== undefined || isCertain ? "header" : kindOfFirst(sample.rows);
   const isNamed = options.headerLine !== 0 && kind !== "data";
-  const cells = isNamed ? [...sample.rows[sample.header]!.cells] : [];
+  // A sheet quotes all text, so its quotation marks do not show that the blanks around a name are intended.
+  const nameOf = (cell: string): string =>
+    options.quoting === "json" && !known.includes(cell) ? cell.trim() : cell;
+  const cells = isNamed ? sample.rows[sample.header]!.cells.map(nameOf) : [];
   if (isNamed && hasRowNames(sample)) cells.unshift("");
   // Without a header, the columns of a schema from the user are in the order of the file.
   const isByPosition = !isNamed && options.schemaOf !== "key" && known.length === sample.width;
@@ -87,8 +90,10 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
   };
 }
 
-function hasHeader(sample: Sample): boolean {
-  return sample.rows[sample.header]!.cells.length >= sample.width || hasRowNames(sample);
+/** Whether there are several columns, and the header covers them. */
+function isTable(sample: Sample): boolean {
+  const { rows, header, width } = sample;
+  return width > 1 && (rows[header]!.cells.length >= width || hasRowNames(sample));
 }
 
 /** Whether the first column lacks a name because it holds row names, which R writes in quotation marks. */
@@ -103,10 +108,18 @@ function hasRowNames({ rows, header, width }: Sample): boolean {
  */
 function bestSample(text: Buffer, isWhole: boolean, options: CsvOptions): Sample | undefined {
   let best: Sample | undefined;
+  const misquoted: string[] = [];
   for (const delimiter of DELIMITERS) {
     const sample = tried(() => sampleOf(text, isWhole, delimiter, options));
-    if (sample === undefined || sample.width < 2 || !hasHeader(sample)) continue;
-    if (best === undefined || isBetter(sample, best)) best = sample;
+    if (sample === undefined) misquoted.push(delimiter);
+    else if (isTable(sample) && (best === undefined || isBetter(sample, best))) best = sample;
+  }
+  // If only a stray quotation mark rules out the real separator, that fault is reported. Otherwise the file
+  // would silently get the wrong columns.
+  for (const delimiter of misquoted) {
+    const unquoted = tried(() => quotedSample(text, isWhole, delimiter, "none", options));
+    if (unquoted !== undefined && isTable(unquoted) && unquoted.regularity > (best?.regularity ?? 0.5))
+      return sampleOf(text, isWhole, delimiter, options);
   }
   return best ?? sampleOf(text, isWhole, DELIMITERS[0]!, options);
 }

@@ -15,7 +15,7 @@ export interface SampleRow {
 }
 
 /** The maximum number of rows that may precede the header. */
-const TITLE_ROWS_MAX = 20;
+export const TITLE_ROWS_MAX = 20;
 
 /**
  * @param width the most common number of cells
@@ -27,7 +27,10 @@ export function findHeader(rows: readonly SampleRow[], width: number): number {
   if (width < 2 || filled(rows[0]!) >= width || isNames(rows[0]!, width)) return 0;
   for (let at = 1; at < Math.min(rows.length, TITLE_ROWS_MAX); at++) {
     const titles = rows.slice(0, at);
-    if (titles.every((row) => filled(row) <= 1) && isHeaderBelowTitles(rows, at, width)) return at;
+    // Above an empty line, a note may have a label and a value.
+    const isSetOff = rows[at]!.isAfterGap || filled(rows[at - 1]!) === 0;
+    const cellsMax = isSetOff && width > 2 ? 2 : 1;
+    if (titles.every((row) => filled(row) <= cellsMax) && isHeaderBelowTitles(rows, at, width)) return at;
     if (!isNames(rows[at]!, width)) continue;
     const isApart = rows[at]!.isAfterGap || titles.every((row) => filled(row) === 1 && row.cells.length > 1);
     return isApart || differsBelow(rows, at) ? at : 0;

@@ -47,6 +47,8 @@ export function settleTypes(
       onNote?.(`column ${JSON.stringify(name)} stays text: ${JSON.stringify(example)} ${why}`);
       return text;
     };
+    const cause = causeOfText(column);
+    if (cause !== undefined) onNote?.(`column ${JSON.stringify(name)} stays text: ${cause}`);
     if (isText || isAddress(column)) return text;
     if (fits & BOOL) return { ...text, type: new Bool() };
     if (fits & (POINTS | COMMAS)) {
@@ -68,6 +70,16 @@ export function settleTypes(
     return { type, format: { ...format, dates: found }, isEmpty: false };
   };
   return new Map([...columns].map(([name, column]) => [name, judge(name, column)]));
+}
+
+/** Names the cell that makes a column text although most of its values are not, such as a unit or a typo. */
+function causeOfText({ firstText, isMostlyTyped }: ColumnTypes): string | undefined {
+  if (firstText === undefined || !isMostlyTyped) return undefined;
+  const { text, line, isByCell } = firstText;
+  const cell = `${JSON.stringify(text.slice(0, 40))} in line ${line}`;
+  if (isByCell) return `${cell} is stored as text in the sheet: convert the column with --schema`;
+  // Codes such as 007 and +41 are expected to be text.
+  return /^\+?\d*$/.test(text) ? undefined : `${cell} is not a number, date or boolean like most values`;
 }
 
 /** The single value on which all decided columns agree; undefined if there is none. */

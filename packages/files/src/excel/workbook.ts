@@ -1,11 +1,14 @@
 /**
- * Reads a sheet of an Excel workbook with read-excel-file. The sheet becomes CSV in which only text is
- * quoted, so that titles, headers and types are found as in any other table.
+ * Finds the parts of an Excel workbook, and reads one of its sheets. The sheet becomes CSV in which only text
+ * is quoted, so that titles, headers and types are found as in any other table.
  */
+import { posix } from "node:path";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "../file-error.ts";
 import { type ArchivedFile, unpackedSize } from "../source/archive.ts";
-import { isoDate } from "../values/moment-text.ts";
+import { readFormatKinds } from "./number-format.ts";
+import { type CellContext, readSharedStrings, SheetReader, SheetTooLarge, unescapeString } from "./sheet.ts";
+import { isTrue, parseXml } from "./xml.ts";
 
 export interface SheetOptions {
   /** The name of the sheet, or its number from 1. Default: the only sheet with cells. */
@@ -13,31 +16,31 @@ export interface SheetOptions {
   readonly onNote?: ((note: string) => void) | undefined;
 }
 
-/** A number is kept as its digits, since a double may lose some. */
-type Cell = string | boolean | Date | { readonly digits: string } | null;
-
 interface Sheet {
-  readonly sheet: string;
-  readonly data: readonly (readonly Cell[])[];
+  readonly name: string;
+  /** Undefined for a sheet without a grid, such as a chart sheet. */
+  readonly part: ArchivedFile | undefined;
 }
 
-interface Facts {
-  /** Whether dates count from 1904, as in workbooks of old Macs. */
-  readonly is1904: boolean;
-  readonly hasErrors: boolean;
-  readonly hasDurations: boolean;
+interface Workbook extends CellContext {
+  readonly sheets: readonly Sheet[];
 }
 
-/** The library holds all sheets in memory, each as a full grid up to its last cell. */
+interface Relationship {
+  /** The last segment of the type's URI, which is the same in strict and transitional workbooks. */
+  readonly type: string;
+  readonly path: string;
+}
+
+/** The shared strings and one sheet are held in memory. */
 const BYTES_MAX = 2 ** 28;
-const CELLS_MAX = 20_000_000;
-const DAY_MS = 86_400_000;
-const STYLES = "xl/styles.xml";
+const PIECE_LENGTH = 2 ** 18;
 const WORKBOOK = "xl/workbook.xml";
+const RELATIONSHIPS = "xl/_rels/workbook.xml.rels";
 
 /** @throws FileError `KHONSU_FILE_INVALID` for a document that is a ZIP archive but cannot be read */
 export function isWorkbook(files: readonly ArchivedFile[], name: string): boolean {
-  const has = (part: string): boolean => files.some((file) => file.name === part);
+  const has = (path: string): boolean => findPart(files, path) !== undefined;
   if (has(WORKBOOK)) return true;
   if (has("[Content_Types].xml") || (has("mimetype") && has("content.xml")))
     throw invalid(
@@ -53,123 +56,120 @@ export function isWorkbook(files: readonly ArchivedFile[], name: string): boolea
  * @throws FileError `KHONSU_FILE_INVALID`
  */
 export async function* sheetText(
-  path: string,
   name: string,
   files: readonly ArchivedFile[],
   { sheet, onNote }: SheetOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const facts = await inspect(files, name);
-  const { default: readWorkbook } = await import("read-excel-file/node");
-  const options = { trim: false, parseNumber: (digits: string) => ({ digits }) };
-  const sheets = await readWorkbook(path, options).catch((error: unknown) => {
-    throw invalid(name, `the workbook is damaged (${messageOf(error)})`, error);
-  });
-  const { data } = chosen(sheets as unknown as readonly Sheet[], sheet, name);
-  if (facts.hasErrors)
+  const { rows, left, right, hasErrors } = await readSheet(name, files, sheet);
+  if (hasErrors)
     onNote?.("cells with errors such as #DIV/0!, or with formulas that have no saved result, are null");
-  if (data.some((row) => row.some((cell) => cell instanceof Date && millisecondsOf(cell) % 1000 !== 0)))
-    onNote?.("times with fractions of a second may be one millisecond early");
-  const filled = (row: readonly Cell[]): number => row.findIndex((cell) => cell !== null);
-  const left = data.reduce(
-    (least, row) => (filled(row) < 0 ? least : Math.min(least, filled(row))),
-    Infinity,
-  );
-  for (let at = 0; at < data.length; at += 1024) {
-    const lines = data.slice(at, at + 1024).map((row) =>
-      filled(row) < 0
-        ? ""
-        : row
-            .slice(left)
-            .map((cell) => cellText(cell, facts))
-            .join(","),
-    );
-    yield Buffer.from(`${lines.join("\n")}\n`);
-  }
-}
-
-/**
- * Checks the limits and checksums before the library reads anything, and detects conditions that it does not
- * report.
- */
-async function inspect(files: readonly ArchivedFile[], name: string): Promise<Facts> {
-  const parts = files.filter((file) => /\.(?:xml|rels)$/.test(file.name));
-  if (unpackedSize(parts) > BYTES_MAX)
-    throw invalid(name, "it unpacks to more than 256 MiB: save its sheet as CSV");
-  let [is1904, hasErrors, hasDurations, cells] = [false, false, false, 0];
-  for (const part of parts) {
-    let [rows, columns, tail] = [0, 0, ""];
-    for await (const bytes of part.read()) {
-      // The pieces overlap, so that none of the short patterns is cut.
-      const text = tail + Buffer.from(bytes).toString("latin1");
-      tail = text.slice(-256);
-      is1904 ||= part.name === WORKBOOK && /date1904=["'](?:1|true)/.test(text);
-      hasDurations ||= part.name === STYLES && /numFmtId="46"|formatCode="[^"]*\[h+\]/i.test(text);
-      hasErrors ||= /<c [^<>]*t="e"|<c r="\w+"(?: s="\d+")?><f>[^<]*<\/f>(?:<v ?\/>|<v><\/v>)?<\/c>/.test(
-        text,
-      );
-      // Rows are padded even if they are empty, but cells that only have a style do not widen them.
-      for (const [, letters = "", row, end] of text.matchAll(
-        /<(?:\w+:)?(?:c|row)\s(?:[^<>]*?\s)?r=["']([A-Z]*)(\d+)[^<>]*?(\/?)>/g,
-      )) {
-        if (end === "/" && Number(row) <= 2 ** 20) continue;
-        rows = Math.max(rows, Number(row));
-        columns = Math.max(
-          columns,
-          1,
-          [...letters].reduce((number, letter) => 26 * number + letter.charCodeAt(0) - 64, 0),
-        );
-      }
+  let piece = "";
+  for (const cells of rows) {
+    for (let column = left; cells !== undefined && column < right; column++) {
+      piece += (column > left ? "," : "") + (cells[column] ?? "");
+      if (piece.length < PIECE_LENGTH) continue;
+      yield Buffer.from(piece);
+      piece = "";
     }
-    cells += rows * columns;
-    if (cells > CELLS_MAX)
-      throw invalid(name, "its sheets span more than 20,000,000 cells: save the sheet as CSV");
+    piece += "\n";
   }
-  return { is1904, hasErrors, hasDurations };
+  yield Buffer.from(piece);
 }
 
-function chosen(sheets: readonly Sheet[], wanted: string | undefined, name: string): Sheet {
-  const listed = (some: readonly Sheet[]): string =>
-    some.map(({ sheet }) => JSON.stringify(sheet)).join(", ");
-  if (wanted === undefined) {
-    const filled = sheets.filter(({ data }) => data.length > 0);
-    if (filled.length === 1) return filled[0]!;
-    if (filled.length === 0) throw invalid(name, "its sheets are empty");
-    throw invalid(name, `it has the sheets ${listed(filled)}: choose one with --sheet`);
+async function readSheet(
+  name: string,
+  files: readonly ArchivedFile[],
+  wanted: string | undefined,
+): Promise<SheetReader> {
+  if (unpackedSize(files.filter((file) => /\.(?:xml|rels)$/i.test(file.name))) > BYTES_MAX)
+    throw invalid(name, "it unpacks to more than 256 MiB: save its sheet as CSV");
+  try {
+    const workbook = await readWorkbook(files);
+    const sheet = wanted === undefined ? await onlySheet(workbook, name) : namedSheet(workbook, wanted, name);
+    const reader = new SheetReader(workbook);
+    if (sheet.part !== undefined) await parseXml(sheet.part, reader);
+    if (reader.rows.length === 0) throw invalid(name, `its sheet ${listed([sheet])} has no cells`);
+    return reader;
+  } catch (error) {
+    if (error instanceof FileError) throw error;
+    if (error instanceof SheetTooLarge)
+      throw invalid(name, "its sheet spans more than 20,000,000 cells: save the sheet as CSV");
+    throw invalid(name, `the workbook is damaged (${messageOf(error)})`, error);
   }
+}
+
+async function readWorkbook(files: readonly ArchivedFile[]): Promise<Workbook> {
+  const relationships = await readRelationships(requiredPart(files, RELATIONSHIPS));
+  const sheets: Sheet[] = [];
+  let is1904 = false;
+  await parseXml(requiredPart(files, WORKBOOK), {
+    open(element, attributes, parent) {
+      // Extensions have elements of the same names.
+      if (element === "workbookPr" && parent === "workbook") is1904 = isTrue(attributes.date1904);
+      if (element !== "sheet" || parent !== "sheets") return;
+      const id = Object.entries(attributes).find(([key]) => key.endsWith(":id"))?.[1];
+      const target = relationships.get(id ?? "");
+      if (id && target === undefined) throw new Error(`the sheet ${attributes.name} is missing`);
+      const part = target?.type === "worksheet" ? requiredPart(files, target.path) : undefined;
+      sheets.push({ name: unescapeString(attributes.name ?? ""), part });
+    },
+  });
+  const [strings, styles] = ["sharedStrings", "styles"].map((wanted) => {
+    const target = [...relationships.values()].find(({ type }) => type === wanted);
+    return findPart(files, target?.path ?? `xl/${wanted}.xml`);
+  });
+  return {
+    sheets,
+    is1904,
+    strings: strings === undefined ? [] : await readSharedStrings(strings),
+    formats: styles === undefined ? [] : await readFormatKinds(styles),
+  };
+}
+
+async function readRelationships(part: ArchivedFile): Promise<ReadonlyMap<string, Relationship>> {
+  const relationships = new Map<string, Relationship>();
+  await parseXml(part, {
+    open(_, { Id, Type = "", Target = "" }) {
+      const path = posix.resolve("/xl", Target.replaceAll("\\", "/")).slice(1);
+      if (Id !== undefined) relationships.set(Id, { type: posix.basename(Type), path });
+    },
+  });
+  return relationships;
+}
+
+/** The names of parts are not case-sensitive. */
+function findPart(files: readonly ArchivedFile[], path: string): ArchivedFile | undefined {
+  return files.find(({ name }) => name.toLowerCase() === path.toLowerCase());
+}
+
+function requiredPart(files: readonly ArchivedFile[], path: string): ArchivedFile {
+  const part = findPart(files, path);
+  if (part === undefined) throw new Error(`${path} is missing`);
+  return part;
+}
+
+async function onlySheet(workbook: Workbook, name: string): Promise<Sheet> {
+  const filled: Sheet[] = [];
+  for (const sheet of workbook.sheets) {
+    const reader = new SheetReader(workbook, true);
+    if (sheet.part !== undefined) await parseXml(sheet.part, reader);
+    if (reader.rows.length > 0) filled.push(sheet);
+  }
+  if (filled.length === 1) return filled[0]!;
+  if (filled.length === 0) throw invalid(name, "its sheets are empty");
+  throw invalid(name, `it has the sheets ${listed(filled)}: choose one with --sheet`);
+}
+
+function namedSheet({ sheets }: Workbook, wanted: string, name: string): Sheet {
   const found =
-    sheets.find(({ sheet }) => sheet.toLowerCase() === wanted.toLowerCase()) ??
+    sheets.find((sheet) => sheet.name.toLowerCase() === wanted.toLowerCase()) ??
     (/^\d+$/.test(wanted) ? sheets[Number(wanted) - 1] : undefined);
   if (found !== undefined) return found;
   throw invalid(name, `it has no sheet ${JSON.stringify(wanted)}: set --sheet to one of ${listed(sheets)}`);
 }
 
-function cellText(cell: Cell, facts: Facts): string {
-  if (cell === null) return "";
-  if (cell instanceof Date) return dateText(millisecondsOf(cell), facts);
-  if (typeof cell !== "object") return JSON.stringify(cell);
-  return /^-?\d+$/.test(cell.digits) ? cell.digits : String(Number(cell.digits));
-}
-
-/** The library rounds down, which turns many whole seconds into the millisecond before them. */
-function millisecondsOf(date: Date): number {
-  return date.getUTCMilliseconds() === 999 ? date.getTime() + 1 : date.getTime();
-}
-
-function dateText(ms: number, { is1904, hasDurations }: Facts): string {
-  const days = Math.floor(ms / DAY_MS);
-  if (Number.isNaN(days)) return JSON.stringify("#VALUE!");
-  const clock = new Date(ms - days * DAY_MS)
-    .toISOString()
-    .slice(11, 23)
-    .replace(/\.000$/, "");
-  const serial = days - (is1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30)) / DAY_MS;
-  if (serial === 0) return clock;
-  // The library returns a duration such as 30:00:00 as a date in the first years of the calendar.
-  if (hasDurations && serial > 0 && serial < 1000)
-    return `${24 * serial + Number(clock.slice(0, 2))}${clock.slice(2)}`;
-  // Excel counts a 29 February 1900, so its earlier days are one later than the library computes.
-  const date = isoDate(!is1904 && serial > 0 && serial < 60 ? days + 1 : days);
-  return ms % DAY_MS === 0 ? date : `${date}T${clock}`;
+function listed(sheets: readonly Sheet[]): string {
+  return sheets.map(({ name }) => JSON.stringify(name)).join(", ");
 }
 
 function invalid(name: string, why: string, cause?: unknown): FileError {

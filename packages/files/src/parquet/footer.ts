@@ -3,7 +3,15 @@ import { encodeStruct, ThriftReader, ThriftStruct, thrift } from "./thrift.ts";
 
 // The ids of fields, from parquet.thrift of the format's specification.
 export const FILE = { version: 1, schema: 2, rows: 3, groups: 4, metadata: 5, createdBy: 6, encryption: 8 };
-export const ELEMENT = { type: 1, length: 2, repetition: 3, name: 4, children: 5, convertedType: 6 };
+export const ELEMENT = {
+  type: 1,
+  length: 2,
+  repetition: 3,
+  name: 4,
+  children: 5,
+  convertedType: 6,
+  logicalType: 10,
+};
 export const GROUP = { chunks: 1, bytes: 2, rows: 3 };
 export const COLUMN = {
   type: 1,

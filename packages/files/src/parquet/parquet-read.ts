@@ -6,6 +6,7 @@ import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/v
 import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
 import type { PlainFile } from "../source/plain-file.ts";
 import { batchOfColumns, fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
+import { markExtensions } from "./extension-types.ts";
 import {
   countOf,
   ELEMENT,
@@ -65,6 +66,7 @@ export async function* parquetBatches(
   const hint = stored && encodeNote(decodableSchema(stored));
   const batchSize = Math.min(rowsPerBatch, ROWS_MAX);
   for await (const batch of decode(file, footer, columns, { hint, batchSize, onRead })) {
+    markExtensions(batch.schema, leaves);
     const converted = mapLeaves(batch, leaves, noted, (data, model, element) => {
       if (isInt96(element)) return fromInt96(data, model, far.has(element));
       return isInterval(element) ? fromInterval(data, model) : data;

@@ -6,11 +6,12 @@
 import { batchForIpc } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
-import { type Data, type DataType, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
+import { type Data, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
 import { FileError } from "../file-error.ts";
-import { fieldsOf } from "../values/map-columns.ts";
+import { leafFields } from "../values/map-columns.ts";
 import { dictionaryChunk, hasCategories } from "./dictionary-chunk.ts";
+import { withLogicalType } from "./extension-types.ts";
 import {
   type Chunk,
   COLUMN,
@@ -68,9 +69,9 @@ export async function* parquetBytes(
     const stored = batchForIpc(toStored(batchForIpc(batch)));
     const file = encode(stored, compression);
     const footer = await readFooter(file);
-    const intervals = batch.schema.fields.flatMap(({ type }) => leavesOf(type)).map(isMonthDayNano);
+    const intervals = batch.schema.fields.flatMap(leafFields).map(({ type }) => isMonthDayNano(type));
     if (head === undefined) yield MAGIC;
-    head ??= headOf(footer, batch.schema, intervals);
+    head ??= headOf(footer, batch.schema);
     if (batch.numRows === 0) continue;
     const chunks = await chunksOf(file, footer, stored, intervals);
     groups.push(
@@ -137,21 +138,17 @@ function encode(batch: RecordBatch, compression: ParquetCompression): RandomAcce
   }
 }
 
-function leavesOf(type: DataType): readonly DataType[] {
-  const fields = fieldsOf(type);
-  return fields.length === 0 ? [type] : fields.flatMap((field) => leavesOf(field.type));
-}
-
-/** @param intervals whether each leaf is an interval that the library got as bytes */
-function headOf(footer: ThriftStruct, schema: Schema, intervals: readonly boolean[]): ThriftStruct {
+/** Adds the types that the library does not write. It got intervals as bytes. */
+function headOf(footer: ThriftStruct, schema: Schema): ThriftStruct {
+  const fields = schema.fields.flatMap(leafFields);
   let leaf = 0;
-  const elements = footer
-    .structs(FILE.schema)
-    .map((element) =>
-      isLeaf(element) && intervals[leaf++]
-        ? element.with({ [ELEMENT.convertedType]: thrift.i32(INTERVAL) })
-        : element,
-    );
+  const elements = footer.structs(FILE.schema).map((element) => {
+    const field = isLeaf(element) ? fields[leaf++] : undefined;
+    if (field === undefined) return element;
+    return isMonthDayNano(field.type)
+      ? element.with({ [ELEMENT.convertedType]: thrift.i32(INTERVAL) })
+      : withLogicalType(element, field);
+  });
   const metadata = new Map([...withoutNotes(schema.metadata), ...metadataOf(footer)]);
   metadata.set(OWN_SCHEMA, encodeNote(new Schema(schema.fields)));
   return withMetadata(footer.with({ [FILE.schema]: thrift.structs(elements) }), metadata);

@@ -1,5 +1,6 @@
 /** Lists and reads the files of a ZIP archive with yauzl. Nothing is unpacked to disk. */
 
+import { isUtf8 } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { messageOf } from "@khonsu/core/errors";
 import type { Entry, ZipFile } from "yauzl";
@@ -38,7 +39,7 @@ export async function listArchive(path: string, name: string): Promise<readonly 
       if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATED)
         throw invalid("it uses a compression method other than Deflate: unpack it first");
       files.push({
-        name: entry.fileName,
+        name: nameOf(entry),
         size: entry.uncompressedSize,
         read: () => unpack(path, name, entry),
       });
@@ -58,6 +59,12 @@ export async function listArchive(path: string, name: string): Promise<readonly 
 
 export function unpackedSize(files: readonly ArchivedFile[]): number {
   return files.reduce((sum, { size }) => sum + size, 0);
+}
+
+/** macOS and many Unix tools write names in UTF-8 without setting the flag for it. */
+function nameOf({ fileName, fileNameRaw }: Entry): string {
+  const isUnicode = fileNameRaw.some((byte) => byte > 127) && isUtf8(fileNameRaw);
+  return isUnicode ? fileNameRaw.toString().replaceAll("\\", "/") : fileName;
 }
 
 async function openArchive(path: string): Promise<ZipFile> {

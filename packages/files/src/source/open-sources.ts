@@ -136,7 +136,7 @@ export class Sources implements AsyncDisposable {
     const files = await listArchive(path!, name);
     const onNote = (note: string): void => this.note(note, origin.path);
     if (isWorkbook(files, name)) {
-      const bytes = sheetText(path!, name, files, { sheet: this.#options.sheet, onNote });
+      const bytes = sheetText(name, files, { sheet: this.#options.sheet, onNote });
       const options = { ...this.#options, onNote, delimiter: ",", decimal: ".", encoding: "utf-8" } as const;
       const sheet = await this.#copy({ name, bytes, start: new Uint8Array(0) });
       origin.onRead(size);

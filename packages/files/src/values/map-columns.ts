@@ -81,6 +81,12 @@ export function fieldsOf(type: DataType): readonly Field[] {
   return Types.isDictionary(type) || Types.isUnion(type) ? [] : ((type.children ?? []) as readonly Field[]);
 }
 
+/** The fields that hold values, at any depth. */
+export function leafFields(field: Field): readonly Field[] {
+  const fields = fieldsOf(field.type);
+  return fields.length === 0 ? [field] : fields.flatMap(leafFields);
+}
+
 export function withFields(type: DataType, fields: Field[]): DataType {
   if (Types.isStruct(type)) return new Struct(fields);
   if (Types.isMap(type)) return new Map_(fields[0] as Map_["children"][0], type.keysSorted);

@@ -2,6 +2,8 @@
 
 /** The thousands separators, besides the comma or the point that is not the decimal mark. */
 const GROUPS = "\u00a0\u202f\u2009'’";
+/** Some locales and web pages write this sign instead of the hyphen. */
+const MINUS = "\u2212";
 const FORMS = { ".": numberForm("\\.", `,${GROUPS}`), ",": numberForm(",", `.${GROUPS}`) };
 const SPECIAL = /^([+-]?)(nan|inf|infinity)$/i;
 /** Every decimal number with at most this many digits has its own double. */
@@ -26,7 +28,7 @@ function numberForm(decimal: string, groups: string): RegExp {
 
 /** The parts of a number, with or without thousands separators. */
 export function numberParts(text: string, decimal: "." | "," = "."): NumberParts | undefined {
-  const found = FORMS[decimal].exec(text);
+  const found = FORMS[decimal].exec(text.startsWith(MINUS) ? `-${text.slice(1)}` : text);
   if (found === null) return undefined;
   const [, sign = "", grouped, , plain = "", fraction = "", exponent] = found;
   const whole = grouped === undefined ? plain : grouped.replace(/\D/g, "");

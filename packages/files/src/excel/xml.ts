@@ -1,0 +1,50 @@
+/** Parses the XML parts of a workbook as streams, with saxes. */
+import { TextDecoder } from "node:util";
+import { SaxesParser } from "saxes";
+import type { ArchivedFile } from "../source/archive.ts";
+
+export type Attributes = Readonly<Record<string, string | undefined>>;
+
+/** Element names come without their namespace prefix, since writers choose different ones. */
+export interface XmlHandler {
+  open(name: string, attributes: Attributes, parent: string | undefined): void;
+  text?(text: string): void;
+  close?(name: string): void;
+  /** Whether the rest of the part is not needed. */
+  readonly isDone?: boolean;
+}
+
+/** @throws Error if the part is not well-formed */
+export async function parseXml(part: ArchivedFile, handler: XmlHandler): Promise<void> {
+  const parser = new SaxesParser({ fileName: part.name, xmlns: false });
+  const path: string[] = [];
+  parser.on("opentag", ({ name, attributes }) => {
+    const local = name.slice(name.indexOf(":") + 1);
+    handler.open(local, attributes, path.at(-1));
+    path.push(local);
+  });
+  parser.on("closetag", () => {
+    const name = path.pop()!;
+    handler.close?.(name);
+  });
+  parser.on("text", (text) => handler.text?.(text));
+  parser.on("cdata", (text) => handler.text?.(text));
+  let decoder: TextDecoder | undefined;
+  for await (const bytes of part.read()) {
+    decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
+    parser.write(decoder.decode(bytes, { stream: true }));
+    if (handler.isDone) return;
+  }
+  parser.close();
+}
+
+/** A part is UTF-8, or UTF-16 with a byte-order mark. */
+function encodingOf([first]: Uint8Array): string {
+  if (first === 0xff) return "utf-16le";
+  return first === 0xfe ? "utf-16be" : "utf-8";
+}
+
+/** XML Schema has two spellings of each boolean. */
+export function isTrue(value: string | undefined): boolean {
+  return /^\s*(?:1|true)\s*$/i.test(value ?? "");
+}
