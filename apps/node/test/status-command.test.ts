@@ -18,7 +18,7 @@ describe("of a running cluster", () => {
 
   test("reports nodes, shards, leaders and lag, with status 0 while all are ready and 1 otherwise", async () => {
     const address = cluster.node(2).address;
-    const all = await runKhonsu("status", "--address", address);
+    const all = await runKhonsu("status", "--address", `http://${address}/`);
     expect(all.stderr).toBe("");
     expect(all.stdout).toMatch(/^test-[\d-]+ {2}3 of 3 nodes ready, 4 shards, all well\n/);
     for (const { node, address } of [1, 2, 3].map((id) => cluster.node(id)))

@@ -112,6 +112,26 @@ test("an error of the body becomes the error state, until deps change", async ()
   await shows("ready two four");
 });
 
+test("the query restarts after an error, and renders only once while the error lasts", async () => {
+  let runs = 0;
+  const store: LiveStore<Transaction> = {
+    live: (body, options) =>
+      db.live((tx) => {
+        runs++;
+        if (tx.table("todos", Todo).get(9) !== undefined) throw new Error("nine");
+        return body(tx);
+      }, options),
+  };
+  root.render(h(List, { store }));
+  await shows("ready two four");
+  await put(9, "nine");
+  await expect.poll(() => runs, { timeout: 30_000 }).toBeGreaterThan(2);
+  await db.transact((tx) => tx.table("todos", Todo).delete(9));
+  await put(3, "three");
+  await shows("ready two three four");
+  expect(renderedLists.filter((state) => state.startsWith("error"))).toEqual(["error 2"]);
+});
+
 test("the state is loading until there is a store", async () => {
   root.render(h(List, { store: undefined }));
   await shows("loading");

@@ -5,7 +5,7 @@
 import vm from "node:vm";
 import { build } from "esbuild";
 import { expect, test } from "vitest";
-import { connectCluster } from "../src/browser.ts";
+import { type BrowserOptions, connectCluster } from "../src/browser.ts";
 import { one, valuesOf } from "./helpers/batches.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
 
@@ -108,5 +108,25 @@ test("a page fails over when its node is lost", async () => {
   expect(valuesOf(await client.transact((tx) => tx.read("k")))).toEqual([1, 2]);
   expect(client.address).toBe(cluster.addresses[1]);
   await client.close();
+  await cluster.close();
+});
+
+test("with waitForReady, a page that opens while the node is down connects once it is up", async () => {
+  const cluster = await MemoryCluster.open();
+  let failures = 0;
+  const options: BrowserOptions = {
+    addresses: [cluster.url],
+    patience: { totalMs: 1 },
+    fetch: (...request) => (failures-- > 0 ? Promise.reject(new TypeError("down")) : fetch(...request)),
+  };
+  failures = 5;
+  await expect(connectCluster(options)).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+  await using client = await connectCluster({ ...options, waitForReady: true });
+  expect(client.address).toBe(cluster.addresses[0]);
+  failures = Number.POSITIVE_INFINITY;
+  const controller = new AbortController();
+  const waiting = connectCluster({ ...options, waitForReady: true, signal: controller.signal });
+  controller.abort();
+  await expect(waiting).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
   await cluster.close();
 });

@@ -32,7 +32,16 @@ test("one client reads what another commits, in one shard and across several", a
   await cluster.close();
 });
 
-test.each([[[]], [["10.0.0.1"]], [["http://10.0.0.1:1"]], [["a:b"]], [["10.0.0.1:1/x"]]])(
+test("an address may be a URL, and https never connects without TLS", async () => {
+  const cluster = await MemoryCluster.open();
+  await using client = await connectCluster({ addresses: [cluster.url] });
+  expect(client.address).toBe(cluster.addresses[0]);
+  const secure = connectCluster({ addresses: [`https://${client.address}`], patience: { totalMs: 1 } });
+  await expect(secure).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+  await cluster.close();
+});
+
+test.each([[[]], [["127.0.0.1"]], [["ftp://127.0.0.1:1"]], [["a:b"]], [["127.0.0.1:1/x"]]])(
   "invalid addresses are rejected before any connection attempt: %j",
   async (addresses) => {
     await expect(connectCluster({ addresses })).rejects.toMatchObject({ code: "KHONSU_INVALID_OPTION" });

@@ -147,7 +147,7 @@ export function withSelection(command: Command): Command {
 
 /** Combines several addresses, given with repeated options or separated by commas. */
 function addresses(text: string, before: readonly string[] | undefined): readonly string[] {
-  const given = text.split(",").map((address) => address.trim());
+  const given = text.split(",").map((address) => address.trim().replace(/^http:\/\/([^/]+)\/?$/i, "$1"));
   // The option takes several values, so it also takes an argument that follows it.
   const hint = before === undefined || before === DEFAULT_ADDRESSES ? "" : " Put arguments before --address.";
   for (const address of given) {

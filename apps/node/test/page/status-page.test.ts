@@ -150,6 +150,9 @@ test("reports that the node does not respond, and resumes when it does", async (
   await waitForText(page, ".banner", "The node does not answer: it answered 503");
   expect(await page.$eval("#announcer", (line) => line.textContent)).toContain("does not answer");
   expect(await page.$eval("h1", (title) => title.textContent)).toBe("flights-eu");
+  expect(await page.$eval("header .standing", (state) => state.textContent)).toContain("unreachable");
+  expect(await page.$eval("#app", (app) => app.textContent)).not.toMatch(/healthy|\bwell\b|\bready\b/);
+  expect(await page.title()).toMatch(/^⚠ /);
   report = () => sampleReport(310);
   await waitForText(page, "header p", "up 5 min 10 s");
   expect(await page.$(".banner[role=alert]")).toBeNull();

@@ -10,7 +10,7 @@ export type StoreKind = "local" | "node";
 export async function openStore(kind: StoreKind, onLocked: () => void): Promise<Store> {
   const db: Store =
     kind === "node"
-      ? await connectCluster({ addresses: [location.host] })
+      ? await connectCluster({ addresses: [location.origin], waitForReady: true })
       : await Khonsu.open({ storage: await openStorage(onLocked) });
   await db.transact(createFlights);
   return db;

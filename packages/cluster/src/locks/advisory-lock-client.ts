@@ -8,10 +8,27 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
-import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, type Footprint } from "./advisory-locks.ts";
+import {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockRequest,
+  DEFAULT_LOCK_LIMITS,
+  type Footprint,
+} from "./advisory-locks.ts";
 
 /** The maximum key length, in UTF-16 code units. */
 const KEY_LENGTH_MAX = 4096;
+
+/** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
+const RENEW_MS = 200;
+/** A lock is renewed for at most this long, so that a body that hangs does not block its keys. */
+const HOLD_MAX_MS = 5000;
+/** How long a transaction stays in the queue before it runs without the lock. */
+const QUEUE_MAX_MS = 30_000;
+/**
+ * A denial after this long means that the request timed out in the queue. An earlier one comes from a full
+ * queue, or from a node that grants no locks.
+ */
+const QUEUED_MS = 0.9 * DEFAULT_LOCK_LIMITS.waitMs;
 
 /** The leader of this shard grants the advisory locks for the keys of all shards. */
 export const LOCK_SHARD = 0;
@@ -22,6 +39,7 @@ export class AdvisoryLockClient {
   readonly #since: CommitTimestamp;
   /** The lock that the transaction holds or waits for. */
   #request: AdvisoryLockRequest | undefined = undefined;
+  #cancelRenewal: (() => void) | undefined = undefined;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -34,11 +52,21 @@ export class AdvisoryLockClient {
     const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
     const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
     if (written.length + read.length === 0) return false;
-    const { turnBoard } = this.#host;
+    const { turnBoard, runtime } = this.#host;
     if (this.#request !== undefined) turnBoard.remove(this.#request);
-    this.#request = { token: this.#token, since: this.#since, written, read };
-    turnBoard.add(this.#request);
-    return this.#ask(this.#request);
+    this.#cancelRenewal?.();
+    const request = { token: this.#token, since: this.#since, written, read };
+    this.#request = request;
+    turnBoard.add(request);
+    const deadline = runtime.now() + QUEUE_MAX_MS;
+    // A repeated request keeps its position in the queue, which is ordered by `since`.
+    for (;;) {
+      const sentAt = runtime.now();
+      const isGranted = await this.#acquire(request);
+      if (isGranted) this.#scheduleRenewal(request, runtime.now() + HOLD_MAX_MS);
+      const wasQueued = isGranted === false && runtime.now() - sentAt >= QUEUED_MS;
+      if (!wasQueued || runtime.now() >= deadline) return isGranted === true;
+    }
   }
 
   /** Releases the lock. */
@@ -46,16 +74,37 @@ export class AdvisoryLockClient {
     if (this.#request === undefined) return;
     this.#host.turnBoard.remove(this.#request);
     this.#request = undefined;
-    void this.#ask({ token: this.#token, since: this.#since, written: [], read: [] });
+    this.#cancelRenewal?.();
+    this.#release();
   }
 
-  async #ask(request: AdvisoryLockRequest): Promise<boolean> {
+  #scheduleRenewal(request: AdvisoryLockRequest, until: number): void {
+    const { runtime } = this.#host;
+    if (this.#request !== request || runtime.now() >= until) return;
+    this.#cancelRenewal = runtime.schedule(RENEW_MS, () => {
+      void this.#acquire(request).then((isGranted) => isGranted && this.#scheduleRenewal(request, until));
+    });
+  }
+
+  /** @returns undefined if there is no response, or if the lock is no longer wanted */
+  async #acquire(request: AdvisoryLockRequest): Promise<boolean | undefined> {
+    const isGranted = await this.#send(request);
+    // The release may have overtaken this request.
+    if (isGranted && this.#request === undefined) this.#release();
+    return this.#request === request ? isGranted : undefined;
+  }
+
+  #release(): void {
+    void this.#send({ token: this.#token, since: this.#since, written: [], read: [] });
+  }
+
+  async #send(request: AdvisoryLockRequest): Promise<boolean | undefined> {
     try {
       const response = await this.#host.shards.ask(LOCK_SHARD, { kind: "turn", request });
-      return response.kind === "turn" && response.isGranted;
+      return response.kind === "turn" ? response.isGranted : undefined;
     } catch {
       // If the cluster cannot be reached, the attempt itself fails with the reason.
-      return false;
+      return undefined;
     }
   }
 }

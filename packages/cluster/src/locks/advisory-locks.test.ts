@@ -83,6 +83,18 @@ describe("an advisory lock", () => {
     expect(turns.counters).toEqual({ granted: 2, expired: 1, denied: 0 });
   });
 
+  test("is renewed when its holder repeats the request, even if an older transaction waits", async () => {
+    const { answers, runtime, take, turns } = setUp();
+    take(wanting(2, ["a"]));
+    take(wanting(1, ["a"]));
+    for (let renewal = 0; renewal < 3; renewal++) {
+      await runtime.pass(LIMITS.leaseMs - 1);
+      take(wanting(2, ["a"]));
+    }
+    await runtime.pass(LIMITS.leaseMs - 1);
+    expect([granted(answers), turns.counters]).toEqual([[2], { granted: 1, expired: 0, denied: 0 }]);
+  });
+
   test("that is requested again replaces the earlier one, which is released", async () => {
     const { answers, take, settled } = setUp();
     take(wanting(1, ["a"]));

@@ -10,6 +10,8 @@
  *
  * - Two transactions hold a lock on the same key only if both read it, or if the lease of the first has
  *   expired.
+ * - A holder renews its lease by repeating its request. A node of an earlier release takes that for a new
+ *   request, so it needs no message of its own.
  * - The oldest transaction goes first. A younger one may overtake it for a limited time while the older waits
  *   for others.
  * - Every request gets a timely response. The lock is denied if the transaction has waited too long or the
@@ -39,7 +41,7 @@ export const ADVISORY_LOCK_KEYS_MAX = 64;
 
 /** @internal */
 export interface AdvisoryLockLimits {
-  /** How long a lock lasts if its holder sends nothing, in milliseconds. Default 250. */
+  /** How long a lock lasts if its holder sends nothing, in milliseconds. Default 1,000. */
   readonly leaseMs: number;
   /** How long a transaction waits for a lock, in milliseconds. Default 1,000. */
   readonly waitMs: number;
@@ -50,7 +52,7 @@ export interface AdvisoryLockLimits {
 }
 
 export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
-  leaseMs: 250,
+  leaseMs: 1000,
   waitMs: 1000,
   overtakenMs: 250,
   placesMax: 512,
@@ -110,10 +112,16 @@ export class AdvisoryLocks {
   }
 
   /**
-   * Resolves with whether the transaction got the lock; never rejects. It replaces any earlier lock or
-   * request with the same token.
+   * Resolves with whether the transaction got the lock; never rejects. It renews a lock with the same token
+   * and keys, and replaces any other lock or request with that token.
    */
   take(request: AdvisoryLockRequest): Promise<boolean> {
+    const holding = this.#holding.get(request.token);
+    if (holding !== undefined && hasSameKeys(holding.request, request)) {
+      this.#leases.cancel(holding.lease);
+      this.#hold(request);
+      return Promise.resolve(true);
+    }
     this.#forget(request.token);
     return new Promise((resolve) => {
       if (this.waiting + this.held < this.#limits.placesMax) this.#enqueue(request, resolve);
@@ -177,14 +185,18 @@ export class AdvisoryLocks {
     const { request, deadline, answer } = waiting;
     this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
     this.#waits.cancel(deadline);
+    this.#hold(request);
+    this.counters.granted++;
+    answer(true);
+  }
+
+  #hold(request: AdvisoryLockRequest): void {
     const lease = this.#leases.add(() => {
       this.counters.expired++;
       this.#holding.delete(request.token);
       this.#grant();
     });
     this.#holding.set(request.token, { request, lease });
-    this.counters.granted++;
-    answer(true);
   }
 }
 
@@ -204,6 +216,12 @@ class Claims {
       read.some((key) => this.#written.has(key))
     );
   }
+}
+
+function hasSameKeys(a: Footprint, b: Footprint): boolean {
+  const areEqual = (x: readonly string[], y: readonly string[]): boolean =>
+    x.length === y.length && x.every((key, i) => key === y[i]);
+  return areEqual(a.written, b.written) && areEqual(a.read, b.read);
 }
 
 function isOlder(a: AdvisoryLockRequest, b: AdvisoryLockRequest): boolean {

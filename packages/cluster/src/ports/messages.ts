@@ -77,7 +77,7 @@ export type ShardRequest =
   | { readonly kind: "awaitChange"; readonly validation: Validation }
   /**
    * Requests an advisory lock (TX-33). The response is sent once the lock is granted or denied. A request
-   * without keys releases the lock.
+   * without keys releases the lock, and a repeated one renews it.
    */
   | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
   /**

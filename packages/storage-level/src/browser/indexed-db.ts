@@ -21,8 +21,17 @@ export async function openIndexedDb(location: string, lock: WebLock): Promise<Le
     throw failed(`Cannot open ${location}`, (error as Error).cause ?? error);
   }
   const { db } = level as unknown as { readonly db: IndexedDatabase };
+  let isSuperseded = false;
+  // An open connection blocks the deletion of the database, and every later attempt to open it.
+  db.onversionchange = () => {
+    isSuperseded = true;
+    db.close();
+    void lock.release();
+  };
   return {
     batch: async (operations, { sync }) => {
+      if (isSuperseded)
+        throw new Error("the database was deleted or upgraded: close the store and reopen it");
       if (!lock.isHeld) throw new Error("another tab has taken the lock of the database");
       await write(db, location, operations, sync).catch((error: unknown) => {
         throw (error as Error | null)?.name === "QuotaExceededError" ? quotaExceeded(location, error) : error;

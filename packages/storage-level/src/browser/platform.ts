@@ -9,6 +9,8 @@ export interface BrowserNavigator {
 }
 
 export interface IndexedDatabase {
+  onversionchange: (() => void) | null;
+  close(): void;
   transaction(
     store: string,
     mode: "readwrite",

@@ -108,6 +108,16 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(await page.evaluate(() => program.names())).toEqual(["item 0"]);
   });
 
+  test("another tab can delete the database and start again, and the first writes nothing more", async () => {
+    const [first, second] = [await tabWith("deleted", 1), await newTab()];
+    onTestFinished(() => second.close());
+    expect(await second.evaluate(() => program.deleteDatabase("deleted"))).toBe("success");
+    expect(await second.evaluate(() => program.open({ location: "deleted" }))).toBe("ok");
+    expect(await first.evaluate(() => program.rename(0, "late"))).toMatch(/^KHONSU_STORAGE_FAILED/);
+    await first.evaluate(() => program.close());
+    expect(await second.evaluate(() => program.keys())).toEqual([]);
+  });
+
   test("near the quota, commits that add data are rejected while deletions work", async () => {
     const page = await tabWith("estimate", 1);
     const report = (usage: number) =>

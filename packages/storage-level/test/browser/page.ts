@@ -32,6 +32,14 @@ export function stealLock(location: string): Promise<void> {
   return navigator.locks.request(`khonsu/${location}`, { steal: true }, () => {});
 }
 
+/** Resolves with the first event of the request: "success" or "blocked". */
+export function deleteDatabase(location: string): Promise<string> {
+  const request = indexedDB.deleteDatabase(`khonsu/${location}`);
+  return new Promise((resolve) => {
+    request.onsuccess = request.onblocked = ({ type }: Event) => resolve(type);
+  });
+}
+
 function medium(): StorageMedium {
   const location = `suite-${++media}`;
   return { open: () => LevelStorage.open(location), crash: () => stealLock(location) };

@@ -15,7 +15,7 @@ import {
   HybridClock,
   LiveKeyMap,
 } from "@khonsu/cluster";
-import type { LiveOptions, LiveQuery, Runtime } from "@khonsu/core";
+import { KhonsuError, type LiveOptions, type LiveQuery, type Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { OpenLink } from "./client-link.ts";
@@ -28,8 +28,18 @@ import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */
 export interface ClientOptions {
-  /** Members of the cluster as host:port, at least one. The client discovers the others from them. */
+  /**
+   * Members of the cluster as `host:port`, `http://host:port` or `https://host:port`, at least one. The
+   * client discovers the others from them.
+   */
   readonly addresses: readonly string[];
+  /**
+   * Whether `connectCluster` keeps trying until a node responds. Default: false, and it fails with
+   * `KHONSU_UNAVAILABLE` after ten seconds.
+   */
+  readonly waitForReady?: boolean | undefined;
+  /** Ends `connectCluster` with `KHONSU_ABORTED`. It has no effect on a client that is connected. */
+  readonly signal?: AbortSignal | undefined;
   /** The bearer token, or a function that returns it for each connection. Default: none. */
   readonly token?: string | (() => string) | undefined;
   /** The timeout for connecting to one node, in milliseconds. Default 2,000. */
@@ -81,8 +91,15 @@ export class ClusterClient {
       connectMs: options.connectMs ?? 2000,
     });
     const timeouts = { ...DEFAULT_REMOTE_TIMEOUTS, ...options.patience };
+    const { signal, waitForReady = false } = options;
+    const giveUp = (): void =>
+      connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client could not connect"));
+    signal?.addEventListener("abort", giveUp);
     try {
-      const { description } = await connections.link(runtime.now() + timeouts.totalMs);
+      signal?.throwIfAborted();
+      const deadline = waitForReady ? Number.POSITIVE_INFINITY : runtime.now() + timeouts.totalMs;
+      const { description } = await connections.link(deadline);
+      signal?.throwIfAborted();
       const { shardCount, delimiter, keyLayout, probes } = description;
       const bootstrapped = { shardCount, delimiter };
       const placement = new LiveKeyMap(keyLayout === undefined ? bootstrapped : decodeKeyLayout(keyLayout));
@@ -94,8 +111,13 @@ export class ClusterClient {
       const remote = new RemoteCluster(placement, connections, runtime, timeouts);
       return new ClusterClient(connections, remote, new HybridClock(nodeClock.read), runtime, description);
     } catch (error) {
-      connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client could not connect"));
-      throw error;
+      giveUp();
+      if (signal?.aborted !== true) throw error;
+      throw new KhonsuError("KHONSU_ABORTED", "Connecting was aborted by its signal", {
+        cause: signal.reason,
+      });
+    } finally {
+      signal?.removeEventListener("abort", giveUp);
     }
   }
 

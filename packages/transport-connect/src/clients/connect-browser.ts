@@ -6,13 +6,14 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-web";
 import { systemRuntime } from "@khonsu/core";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
+import { parseAddresses } from "./addresses.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
 import { ExchangeLink } from "./exchange-link.ts";
 import { explainingOrigin } from "./origin-check.ts";
 
 export interface BrowserOptions extends ClientOptions {
-  /** Whether to encrypt. Default: the same as the page. */
+  /** Whether to encrypt. Default: by the scheme of the addresses, or else that of the page. */
   readonly tls?: boolean | undefined;
   /** Default: the platform's `fetch`. */
   readonly fetch?: typeof globalThis.fetch | undefined;
@@ -24,9 +25,10 @@ export interface BrowserOptions extends ClientOptions {
  * @throws the same errors as `connectCluster` of the package's main entry point; TransportError
  * `KHONSU_PERMISSION_DENIED` if the origin is not allowed
  */
-export function connectCluster(options: BrowserOptions): Promise<ClusterClient> {
+export async function connectCluster(options: BrowserOptions): Promise<ClusterClient> {
   const { runtime = systemRuntime } = options;
-  return ClusterClient.connect(options, runtime, exchangeOpener(options));
+  const { addresses, isEncrypted: tls } = parseAddresses(options.addresses, options.tls);
+  return ClusterClient.connect({ ...options, addresses }, runtime, exchangeOpener({ ...options, tls }));
 }
 
 function exchangeOpener({ tls, token, fetch }: BrowserOptions): LinkOpener {

@@ -10,6 +10,7 @@ import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { ClientStream } from "../grpc/client-stream.ts";
 import { NodeFlushScheduler } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
+import { parseAddresses } from "./addresses.ts";
 import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
 import { NodeTimeouts } from "./node-timeouts.ts";
@@ -29,7 +30,7 @@ export interface ClientTls {
 }
 
 export interface ConnectOptions extends ClientOptions {
-  /** Encrypts the connection. Default: no encryption. */
+  /** Encrypts the connection. Default: only for `https://` addresses. */
   readonly tls?: ClientTls | undefined;
   /**
    * How long a node may stay silent while the client waits for a response, in milliseconds. Sending large
@@ -63,7 +64,9 @@ const WINDOW_BYTES = 1024 * 1024;
  */
 export async function connectCluster(options: ConnectOptions): Promise<ClusterClient> {
   const { runtime = systemRuntime } = options;
-  return ClusterClient.connect(options, runtime, sessionOpener(options));
+  const { addresses, isEncrypted } = parseAddresses(options.addresses, options.tls && true);
+  const tls = isEncrypted ? (options.tls ?? {}) : undefined;
+  return ClusterClient.connect({ ...options, addresses }, runtime, sessionOpener({ ...options, tls }));
 }
 
 function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOpener {

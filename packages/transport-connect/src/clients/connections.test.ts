@@ -13,7 +13,9 @@ function connectionsOf(...addresses: string[]) {
   const gone = new Set<string>();
   const runtime = Object.assign(new ManualClock(), { random: () => 0.5 });
   const breaks: (() => void)[] = [];
+  const attempts: number[] = [];
   const open = async (address: string): Promise<ClientLink> => {
+    attempts.push(runtime.now());
     if (gone.has(address)) throw new TransportError("KHONSU_PEER_UNREACHABLE", `${address} is gone`);
     const { promise, resolve } = Promise.withResolvers<TransportError>();
     breaks.push(() => resolve(LOST));
@@ -26,7 +28,13 @@ function connectionsOf(...addresses: string[]) {
       ask: () => Promise.reject(LOST),
     };
   };
-  return { connections: new Connections({ addresses, open, runtime, connectMs: 100 }), breaks, gone };
+  return {
+    connections: new Connections({ addresses, open, runtime, connectMs: 100 }),
+    breaks,
+    gone,
+    runtime,
+    attempts,
+  };
 }
 
 async function settle(): Promise<void> {
@@ -71,4 +79,38 @@ test("if no node can be reached, the error lists the reason for each", async () 
     code: "KHONSU_UNAVAILABLE",
     message: "No node can be reached: a:1 is gone; a:2 is gone",
   });
+});
+
+test("in an outage all requests share attempts that become rarer, and the client still recovers", async () => {
+  const { connections, gone, runtime, attempts } = connectionsOf("a:1");
+  const pass = async (milliseconds: number) => {
+    for (let passed = 0; passed < milliseconds; passed += 50) {
+      runtime.pass(50);
+      await settle();
+    }
+  };
+  gone.add("a:1");
+  const links: Promise<ClientLink>[] = [];
+  for (let request = 0; request < 10; request++) {
+    links.push(connections.link(Number.POSITIVE_INFINITY));
+    await pass(100);
+  }
+  await pass(59_000);
+  expect(attempts.filter((at) => at <= 1000).length).toBeGreaterThan(5);
+  expect(attempts.filter((at) => at > 30_000).length).toBeLessThan(12);
+  gone.clear();
+  await pass(5000);
+  expect(new Set(await Promise.all(links)).size).toBe(1);
+});
+
+test("a request that waits for the next attempt ends at its deadline, or when the client closes", async () => {
+  const { connections, gone, runtime, attempts } = connectionsOf("a:1");
+  gone.add("a:1");
+  const [brief, patient] = [connections.link(10), connections.link(1000)];
+  await settle();
+  runtime.pass(10);
+  await expect(brief).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+  connections.close(LOST);
+  await expect(patient).rejects.toMatchObject({ code: "KHONSU_STORE_CLOSED" });
+  expect(attempts).toEqual([0]);
 });

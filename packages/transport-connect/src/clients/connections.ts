@@ -5,13 +5,15 @@
  * client discovers the addresses of all members from the nodes, so one correct address is enough.
  */
 
-import { backoff, ClusterError, type ConnectionState, pause } from "@khonsu/cluster";
+import { ClusterError, type ConnectionState } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
+import { isAddress } from "./addresses.ts";
 import type { ClientLink, OpenLink } from "./client-link.ts";
 import { isCoded } from "./failure.ts";
 import { LeaderMap } from "./leader-map.ts";
+import { ReconnectBackoff } from "./reconnect-backoff.ts";
 import type { LeaderHints } from "./session-codec.ts";
 
 export interface ConnectionsOptions {
@@ -31,13 +33,8 @@ const FATAL: ReadonlySet<string> = new Set([
   "KHONSU_TLS_INVALID",
 ]);
 
-/** A name or an IP address, IPv6 in brackets, and a port. */
-const ADDRESS = /^(\[[0-9a-fA-F:.]+\]|[^\s:/@?#[\]]+):\d{1,5}$/;
-
 /** How long pending requests on an abandoned link may still get a response, in milliseconds. */
 const RETIRED_MS = 30_000;
-const PAUSE_MIN_MS = 20;
-const PAUSE_MAX_MS = 250;
 /** How long a node may take to respond before it counts as missing, in milliseconds. */
 const MISSING_MS = 1000;
 /** How long the client avoids a node that failed, in milliseconds. It grows with each failure. */
@@ -61,6 +58,8 @@ export class Connections implements ConnectionState {
   #connecting: Promise<ClientLink> | undefined;
   /** Why no address could be reached the last time that all were tried. */
   #problems = "";
+  #lastError: unknown;
+  readonly #backoff: ReconnectBackoff;
   readonly #byNode = new Map<number, ClientLink>();
   readonly #leaders = new LeaderMap();
   readonly #dialling = new Set<number>();
@@ -75,11 +74,7 @@ export class Connections implements ConnectionState {
   constructor(options: ConnectionsOptions) {
     this.#options = options;
     this.#addresses = [...new Set(options.addresses)];
-    if (this.#addresses.length === 0) throw invalid("there are no addresses");
-    for (const address of this.#addresses) {
-      if (!ADDRESS.test(address))
-        throw invalid(`${JSON.stringify(address)} is not an address such as "10.0.0.1:50051"`);
-    }
+    this.#backoff = new ReconnectBackoff(options.runtime);
   }
 
   /** The address of the main link. */
@@ -135,23 +130,24 @@ export class Connections implements ConnectionState {
    * @throws the error of a node if another attempt cannot help
    */
   async link(deadline: number): Promise<ClientLink> {
-    const { runtime } = this.#options;
-    for (let round = 0; ; round++) {
+    for (;;) {
       if (this.#closed !== undefined) throw closedError(this.#closed);
       if (this.#current !== undefined) return this.#current;
-      this.#connecting ??= this.#connect().finally(() => {
-        this.#connecting = undefined;
-      });
-      try {
-        return await this.#connecting;
-      } catch (error) {
-        if (isCoded(error) && FATAL.has(error.code)) throw error;
-        if (runtime.now() >= deadline) {
-          const message = `No node can be reached: ${this.#problems}`;
-          throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause: error });
+      if (this.#backoff.isDue) {
+        this.#connecting ??= this.#connect().finally(() => {
+          this.#connecting = undefined;
+        });
+        try {
+          return await this.#connecting;
+        } catch (error) {
+          if (isFatal(error)) throw error;
         }
       }
-      await pause(runtime, backoff(runtime, round, PAUSE_MIN_MS, PAUSE_MAX_MS));
+      if (this.#options.runtime.now() >= deadline) {
+        const message = `No node can be reached: ${this.#problems}`;
+        throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause: this.#lastError });
+      }
+      await this.#backoff.wait(deadline);
     }
   }
 
@@ -183,6 +179,7 @@ export class Connections implements ConnectionState {
     if (this.#closed !== undefined) return;
     this.#closed = reason;
     this.#abort.abort(reason);
+    this.#backoff.reset();
     for (const link of this.#links) link.close(reason);
   }
 
@@ -207,6 +204,7 @@ export class Connections implements ConnectionState {
 
   /** Tries each address once, beginning after the last one used. */
   async #connect(): Promise<ClientLink> {
+    const startedAt = this.#options.runtime.now();
     let last: unknown;
     const problems = new Set<string>();
     for (let tries = this.#addresses.length; tries > 0; tries--) {
@@ -220,6 +218,9 @@ export class Connections implements ConnectionState {
       }
     }
     this.#problems = [...problems].join("; ");
+    this.#lastError = last;
+    const isOutage = this.#current === undefined && this.#closed === undefined && !isFatal(last);
+    if (isOutage) this.#backoff.onFailure(startedAt);
     this.#setConnected(this.#current !== undefined);
     throw last;
   }
@@ -261,6 +262,7 @@ export class Connections implements ConnectionState {
     this.#byNode.set(node, link);
     this.#current ??= link;
     this.#links.add(link);
+    this.#backoff.reset();
     this.#setConnected(true);
     void link.broken.then(() => {
       this.#links.delete(link);
@@ -278,13 +280,13 @@ export class Connections implements ConnectionState {
 
   #learn(addresses: readonly string[]): void {
     for (const address of addresses) {
-      if (ADDRESS.test(address) && !this.#addresses.includes(address)) this.#addresses.push(address);
+      if (isAddress(address) && !this.#addresses.includes(address)) this.#addresses.push(address);
     }
   }
 }
 
-function invalid(why: string): TransportError {
-  return new TransportError("KHONSU_INVALID_OPTION", `Cannot connect: ${why}`);
+function isFatal(error: unknown): boolean {
+  return isCoded(error) && FATAL.has(error.code);
 }
 
 function closedError(cause: TransportError): ClusterError {

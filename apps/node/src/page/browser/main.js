@@ -46,7 +46,7 @@ function show(change = {}) {
     app.replaceChildren();
     app.ariaBusy = "false";
   }
-  const mark = report.verdict.level === "well" ? "" : "⚠ ";
+  const mark = report.verdict.level === "well" && state.problem === undefined ? "" : "⚠ ";
   document.title = `${mark}${report.cluster} · node ${report.seenBy}`;
   render(page({ report, ageMs: performance.now() - state.answeredAt, ...rest }, actions), app);
 }

@@ -25,20 +25,18 @@ import { ring } from "./ring.js";
 import { badge, nodesTable, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
 
-const LEVELS = { well: "good", weakened: "warn", stopped: "bad" };
+const LEVELS = { well: "good", weakened: "warn", stopped: "bad", unreachable: "bad" };
 
 /**
  * @param {View} view
  * @param {Actions} actions
  */
 export function page(view, actions) {
-  const { report, selected, isTroubledOnly } = view;
+  const { report, selected } = view;
   const colorOf = nodeColors(report.nodes);
-  const troubled = report.shards.filter(({ troubles }) => troubles.length > 0).length;
   return html`
     ${header(view, actions)}
-    ${view.problem === undefined ? "" : html`<p class="banner bad" role="alert">${view.problem} What follows is ${duration(view.ageMs)} old.</p>`}
-    ${verdict(report)}
+    ${view.problem === undefined ? verdict(report) : html`<p class="banner bad" role="alert">${view.problem} What follows is ${duration(view.ageMs)} old.</p>`}
     ${tiles(report)}
     <div class="columns">
       <section class="card" aria-labelledby="ring-title">
@@ -53,6 +51,26 @@ export function page(view, actions) {
         <section class="card">${latency(report)}</section>
       </div>
     </div>
+    ${view.problem === undefined ? health(view, actions, colorOf) : ""}
+    <section class="card" aria-labelledby="tables-title"><h2 id="tables-title">Largest tables</h2>${storedTables(report)}</section>
+    <section class="card" aria-labelledby="conflicts-title"><h2 id="conflicts-title">Refused attempts by kind</h2>${conflicts(report)}</section>
+    <footer>
+      As node ${report.seenBy} sees it. Khonsu ${report.version} · placement version ${report.placementVersion} ·
+      ${report.prefixSeparator === null ? "whole keys are hashed" : html`keys are hashed up to <code>${report.prefixSeparator}</code>`} ·
+      shard clocks ${clockText(report)} · <a href="/cluster.json">JSON</a> · <a href="/metrics">metrics</a>
+    </footer>`;
+}
+
+/**
+ * The state of the nodes and shards. Like the verdict, it is unknown while the node is unreachable.
+ *
+ * @param {View} view
+ * @param {Actions} actions
+ * @param {ReturnType<typeof nodeColors>} colorOf
+ */
+function health({ report, selected, isTroubledOnly }, actions, colorOf) {
+  const troubled = report.shards.filter(({ troubles }) => troubles.length > 0).length;
+  return html`
     <section class="card" aria-labelledby="nodes-title"><h2 id="nodes-title">Nodes</h2>${nodesTable(report, colorOf)}</section>
     <section class="card" aria-labelledby="shards-title">
       <div class="heading">
@@ -61,14 +79,7 @@ export function page(view, actions) {
           only those in trouble (${troubled})</label>
       </div>
       ${shardsTable(report, colorOf, isTroubledOnly, selected)}
-    </section>
-    <section class="card" aria-labelledby="tables-title"><h2 id="tables-title">Largest tables</h2>${storedTables(report)}</section>
-    <section class="card" aria-labelledby="conflicts-title"><h2 id="conflicts-title">Refused attempts by kind</h2>${conflicts(report)}</section>
-    <footer>
-      As node ${report.seenBy} sees it. Khonsu ${report.version} · placement version ${report.placementVersion} ·
-      ${report.prefixSeparator === null ? "whole keys are hashed" : html`keys are hashed up to <code>${report.prefixSeparator}</code>`} ·
-      shard clocks ${clockText(report)} · <a href="/cluster.json">JSON</a> · <a href="/metrics">metrics</a>
-    </footer>`;
+    </section>`;
 }
 
 /** @param {ClusterReport} report */
@@ -87,7 +98,7 @@ function header({ report, problem, isPaused }, { togglePause }) {
   const live =
     problem !== undefined ? ["bad", "no answer"] : isPaused ? ["none", "paused"] : ["good", "live"];
   const self = report.nodes.find(({ node }) => node === report.seenBy);
-  const level = report.verdict.level;
+  const level = problem === undefined ? report.verdict.level : "unreachable";
   return html`<header>
     <img src="/page/icon.svg" alt="" width="40" height="40" />
     <div class="title">

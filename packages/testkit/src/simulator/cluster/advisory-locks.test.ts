@@ -64,6 +64,35 @@ describe("transactions that contend for the same keys", () => {
       }
     }));
 
+  test("keep their locks and their order while the bodies are slower than a lease", () =>
+    inCluster({}, async (cluster) => {
+      const { runtime } = cluster;
+      let attempts = 0;
+      const slow = async (tx: ClusterTransaction) => {
+        attempts++;
+        await increment(tx);
+        await new Promise<void>((resolve) => runtime.schedule(1500, resolve));
+      };
+      const calls = [1, 2, 3, 1, 2, 3].map((node) => cluster.node(node).session().transact(slow));
+      await runtime.settle(Promise.all(calls), 60_000);
+      expect(await totals(cluster, 1)).toEqual([6, 6]);
+      expect(attempts).toBeLessThanOrEqual(3 * calls.length);
+      expect(cluster.node(cluster.leaderOf(0)!).replicaOf(0)!.turns.counters.expired).toBe(0);
+    }));
+
+  test("continue if the body of a lock holder hangs", () =>
+    inCluster({}, async (cluster) => {
+      await cluster.until(() => cluster.leaderOf(0) !== undefined);
+      const { turns } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
+      const node = cluster.node(1);
+      node.turnBoard.add({ written: [EVEN], read: [] });
+      let ran = 0;
+      void node.session().transact((tx) => (++ran === 1 ? increment(tx) : new Promise<void>(() => {})));
+      await cluster.until(() => ran === 2);
+      await cluster.runtime.settle(node.session().transact(increment), 10_000);
+      expect([turns.counters.expired, await totals(cluster, 1)]).toEqual([1, [1, 1]]);
+    }));
+
   test("continue after a node that holds locks is lost, as soon as the locks expire", () =>
     inCluster({ syncMeanUs: SYNC_MEAN_US }, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
