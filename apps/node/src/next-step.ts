@@ -9,6 +9,8 @@ export const NEXT_STEPS: Readonly<Record<string, string>> = {
   KHONSU_PROTOCOL_VERSION: "Install the same release here and on the nodes",
   KHONSU_RETRIES_EXHAUSTED: "Other clients write to the same keys: run the command again",
   KHONSU_SCHEMA_MISMATCH: "Give the types of the key's columns with --schema, or write to another key",
+  KHONSU_STORAGE_CORRUPT:
+    "Restore a backup. If one key of a --dir is unreadable, backup --skip-unreadable saves the others",
   KHONSU_STORAGE_LOCKED: "Stop the process that has the store open, or wait until it ends",
   KHONSU_UNAUTHENTICATED: "Give a valid token with --token-file or KHONSU_TOKEN",
   KHONSU_VERSION_MISMATCH: "Check the key with get and its version with scan --keys, then try again",

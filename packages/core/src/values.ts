@@ -28,6 +28,7 @@ export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
 export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stream.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
+export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { PREFIX_BYTES, prefixBytesAt } from "./ipc/message-prefix.ts";
 export { emptyBatch, type MessageBatches, readMessages } from "./ipc/read-messages.ts";
 export { nameFields } from "./ipc/read-stream.ts";

@@ -61,13 +61,24 @@ export function encodeSchema(schema: Schema): Uint8Array {
   return Buffer.concat(new MessageWriter().schema(schema).take());
 }
 
+export function decodeSchema(message: Uint8Array): Schema {
+  const { schema } = RecordBatchReader.from([message]).open();
+  nameFields(schema);
+  return schema;
+}
+
+export interface Encoded extends EncodedBatch {
+  /** Whether apache-arrow's writer made it, which omits data that it does not recognise without an error. */
+  readonly needsReadBack?: boolean;
+}
+
 /** The record batch message of a batch whose schema has no dictionary. */
-export function encodeBatch(batch: RecordBatch): EncodedBatch {
+export function encodeBatch(batch: RecordBatch): Encoded {
   return encodeFlatBatch(batch) ?? measured(new MessageWriter().batch(batchForIpc(batch)).take());
 }
 
 /** A whole stream with this one batch, prefixed with its length in eight bytes. */
-export function encodeStream(batch: RecordBatch): EncodedBatch {
+export function encodeStream(batch: RecordBatch): Encoded {
   const ready = batchForIpc(batch);
   const stream = new MessageWriter().schema(ready.schema).batch(ready).end(ready.schema).take();
   const length = new Uint8Array(8);
@@ -122,8 +133,8 @@ function bytesOf(view: ArrayBufferView): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 }
 
-function measured(pieces: readonly Uint8Array[]): EncodedBatch {
-  return { pieces, bytes: pieces.reduce((sum, piece) => sum + piece.byteLength, 0) };
+function measured(pieces: readonly Uint8Array[]): Encoded {
+  return { pieces, bytes: pieces.reduce((sum, piece) => sum + piece.byteLength, 0), needsReadBack: true };
 }
 
 function exactly(count: number, batches: RecordBatch[]): RecordBatch[] {

@@ -11,7 +11,7 @@ import { corrupt, failed, readFailure } from "./failures.ts";
 import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
 import { foldGroup, type KeyChange } from "./group.ts";
 import { loadEntries } from "./load-entries.ts";
-import type { OpenedStorageOptions } from "./options.ts";
+import type { OpenedStorageOptions, SalvageOptions } from "./options.ts";
 import type { Head } from "./record.ts";
 import { SegmentMerger } from "./segments/segment-merger.ts";
 import { verify } from "./verify.ts";
@@ -29,6 +29,7 @@ export class DatabaseStorage implements Storage {
   readonly #merger: SegmentMerger;
   readonly #sync: boolean;
   readonly #space: OpenedStorageOptions["space"];
+  readonly #salvage: SalvageOptions;
   #timestamp: number;
   #format: Format;
   #failure: KhonsuError | undefined;
@@ -39,7 +40,7 @@ export class DatabaseStorage implements Storage {
     contents: StoreContents,
     timestamp: number,
     format: Format,
-    { space, sync = true }: OpenedStorageOptions,
+    { space, sync = true, salvage = {} }: OpenedStorageOptions,
   ) {
     this.#database = database;
     this.#contents = contents;
@@ -48,6 +49,7 @@ export class DatabaseStorage implements Storage {
     this.#format = format;
     this.#sync = sync;
     this.#space = space;
+    this.#salvage = salvage;
   }
 
   /** Checks the database, and creates an instance of the class on which it is called. */
@@ -101,7 +103,8 @@ export class DatabaseStorage implements Storage {
     let keys = 0;
     let bytes = 0;
     let told = 0;
-    for await (const entry of loadEntries(this.#database, this.#contents, (count) => (bytes += count))) {
+    const entries = loadEntries(this.#database, this.#contents, this.#salvage, (count) => (bytes += count));
+    for await (const entry of entries) {
       visit(entry);
       keys++;
       if (bytes - told < PROGRESS_BYTES) continue;

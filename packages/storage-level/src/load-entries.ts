@@ -2,13 +2,16 @@
  * Reads the values of all keys. A key whose rows were changed individually is rebuilt from its segments,
  * chunks and rows; each of these overrides the preceding kinds for its row ids.
  */
-import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
+import { type CommitTimestamp, isKhonsuError, type StoredEntry } from "@khonsu/core";
 import { chunksOf, type TableChunk, type TableRow, type TableSegment, tableOf } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted, readFailure } from "./failures.ts";
 import { numberedKey, parseNumberedKey, TAG } from "./key-codec.ts";
+import { KeySchemas } from "./lost-types.ts";
+import type { SalvageOptions } from "./options.ts";
+import type { TableHeader } from "./record.ts";
 import { decodeChunk, decodeRows, decodeSegment, type RowRecord } from "./segments/segment-reader.ts";
 
 /** The segments of a key. */
@@ -25,41 +28,69 @@ const NUMBER_MAX = 2 ** 32 - 1;
 export async function* loadEntries(
   database: LevelDatabase,
   contents: StoreContents,
+  { columnTypes, onUnreadable }: SalvageOptions,
   onBytes: (bytes: number) => void,
 ): AsyncGenerator<StoredEntry> {
   const { tables } = contents;
-  let chunks: RecordBatch[] = [];
+  const schemasOf = (key: string) => new KeySchemas(contents.schemas, key, columnTypes?.get(key));
+  const skip = (key: string, error: unknown): undefined => {
+    if (onUnreadable === undefined || !isKhonsuError(error, "KHONSU_STORAGE_CORRUPT")) throw error;
+    onUnreadable(key, error);
+  };
+  const tableAt = (key: string, segments: Segments) =>
+    loadTable(database, tables.header(key)!, schemasOf(key), key, segments, onBytes).catch((error) =>
+      skip(key, error),
+    );
+  let records: (readonly [recordKey: Uint8Array, value: Uint8Array])[] = [];
   try {
     const range = { gte: Uint8Array.of(TAG.segment), lt: Uint8Array.of(TAG.segment + 1) };
-    for await (const [recordKey, value] of database.iterator(range)) {
-      onBytes(value.byteLength);
-      const { key, number } = parseNumberedKey(recordKey)!;
-      const { header, batches } = decodeSegment(key, number, recordKey, value, contents.schemas);
-      chunks.push(...batches);
+    for await (const record of database.iterator(range)) {
+      onBytes(record[1].byteLength);
+      const { key, number } = parseNumberedKey(record[0])!;
+      records.push(record);
       if (number + 1 < contents.segments(key).length) continue;
-      const segments = { chunks, timestamp: header.timestamp };
-      yield tables.has(key)
-        ? await loadTable(database, contents, key, segments, onBytes)
-        : { key, timestamp: header.timestamp as CommitTimestamp, chunks };
-      chunks = [];
+      let segments: Segments;
+      try {
+        segments = decodeSegments(key, records, schemasOf(key));
+      } catch (error) {
+        skip(key, error);
+        continue;
+      } finally {
+        records = [];
+      }
+      const entry = tables.has(key)
+        ? await tableAt(key, segments)
+        : { key, timestamp: segments.timestamp as CommitTimestamp, chunks: segments.chunks };
+      if (entry !== undefined) yield entry;
     }
     for (const key of tables.keys()) {
-      if (contents.segments(key).length > 0) continue;
-      yield await loadTable(database, contents, key, NO_SEGMENTS, onBytes);
+      const entry = contents.segments(key).length > 0 ? undefined : await tableAt(key, NO_SEGMENTS);
+      if (entry !== undefined) yield entry;
     }
   } catch (error) {
     throw readFailure(error);
   }
 }
 
+function decodeSegments(
+  key: string,
+  records: readonly (readonly [recordKey: Uint8Array, value: Uint8Array])[],
+  schemas: KeySchemas,
+): Segments {
+  const segments = records.map(([recordKey, value], i) => decodeSegment(key, i, recordKey, value, schemas));
+  const chunks = segments.flatMap(({ batches }) => batches);
+  for (const chunk of chunks) schemas.checkWidths(chunk);
+  return { chunks, timestamp: segments.at(-1)!.header.timestamp };
+}
+
 async function loadTable(
   database: LevelDatabase,
-  { schemas, tables }: StoreContents,
+  { chunkPlaces, keyColumn, definition, timestamp: changed }: TableHeader,
+  schemas: KeySchemas,
   key: string,
   { chunks: batches, timestamp: lastSegment }: Segments,
   onBytes: (bytes: number) => void,
 ): Promise<StoredEntry> {
-  const { chunkPlaces, keyColumn, definition, timestamp: changed } = tables.header(key)!;
   let timestamp = Math.max(lastSegment, changed);
   let places = 0;
   const segments: TableSegment[] = [];
@@ -72,6 +103,7 @@ async function loadTable(
     onBytes(value.byteLength);
     const { number } = parseNumberedKey(recordKey)!;
     const { header, rows, missing } = decodeChunk(key, number, recordKey, value, schemas);
+    schemas.checkWidths(rows);
     chunks.push({ number, rows, missing });
     timestamp = Math.max(timestamp, header.timestamp);
     places = Math.max(places, number * chunkPlaces + rows.numRows + missing.length);

@@ -1,5 +1,6 @@
 /** The options of `LevelStorage`, which are the same in Node and in browsers. */
 import { KhonsuError, type LoadProgress } from "@khonsu/core";
+import type { Schema } from "apache-arrow";
 
 export interface LevelStorageOptions {
   /** The directory of the database, or its name in a browser. It is created if it does not exist. */
@@ -24,10 +25,19 @@ export interface LevelStorageOptions {
   readonly signal?: AbortSignal;
   /** Called periodically during the check at open, and once at its end. */
   readonly onProgress?: (progress: LoadProgress) => void;
+  /** Loads a store with keys that cannot be decoded, in order to copy its data. Default: loading fails. */
+  readonly salvage?: SalvageOptions | undefined;
+}
+
+export interface SalvageOptions {
+  /** If given, a key that cannot be decoded is left out and reported here. Its records stay on disk. */
+  readonly onUnreadable?: ((key: string, error: KhonsuError) => void) | undefined;
+  /** By key: the types of those columns whose stored types are lost. */
+  readonly columnTypes?: ReadonlyMap<string, Schema> | undefined;
 }
 
 /** The options of a storage over any database. */
-export interface OpenedStorageOptions extends Pick<LevelStorageOptions, "sync" | "onProgress"> {
+export interface OpenedStorageOptions extends Pick<LevelStorageOptions, "sync" | "onProgress" | "salvage"> {
   /** The disk of the database. Default: it is never full. */
   readonly space?: { refusal(): KhonsuError | undefined } | undefined;
 }

@@ -3,6 +3,7 @@ import type { CommitTimestamp } from "@khonsu/core";
 import { encodeSegment, SEGMENT_KIND, seal } from "./record.ts";
 import { SchemaTable } from "./schema-table.ts";
 import type { Part } from "./segments/segment-part.ts";
+import { readBack } from "./segments/segment-reader.ts";
 import { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
 
@@ -17,7 +18,13 @@ export interface Counted {
 }
 
 /** A record without rows has no part. */
-const EMPTY: Omit<Part, "schema"> = { kind: SEGMENT_KIND.none, pieces: [], batches: 0, rows: 0, bytes: 0 };
+const EMPTY: Omit<Part, "schema" | "readBackBytes"> = {
+  kind: SEGMENT_KIND.none,
+  pieces: [],
+  batches: 0,
+  rows: 0,
+  bytes: 0,
+};
 
 export class RecordCounter {
   readonly totals = new Totals();
@@ -33,7 +40,9 @@ export class RecordCounter {
     const { kind, batches, rows, pieces, bytes } = part ?? EMPTY;
     const schema =
       part !== undefined && kind === SEGMENT_KIND.messages ? this.schemas.idOf(part.schema, batch) : 0;
-    const value = encodeSegment({ kind, timestamp, schema, batches, rows }, pieces, bytes);
+    const header = { kind, timestamp, schema, batches, rows };
+    const value = encodeSegment(header, pieces, bytes);
+    if (part?.readBackBytes) readBack(header, value.subarray(-part.readBackBytes), part.schema, this.schemas);
     return this.put(recordKey, value, { rows, schema }, batch);
   }
 

@@ -3,9 +3,9 @@
  * reference to a schema also deletes its record, so that the database has records only for schemas in use.
  */
 
-import { sameSchema } from "@khonsu/core/values";
+import { assertRowsFit, sameSchema } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
-import { encodeSchema } from "./arrow-messages.ts";
+import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { Buffer } from "./buffer.ts";
 import { schemaKey } from "./key-codec.ts";
 import { encodeSchemaRecord, seal } from "./record.ts";
@@ -25,7 +25,12 @@ interface StoredSchema {
 /** The number of schemas that a new batch's schema is compared with before it is encoded. */
 const RECENT_MAX = 8;
 
-export class SchemaTable {
+export interface SchemaMessages {
+  /** The schema message of `id`; undefined without such a record. */
+  message(id: number): Uint8Array | undefined;
+}
+
+export class SchemaTable implements SchemaMessages {
   readonly #byId = new Map<number, StoredSchema>();
   readonly #byMessage = new Map<string, StoredSchema>();
   /** Schemas that have lost their last reference since the last `sweep`. */
@@ -44,7 +49,6 @@ export class SchemaTable {
     this.#insert({ id, message, checksum, bytes, references: 0 });
   }
 
-  /** The schema message of `id`; undefined without such a record. */
   message(id: number): Uint8Array | undefined {
     return this.#byId.get(id)?.message;
   }
@@ -93,6 +97,8 @@ export class SchemaTable {
 
   #find(schema: Schema, batch: WriteBatch): StoredSchema {
     const message = encodeSchema(schema);
+    // SF-15: the stored types must be those of the rows.
+    assertRowsFit(decodeSchema(message), schema, "its schema record");
     const found = this.#byMessage.get(nameOf(message)) ?? this.#create(message, batch);
     found.known = schema;
     return found;

@@ -1,14 +1,22 @@
 /** The embedded store in a directory, with the interface that commands use. */
 import { existsSync } from "node:fs";
 import { Khonsu } from "@khonsu/core";
-import { LevelStorage } from "@khonsu/storage-level";
+import { LevelStorage, type SalvageOptions } from "@khonsu/storage-level";
 import { CommandError } from "../failure.ts";
 import type { StoreClient } from "./store-client.ts";
 
 /** @throws KhonsuError; CommandError if the directory has no store and `create` is false */
-export async function openEmbedded(directory: string, create: boolean): Promise<StoreClient> {
+export async function openEmbedded(
+  directory: string,
+  create: boolean,
+  salvage?: SalvageOptions,
+): Promise<StoreClient> {
   if (!create && !existsSync(directory)) throw storeAbsent(directory);
-  const db = await Khonsu.open({ storage: await LevelStorage.open(directory) });
+  const storage = await LevelStorage.open({ location: directory, salvage });
+  const db = await Khonsu.open({ storage }).catch(async (error: unknown) => {
+    await storage.close();
+    throw error;
+  });
   return {
     begin: (options) => db.begin(options),
     transact: (body, options) => db.transact(body, options),

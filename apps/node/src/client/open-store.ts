@@ -2,6 +2,7 @@
  * Opens the store that a command's flags name: a cluster, an embedded store, or the folder of a stopped node.
  */
 import { readdirSync } from "node:fs";
+import type { SalvageOptions } from "@khonsu/storage-level";
 import type { ConnectionFlags } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
 import type { StoreClient } from "./store-client.ts";
@@ -11,6 +12,7 @@ export interface OpenOptions {
   readonly create?: boolean;
   /** Whether the command only reads, so that the folder of a stopped node is sufficient. */
   readonly readOnly?: boolean;
+  readonly salvage?: SalvageOptions | undefined;
 }
 
 /** @throws KhonsuError; CommandError if the directory has no store and `create` is false */
@@ -18,17 +20,17 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
   const { dir } = flags;
   if (dir === undefined) return (await import("./cluster-client.ts")).connect(flags);
   const { openEmbedded, storeAbsent } = await import("./embedded-store.ts");
-  const { create = false, readOnly = false } = options;
+  const { create = false, readOnly = false, salvage } = options;
   const names = namesIn(dir);
   const hasStore = names.some((name) => LEVEL_FILE.test(name));
   if (!names.includes("node.json") || !names.includes("consensus")) {
     // Opening would create an empty store among other files, and report that it has no keys.
     if (!create && !hasStore && names.length > 0) throw storeAbsent(dir);
-    return openEmbedded(dir, create);
+    return openEmbedded(dir, create, salvage);
   }
   if (hasStore) {
     // Earlier releases created an embedded store in a node's folder, which is usually empty.
-    const store = await openEmbedded(dir, false);
+    const store = await openEmbedded(dir, false, salvage);
     if (await hasKeys(store)) {
       process.stderr.write(
         `khonsu: ${dir} holds both a node and an embedded store; this is the embedded store\n`,

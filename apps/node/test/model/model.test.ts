@@ -9,16 +9,31 @@ import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster 
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 
-const SUBJECTS: readonly (readonly [string, (seed: number) => Promise<Subject>, number, number])[] = [
-  ["the embedded store in memory", inMemory, howMany(2, 6), 80],
-  ["the embedded store on disk", onDisk, howMany(1, 2), 80],
-  ["a store shared by threads", sharedStore, howMany(1, 2), 80],
-  ["a simulated cluster", simulatedCluster, howMany(1, 2), 80],
-  ["one node", () => oneNode(false), 1, howMany(30, 80)],
-  ["one node with Flight and the command line", () => oneNode(true), 1, 30],
+type Entry = [
+  name: string,
+  open: (seed: number) => Promise<Subject>,
+  seeds: number,
+  length: number,
+  schemaChanges: number,
 ];
 
-for (const [name, open, count, length] of SUBJECTS) {
+const SUBJECTS: readonly Readonly<Entry>[] = [
+  ["the embedded store in memory", inMemory, howMany(2, 6), 80, howMany(2, 8)],
+  ["the embedded store on disk", () => onDisk(false), howMany(1, 2), 80, howMany(2, 8)],
+  [
+    "a directory with the built command and a second Arrow",
+    () => onDisk(true),
+    1,
+    howMany(30, 80),
+    howMany(4, 8),
+  ],
+  ["a store shared by threads", sharedStore, howMany(1, 2), 80, howMany(2, 8)],
+  ["a simulated cluster", simulatedCluster, howMany(1, 2), 80, howMany(1, 4)],
+  ["one node", () => oneNode(false), 1, howMany(30, 80), howMany(0, 4)],
+  ["one node with Flight and the command line", () => oneNode(true), 1, 30, howMany(1, 4)],
+];
+
+for (const [name, open, count, length, schemaChanges] of SUBJECTS) {
   const seeds = Array.from(
     { length: Number(process.env.KHONSU_MODEL_SEEDS ?? count) },
     (_, at) => FIRST_SEED + at,
@@ -26,7 +41,7 @@ for (const [name, open, count, length] of SUBJECTS) {
   test.each(seeds)(`${name} agrees with SQLite, seed %i`, { timeout: 300_000 }, async (seed) => {
     const subject = await open(seed);
     try {
-      await runProgram(subject, seed, length);
+      await runProgram(subject, seed, length, schemaChanges);
     } finally {
       await subject.close();
     }

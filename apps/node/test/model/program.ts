@@ -50,7 +50,26 @@ export type Action =
   | { readonly kind: "sql"; readonly text: string }
   /** Through Flight or the command line, if the store supports them. */
   | { readonly kind: "load"; readonly step: BatchStep }
-  | { readonly kind: "restart" };
+  | { readonly kind: "restart" }
+  /** Changes the schema and changes it back, with a restart after each. */
+  | { readonly kind: "alter"; readonly table: TableName; readonly change: SchemaChange };
+
+const SCHEMA_CHANGES = ["add column", "rename table", "rename column", "nullability"] as const;
+
+export type SchemaChange = (typeof SCHEMA_CHANGES)[number];
+
+/** The actions with `count` schema changes at even distances. Eight in a row cover each change and table. */
+export function withSchemaChanges(actions: readonly Action[], count: number, seed: number): Action[] {
+  const all = [...actions];
+  for (let i = count; i > 0; i--) {
+    const turn = seed + i;
+    const change = SCHEMA_CHANGES[turn % SCHEMA_CHANGES.length]!;
+    // Only a declared table has a definition to change.
+    const table = change === "nullability" ? "t/declared" : TABLES[(turn >> 2) % 2]!;
+    all.splice(Math.floor((i * actions.length) / (count + 1)), 0, { kind: "alter", table, change });
+  }
+  return all;
+}
 
 const IDS = 40;
 const NS = 8;

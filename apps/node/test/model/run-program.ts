@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { Random } from "@khonsu/testkit/values";
+import { Field, Int32, type RecordBatch, Schema } from "apache-arrow";
 import {
   type Action,
   type BatchStep,
@@ -11,6 +12,7 @@ import {
   type Step,
   TABLES,
   type WholeRow,
+  withSchemaChanges,
 } from "./program.ts";
 import { SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
@@ -18,13 +20,20 @@ import { Narrow, TableValues } from "./table-values.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
+const MOVED = "t/moved";
 const ABORTED = "aborted by the program";
 
-export async function runProgram(subject: Subject, seed: number, length: number): Promise<void> {
+export async function runProgram(
+  subject: Subject,
+  seed: number,
+  length: number,
+  schemaChanges = 0,
+): Promise<void> {
   const run = new Run(subject, seed);
   try {
     await run.begin();
-    for (const [at, action] of generateProgram(new Random(seed), length).entries()) {
+    const actions = withSchemaChanges(generateProgram(new Random(seed), length), schemaChanges, seed);
+    for (const [at, action] of actions.entries()) {
       await run.perform(action).catch((cause) => {
         throw new Error(`KHONSU_SEED=${seed}, action ${at}: ${JSON.stringify(action)}\n${cause}`, { cause });
       });
@@ -53,7 +62,7 @@ class Run {
       for (const table of TABLES) tx.delete(table);
     });
     await this.#transact(async (tx) => {
-      for (const table of TABLES) tx.write(table, this.#values.batch([]));
+      for (const table of TABLES) tx.write(table, this.#input([]));
       const indexes = { byN: { on: ["n"] }, byU: { on: ["u"], unique: true } };
       await tx.defineTable("t/declared", { key: "id", indexes });
     });
@@ -67,6 +76,7 @@ class Run {
     if (action.kind === "transaction") await this.#transaction(action);
     else if (action.kind === "sql") await this.#statement(action.text);
     else if (action.kind === "load") await this.#load(action.step);
+    else if (action.kind === "alter") await this.#alter(action);
     else await this.#restart();
     await this.#followWatch();
     for (const table of TABLES) {
@@ -130,8 +140,49 @@ class Run {
       case "rollback":
         return void tx.rollbackTo("s");
       default:
-        return tx[step.kind](step.table, this.#values.batch(step.rows));
+        return tx[step.kind](step.table, this.#input(step.rows));
     }
+  }
+
+  #input(rows: readonly WholeRow[]): RecordBatch {
+    const batch = this.#values.batch(rows);
+    return this.#subject.convert?.(batch) ?? batch;
+  }
+
+  async #alter({ table, change }: Extract<Action, { kind: "alter" }>): Promise<void> {
+    const subject = this.#subject;
+    const alter = (name: string, how: string) => () => {
+      const text = `alter table "${name}" ${how}`;
+      return subject.command?.(text) ?? subject.settle(sql(subject.store, text), true);
+    };
+    const defineN = (nullable: boolean) => () => {
+      const schema = new Schema([new Field("n", new Int32(), nullable)]);
+      return this.#transact((tx) => tx.defineTable(table, { schema, key: "id" }));
+    };
+    const [apply, undo] = {
+      "add column": [alter(table, "add column extra double default 1.5"), alter(table, "drop column extra")],
+      "rename table": [
+        alter(table, "rename to moved"),
+        alter(MOVED, `rename to ${table.slice("t/".length)}`),
+      ],
+      "rename column": [alter(table, "rename column n to m"), alter(table, "rename column m to n")],
+      nullability: [defineN(true), defineN(false)],
+    }[change];
+    await this.#followWatch();
+    await this.end();
+    await apply!();
+    await subject.restart();
+    const changed = (await this.#transact((tx) => tx.read(change === "rename table" ? MOVED : table)))!;
+    const { name, nullable } = changed.schema.fields[1]!;
+    const others = changed.select(changed.schema.names.filter((each) => each !== "extra"));
+    assert.deepEqual(this.#values.check(others), this.#model.rows(table));
+    assert.equal(name, change === "rename column" ? "m" : "n");
+    if (change === "nullability") assert.equal(nullable, true);
+    if (change === "add column")
+      assert.deepEqual([...changed.getChild("extra")!], Array(changed.numRows).fill(1.5));
+    await undo!();
+    await subject.restart();
+    await this.#startWatch();
   }
 
   async #statement(text: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** The stores and entry points that the model test runs on. */
 import { readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Change, Khonsu } from "@khonsu/core";
@@ -41,23 +42,46 @@ export interface Subject {
   load?(key: string, batch: RecordBatch, mode: BatchMode): Promise<void>;
   /** Reads a table from outside the process, once for each entry point. */
   download?(key: string): Promise<RecordBatch[]>;
+  /** Runs a schema change in the built command. Call `restart` before using the store again. */
+  command?(statement: string): Promise<void>;
+  /** Returns the same rows in the form in which transactions pass them to the store. */
+  convert?(batch: RecordBatch): RecordBatch;
   restart(): Promise<void>;
   close(): Promise<void>;
 }
 
 const settle = <T>(promise: Promise<T>) => promise;
 
+async function command(...args: string[]): Promise<void> {
+  const { status, stderr } = await quickKhonsu({}, ...args);
+  if (status !== 0) throw new Error(stderr);
+}
+
 export async function inMemory(): Promise<Subject> {
   const store = await Khonsu.open();
   return { store, settle, restart: async () => {}, close: () => store.close() };
 }
 
-export async function onDisk(): Promise<Subject> {
+const foreignArrow = createRequire(import.meta.url)("apache-arrow") as typeof import("apache-arrow");
+
+/**
+ * With `hasOutside`, the built command changes the schemas, and batches come from a second copy of
+ * apache-arrow.
+ */
+export async function onDisk(hasOutside = false): Promise<Subject> {
   const directory = new TemporaryDirectory("khonsu-model-");
   const open = async () => Khonsu.open({ storage: await LevelStorage.open(directory.path) });
+  const outside: Pick<Subject, "command" | "convert"> = {
+    async command(statement) {
+      await subject.store.close();
+      await command("sql", statement, "--dir", directory.path);
+    },
+    convert: (batch) => foreignArrow.tableFromIPC(encodeBatches([batch])).batches[0]!,
+  };
   const subject = {
     store: await open(),
     settle,
+    ...(hasOutside ? outside : {}),
     async restart() {
       await subject.store.close();
       subject.store = await open();
@@ -149,15 +173,12 @@ export async function oneNode(hasOutside: boolean): Promise<Subject> {
     return work(client).finally(disconnect);
   }
 
-  async function command(...args: string[]): Promise<void> {
-    const { status, stderr } = await quickKhonsu({}, ...args, "--address", address);
-    if (status !== 0) throw new Error(stderr);
-  }
+  const onNode = (...args: string[]) => command(...args, "--address", address);
 
   async function load(key: string, batch: RecordBatch, mode: BatchMode): Promise<void> {
     if (loads++ % 2 === 0) {
       writeFileSync(file, encodeBatches([batch]));
-      return command("put", key, file, ...(mode === "write" ? [] : [`--${mode}`]));
+      return onNode("put", key, file, ...(mode === "write" ? [] : [`--${mode}`]));
     }
     async function* stream() {
       yield* toFlightData(new Table(batch), descriptorOf({ key, mode }));
@@ -165,13 +186,14 @@ export async function oneNode(hasOutside: boolean): Promise<Subject> {
     await overFlight((client) => all(client.doPut(stream())));
   }
 
-  const outside: Pick<Subject, "load" | "download"> = {
+  const outside: Pick<Subject, "load" | "download" | "command"> = {
+    command: (statement) => onNode("sql", statement),
     load: (key, batch, mode) =>
       load(key, batch, mode).catch((error) => {
         throw /two rows would have/.test(error.message) ? Object.assign(error, { code: VIOLATED }) : error;
       }),
     async download(key) {
-      await command("get", key, "--format", "arrow", "--output", file);
+      await onNode("get", key, "--format", "arrow", "--output", file);
       const messages = await overFlight((client) => all(client.doGet({ ticket: Buffer.from(key) })));
       const tables = [tableFromIPC(readFileSync(file)), toTable(messages)!];
       return tables.filter(({ numRows }) => numRows > 0).map(({ batches }) => concatWidening(batches));

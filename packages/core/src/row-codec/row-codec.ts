@@ -5,6 +5,7 @@
  * needed.
  */
 import { type Data, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { assertChecked } from "../arrow/check-batch.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
@@ -48,11 +49,12 @@ export class RowCodec<R extends object = Row> {
   readonly #makeColumns = (rows: readonly KeptRow[]): Data[] => columnsOf(this.schema, rows);
 
   /**
-   * @param schema one or more uniquely named, flat columns: fixed-width, boolean, text or binary
+   * @param given one or more uniquely named, flat columns: fixed-width, boolean, text or binary
    * @throws KhonsuError `KHONSU_INVALID_BATCH` for duplicate column names or no columns;
    * `KHONSU_UNSUPPORTED_TYPE` for any other type
    */
-  constructor(schema: Schema) {
+  constructor(given: Schema) {
+    const schema = ownSchema(given);
     const nested = schema.fields.find(({ type }) => flatLayoutOf(type) === undefined);
     if (nested !== undefined && new.target === RowCodec) {
       const why = `${nested.type} is not flat; rowType supports every type`;

@@ -117,13 +117,14 @@ export class RowType<
 
   /** @internal */
   constructor(
-    schema: Schema,
+    given: Schema,
     key: string | readonly string[],
     indexes: Readonly<Record<string, IndexOptions>> = {},
     types: readonly (ColumnType | undefined)[] = [],
     keyName?: string,
   ) {
-    super(schema);
+    super(given);
+    const { schema } = this;
     const names = Array.isArray(key) && key.length > 0 ? [...key] : [key as string];
     this.#positions = names.map((name) => keyPosition(schema, name));
     if (new Set(names).size < names.length) throw invalidOption("The key lists a column twice");

@@ -2,8 +2,8 @@
  * Decodes segment records. It checks the checksum again, because the disk may have changed since the check at
  * open.
  */
-import type { TableRow } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
+import { assertRowsFit, type TableRow, toRecordBatch } from "@khonsu/core/values";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { decodeBatches, decodeSingleBatches, decodeStreams } from "../arrow-messages.ts";
 import { corrupt, quoted } from "../failures.ts";
 import {
@@ -14,7 +14,7 @@ import {
   type SegmentHeader,
   unseal,
 } from "../record.ts";
-import type { SchemaTable } from "../schema-table.ts";
+import type { SchemaMessages } from "../schema-table.ts";
 
 /** A segment with its rows. */
 export interface DecodedSegment {
@@ -28,7 +28,7 @@ export function decodeSegment(
   number: number,
   recordKey: Uint8Array,
   value: Uint8Array,
-  schemas: SchemaTable,
+  schemas: SchemaMessages,
 ): DecodedSegment {
   const subject = `segment ${number} of key ${quoted(key)}`;
   const header = headerOf(subject, recordKey, value);
@@ -51,7 +51,7 @@ export function decodeChunk(
   number: number,
   recordKey: Uint8Array,
   value: Uint8Array,
-  schemas: SchemaTable,
+  schemas: SchemaMessages,
 ): DecodedChunk {
   const subject = `chunk ${number} of table ${quoted(key)}`;
   const header = headerOf(subject, recordKey, value);
@@ -74,7 +74,7 @@ export interface RowRecord {
 export function decodeRows(
   key: string,
   records: readonly RowRecord[],
-  schemas: SchemaTable,
+  schemas: SchemaMessages,
 ): { readonly rows: TableRow[]; readonly timestamp: number } {
   const rows: TableRow[] = [];
   /** Rows under one schema, which are decoded together: opening a reader costs more than a row. */
@@ -105,6 +105,19 @@ export function decodeRows(
   return { rows, timestamp };
 }
 
+/** Throws unless the content of a new record decodes to complete batches of the written types (SF-15). */
+export function readBack(
+  header: SegmentHeader,
+  content: Uint8Array,
+  written: Schema,
+  schemas: SchemaMessages,
+): void {
+  const batches = decodeContent(header, content, schemas);
+  // `toRecordBatch` checks the buffers. It refuses a batch without columns, which a storage accepts.
+  if (written.fields.length > 0) for (const batch of batches) toRecordBatch(batch);
+  assertRowsFit(batches[0]!.schema, written, "its record");
+}
+
 function headerOf(subject: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
   const header = unseal(recordKey, value) === undefined ? undefined : decodeSegmentHeader(value);
   if (header === undefined) throw corrupt(`the checksum of ${subject} does not match`);
@@ -119,7 +132,7 @@ function decoded<T>(subject: string, decode: () => T): T {
   }
 }
 
-function decodeContent(header: SegmentHeader, content: Uint8Array, schemas: SchemaTable): RecordBatch[] {
+function decodeContent(header: SegmentHeader, content: Uint8Array, schemas: SchemaMessages): RecordBatch[] {
   if (header.kind === SEGMENT_KIND.streams) return decodeStreams(content, header.batches);
   const schema = schemas.message(header.schema);
   if (schema === undefined) throw new RangeError(`schema ${header.schema} is missing`);
