@@ -6,6 +6,7 @@
  * `table/` works on the Arrow data.
  */
 
+export type { Store } from "./any-store.ts";
 export { concatBatches } from "./arrow/concat.ts";
 export {
   type AnyErrorCode,
@@ -46,6 +47,7 @@ export {
   type ValueOf,
   vector,
 } from "./row-codec/column-types.ts";
+export type { IndexValues, TableValues, TableValuesOf, Unchecked } from "./row-codec/index-values.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
 export {
   type IndexOptions,

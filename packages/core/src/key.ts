@@ -55,6 +55,26 @@ export function toRange(selection: KeySelection): KeyRange {
   return { low: from ?? "", high: to, isHighIncluded: false };
 }
 
+/** What other stores call the bounds of a range. */
+const FOREIGN_BOUNDS: readonly string[] = ["start", "end", "gt", "gte", "lt", "lte", "after", "before"];
+
+/**
+ * Ignoring a bound would select more keys than the caller means, or all of them.
+ *
+ * @param known the options of the method
+ * @throws KhonsuError `KHONSU_INVALID_RANGE` for an unknown option that may be such a bound
+ */
+export function refuseUnknownBounds(selection: KeySelection, known: readonly string[]): void {
+  const { key, prefix, from, to } = selection;
+  const selectsAll = (key ?? prefix ?? from ?? to) === undefined;
+  for (const [name, value] of Object.entries(selection)) {
+    if (value === undefined || known.includes(name) || !(selectsAll || FOREIGN_BOUNDS.includes(name)))
+      continue;
+    const why = `there is no option ${JSON.stringify(name)}, only ${known.join(", ")}`;
+    throw new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select keys: ${why}`);
+  }
+}
+
 function isRecord(value: object): boolean {
   return !Array.isArray(value) && !(value instanceof RegExp) && !(value instanceof String);
 }

@@ -70,3 +70,22 @@ test("each change of a definition survives a restart", async () => {
     await db.close();
   }
 });
+
+test("a column that became required after its nulls were deleted stays required", async () => {
+  const location = await unpacked("version 4", root);
+  const Named = rowType({ ...COLUMNS, name: new Utf8() }, { key: "id" });
+  {
+    await using db = await open(location);
+    await db.transact((tx) =>
+      tx
+        .table("items", Item)
+        .by("byName")
+        .delete({ prefix: [null] }),
+    );
+    await db.transact((tx) => tx.defineTable("items", Named));
+  }
+  await using db = await open(location);
+  expect(await db.transact((tx) => tx.table("items", Named).page().rows.length)).toBe(208);
+  const adding = db.transact((tx) => tx.table("items", Item).insert({ id: 900, price: 0 }));
+  await expect(adding).rejects.toMatchObject({ code: "KHONSU_SCHEMA_MISMATCH" });
+});

@@ -1,10 +1,10 @@
 /** The controls, and the live query of the chart. */
-import type { TransactionContext } from "@khonsu/core";
+import type { Store, TransactionContext } from "@khonsu/core";
 import { useLive } from "@khonsu/react";
 import { type ReactNode, useCallback, useEffect, useState } from "react";
 import { DelayChart } from "./delay-chart.tsx";
 import { FlightTable } from "./flight-table.tsx";
-import { AIRPORTS, changeRandomFlight, delaysAt, postpone, type Store } from "./flights.ts";
+import { AIRPORTS, changeRandomFlight, delaysAt, postpone } from "./flights.ts";
 
 const TRAFFIC_PAUSE_MS = 100;
 

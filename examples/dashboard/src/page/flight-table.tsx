@@ -1,7 +1,8 @@
 /** One page of departures. The query runs again only when a row of that page changes. */
+import type { Store } from "@khonsu/core";
 import { useLive } from "@khonsu/react";
 import { memo, type ReactNode, useState } from "react";
-import { departuresAt, type Flight, LATE_MINUTES, type Store } from "./flights.ts";
+import { departuresAt, type Flight, LATE_MINUTES } from "./flights.ts";
 
 interface Props {
   readonly db: Store;

@@ -1,10 +1,6 @@
 /** The table and its transactions. They await every read, so they run on an embedded store and on a node. */
-import { date, type LiveStore, type Page, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
+import { date, type Page, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "apache-arrow";
-
-export interface Store extends LiveStore<TransactionContext> {
-  transact<R>(body: (tx: TransactionContext) => R | Promise<R>): Promise<R>;
-}
 
 const FlightType = rowType(
   { id: new Int32(), number: new Utf8(), from: new Utf8(), to: new Utf8(), at: date(), delay: new Int32() },

@@ -1,8 +1,9 @@
 /** Opens the store of the dashboard. No other file depends on its kind. */
+import type { Store } from "@khonsu/core";
 import { isKhonsuError, Khonsu } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
 import { connectCluster } from "@khonsu/transport-connect/browser";
-import { createFlights, type Store } from "./flights.ts";
+import { createFlights } from "./flights.ts";
 
 export type StoreKind = "local" | "node";
 

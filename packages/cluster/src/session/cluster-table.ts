@@ -1,5 +1,5 @@
 /** The rows of one table, as returned by `tx.table` in a cluster transaction. */
-import type { RowType } from "@khonsu/core";
+import type { RowType, TableValues, Unchecked } from "@khonsu/core";
 import { AsyncTable } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
@@ -10,7 +10,8 @@ export class ClusterTable<
   K extends keyof R & string,
   Key = R[K],
   I extends string = string,
-> extends AsyncTable<R, K, Key, I> {
+  X extends TableValues = Unchecked,
+> extends AsyncTable<R, K, Key, I, X> {
   /** @internal */
   constructor(
     state: ClusterState,

@@ -2,6 +2,7 @@
  * A transaction on a cluster. It has the same methods as in the embedded store, but its reads are
  * asynchronous. Its reads and writes stay in the client until the commit.
  */
+import type { TableValues, Unchecked } from "@khonsu/core";
 import {
   type AlterOptions,
   type BatchInput,
@@ -351,11 +352,17 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
    * can only resolve conflicts of whole tables.
    */
-  override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+  override table<
+    R extends object,
+    K extends keyof R & string,
+    Key = R[K],
+    I extends string = string,
+    X extends TableValues = Unchecked,
+  >(
     key: string,
-    type: RowType<R, K, Key, I>,
+    type: RowType<R, K, Key, I, X>,
     options?: Pick<MergeOptions, "onConflict">,
-  ): ClusterTable<R, K, Key, I>;
+  ): ClusterTable<R, K, Key, I, X>;
   override table(
     key: string,
     type?: SomeRowType<Row>,

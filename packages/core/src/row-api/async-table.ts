@@ -2,7 +2,9 @@
  * `tx.table` for stores whose reads are asynchronous. The store supplies the reads and writes of rows, and
  * this class applies them in call order. `KeyedTable` documents the methods.
  */
+
 import type { KeyValue } from "../arrow/key-value.ts";
+import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { chunksOf, type StoredValue } from "../table/stored-value.ts";
@@ -50,7 +52,7 @@ export interface TableAccess {
 }
 
 /** An index of a table in a store whose reads are asynchronous. */
-export interface AsyncIndex<R extends object> extends IndexContext<R> {
+export interface AsyncIndex<R extends object, V extends IndexValues = Unchecked> extends IndexContext<R, V> {
   /**
    * Returns the first row with this value. For an index on several columns, pass an array of values.
    *
@@ -59,7 +61,7 @@ export interface AsyncIndex<R extends object> extends IndexContext<R> {
    * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
    * ```
    */
-  get(value: unknown): Promise<R | undefined>;
+  get(value: V["value"]): Promise<R | undefined>;
   /**
    * Returns rows in index order.
    *
@@ -70,7 +72,7 @@ export interface AsyncIndex<R extends object> extends IndexContext<R> {
    * );
    * ```
    */
-  page(options?: PageOptions): Promise<Page<R>>;
+  page(options?: PageOptions<BoundOf<V>>): Promise<Page<R>>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -81,7 +83,7 @@ export interface AsyncIndex<R extends object> extends IndexContext<R> {
    * );
    * ```
    */
-  count(range?: RangeOptions): Promise<number>;
+  count(range?: RangeOptions<BoundOf<V>>): Promise<number>;
   /**
    * Deletes the rows in a range of the index, and returns how many were deleted.
    *
@@ -90,14 +92,19 @@ export interface AsyncIndex<R extends object> extends IndexContext<R> {
    * await client.transact((tx) => tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] }));
    * ```
    */
-  delete(range: RangeOptions): Promise<number>;
+  delete(range: RangeOptions<BoundOf<V>>): Promise<number>;
 }
 
 /** Applies the writes of an operation once its reads are done, and returns its result. */
 type Apply<T> = () => T;
 
-export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>
-  implements RowTableContext<R, K, Key, I>
+export class AsyncTable<
+  R extends object,
+  K extends keyof R & string,
+  Key = R[K],
+  I extends string = string,
+  X extends TableValues = Unchecked,
+> implements RowTableContext<R, K, Key, I, X>
 {
   readonly #state: ScopedState;
   readonly #scope: number;
@@ -222,7 +229,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
     const access = this.#access;
     const copy = { ...changes };
     return this.#modify((type) => {
-      const assigned = assignmentsOf(type, copy);
+      const assigned = assignmentsOf(type, key, copy);
       const wanted = type.keyFrom(key);
       const fetching = this.#prefetch(type, wanted);
       return async () => {
@@ -271,7 +278,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * const { rows, cursor } = await client.transact((tx) => tx.table("orders", Order).page({ limit: 20 }));
    * ```
    */
-  page(options: PageOptions = {}): Promise<Page<R>> {
+  page(options: PageOptions<BoundOf<X["key"]>> = {}): Promise<Page<R>> {
     return this.#index("").page(options);
   }
 
@@ -283,7 +290,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * const count = await client.transact((tx) => tx.table("orders", Order).count({ from: [100] }));
    * ```
    */
-  count(range: RangeOptions = {}): Promise<number> {
+  count(range: RangeOptions<BoundOf<X["key"]>> = {}): Promise<number> {
     return this.#index("").count(range);
   }
 
@@ -295,7 +302,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * const deleted = await client.transact((tx) => tx.table("orders", Order).deleteRange({ to: [100] }));
    * ```
    */
-  deleteRange(range: RangeOptions): Promise<number> {
+  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): Promise<number> {
     return this.#index("").delete(range);
   }
 
@@ -307,7 +314,7 @@ export class AsyncTable<R extends object, K extends keyof R & string, Key = R[K]
    * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
    * ```
    */
-  by(index: I): AsyncIndex<R> {
+  by<N extends I>(index: N): AsyncIndex<R, X["indexes"][N]> {
     return this.#index(index);
   }
 

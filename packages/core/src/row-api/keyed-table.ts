@@ -1,5 +1,6 @@
 /** Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. */
 
+import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { defineOf } from "../table-rules/table-change.ts";
@@ -24,7 +25,7 @@ import type {
 import { headOf } from "./table-head.ts";
 
 /** An index of a table in an embedded store. */
-export interface TableIndex<R extends object> extends IndexContext<R> {
+export interface TableIndex<R extends object, V extends IndexValues = Unchecked> extends IndexContext<R, V> {
   /**
    * Returns the first row with this value. For an index on several columns, pass an array of values.
    *
@@ -33,7 +34,7 @@ export interface TableIndex<R extends object> extends IndexContext<R> {
    * const first = tx.table("orders", Order).by("byCustomer").get(42);
    * ```
    */
-  get(value: unknown): R | undefined;
+  get(value: V["value"]): R | undefined;
   /**
    * Returns rows in index order.
    *
@@ -43,7 +44,7 @@ export interface TableIndex<R extends object> extends IndexContext<R> {
    * const { rows, cursor } = byCustomer.page({ prefix: [42], limit: 20 });
    * ```
    */
-  page(options?: PageOptions): Page<R>;
+  page(options?: PageOptions<BoundOf<V>>): Page<R>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -52,7 +53,7 @@ export interface TableIndex<R extends object> extends IndexContext<R> {
    * const count = tx.table("orders", Order).by("byCustomer").count({ prefix: [42] });
    * ```
    */
-  count(range?: RangeOptions): number;
+  count(range?: RangeOptions<BoundOf<V>>): number;
   /**
    * Deletes the rows in a range of the index, and returns how many were deleted.
    *
@@ -61,11 +62,16 @@ export interface TableIndex<R extends object> extends IndexContext<R> {
    * const deleted = tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] });
    * ```
    */
-  delete(range: RangeOptions): number;
+  delete(range: RangeOptions<BoundOf<V>>): number;
 }
 
-export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>
-  implements RowTableContext<R, K, Key, I>
+export class KeyedTable<
+  R extends object,
+  K extends keyof R & string,
+  Key = R[K],
+  I extends string = string,
+  X extends TableValues = Unchecked,
+> implements RowTableContext<R, K, Key, I, X>
 {
   readonly #state: TransactionState;
   readonly #scope: number;
@@ -167,7 +173,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
   update(key: Key, changes: RowChanges<R, K>): boolean {
     const state = this.#state;
     state.checkWritable(this.#scope);
-    const assigned = assignmentsOf(this.#type, changes);
+    const assigned = assignmentsOf(this.#type, key, changes);
     const wanted = this.#type.keyFrom(key);
     const found = readExactRow(state, this.#name, this.#type, wanted);
     if (found === undefined) return false;
@@ -201,7 +207,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    * ```
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`; as `get`.
    */
-  page(options: PageOptions = {}): Page<R> {
+  page(options: PageOptions<BoundOf<X["key"]>> = {}): Page<R> {
     return this.#ranges().page("", options) as Page<R>;
   }
 
@@ -213,7 +219,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    * const count = tx.table("orders", Order).count({ from: [100], to: [200] });
    * ```
    */
-  count(range: RangeOptions = {}): number {
+  count(range: RangeOptions<BoundOf<X["key"]>> = {}): number {
     return this.#ranges().count("", range) as number;
   }
 
@@ -225,7 +231,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    * const deleted = tx.table("orders", Order).deleteRange({ to: [100] });
    * ```
    */
-  deleteRange(range: RangeOptions): number {
+  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): number {
     return this.#deleteRange("", range);
   }
 
@@ -237,7 +243,7 @@ export class KeyedTable<R extends object, K extends keyof R & string, Key = R[K]
    * const latest = tx.table("orders", Order).by("byCustomer").page({ prefix: [42], reverse: true });
    * ```
    */
-  by(index: I): TableIndex<R> {
+  by<N extends I>(index: N): TableIndex<R, X["indexes"][N]> {
     return {
       get: (value) => this.#ranges().get(index, value) as R | undefined,
       page: (options = {}) => this.#ranges().page(index, options) as Page<R>,

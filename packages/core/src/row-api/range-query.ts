@@ -1,5 +1,5 @@
 /** Turns the options of `page`, `count` and `get` into a range of an index. */
-import { KhonsuError } from "../errors.ts";
+import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
@@ -73,7 +73,7 @@ export class QueryBuilder {
   /** The first row with these values in the indexed columns. */
   first(given: readonly unknown[]): IndexQuery {
     if (given.length !== this.#on.length) throw invalidRange("get requires a value for each of", this.#on);
-    return firstWith(this.#index, this.#valuesOf(given, "prefix"));
+    return firstWith(this.#index, this.#valuesOf(given, "get"));
   }
 
   range(options: PageOptions): IndexQuery {
@@ -101,9 +101,25 @@ export class QueryBuilder {
       throw invalidRange(`${option} must be an array with values for a prefix of`, this.#columns);
     }
     const values = new Array<SortValue>(given.length);
-    for (let i = 0; i < values.length; i++)
-      values[i] = given[i] === null ? null : this.#converters[i]!(given[i]);
+    for (let i = 0; i < values.length; i++) {
+      try {
+        values[i] = given[i] === null ? null : this.#converters[i]!(given[i]);
+      } catch (error) {
+        throw isKhonsuError(error, "KHONSU_INVALID_BATCH") ? this.#unfit(option, i, error) : error;
+      }
+    }
     return values;
+  }
+
+  /** The codecs word their errors for writes, so only their description of the column's values is kept. */
+  #unfit(option: string, position: number, { code, message }: KhonsuError): KhonsuError {
+    const holds = /: it (holds .*?)(?:, not (?:the|this|a) .*)?$/.exec(message)?.[1] ?? "cannot hold it";
+    return new KhonsuError(
+      code,
+      `Cannot select rows: value ${position + 1} of ${option} is for the column ` +
+        `${JSON.stringify(this.#columns[position])}, which ${holds}. Give values for ` +
+        `${this.#on.join(", ")}, starting with the first`,
+    );
   }
 }
 

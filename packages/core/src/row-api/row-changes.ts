@@ -4,6 +4,7 @@ import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { gatherColumns } from "../arrow/gather.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
+import { checkDigits } from "../row-codec/decimal-digits.ts";
 import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import type { RowBinding } from "../row-codec/row-binding.ts";
@@ -50,7 +51,9 @@ export function foundRowOf(
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` for an unknown column, or a value that does not fit */
 export function upsertOf<R extends object>(type: SomeRowType<R>, row: object): RowWrite {
   type.checkNames(row);
-  return writeOfStored(type, type.toStored(row));
+  const stored = type.toStored(row);
+  if (type.decimals.length > 0) checkDigits(type.decimals, stored);
+  return writeOfStored(type, stored);
 }
 
 function writeOfStored<R extends object>(type: SomeRowType<R>, stored: KeptRow): RowWrite {
@@ -82,13 +85,16 @@ export function deletionOf<R extends object>(type: SomeRowType<R>, key: unknown)
 }
 
 /**
- * The stored values that an `update` assigns, without those that are undefined.
+ * The stored values that an `update` assigns, without the key and those that are undefined.
  *
- * @throws KhonsuError `KHONSU_INVALID_BATCH` for a key column, an unknown column, or a value that does not
- * fit
+ * @param key the caller's key of the row
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` for another key, an unknown column, or a value that does not fit
  */
-export function assignmentsOf<R extends object>(type: SomeRowType<R>, changes: object): KeptRow {
-  for (const column of type.keyColumns) checkKeyUnchanged(column, changes);
+export function assignmentsOf<R extends object>(
+  type: SomeRowType<R>,
+  key: unknown,
+  changes: object,
+): KeptRow {
   type.checkNames(changes);
   const { names, columns } = type.format;
   const assigned: Record<string, unknown> = { ...changes };
@@ -97,6 +103,13 @@ export function assignmentsOf<R extends object>(type: SomeRowType<R>, changes: o
     if (assigned[name] === undefined) delete assigned[name];
     else assigned[name] = columns[position]!.keep(type.storedValue(position, assigned[name]));
   }
+  for (const column of type.keyColumns) {
+    if (!Object.hasOwn(assigned, column)) continue;
+    // A changed copy of a row has its key too, which is no change.
+    if (isPartOfKey(type, key, column, assigned[column])) delete assigned[column];
+    checkKeyUnchanged(column, assigned);
+  }
+  if (type.decimals.length > 0) checkDigits(type.decimals, assigned);
   return assigned;
 }
 
@@ -125,6 +138,20 @@ export function updateOf<R extends object>(
   });
   const { columns } = gatherColumns(schema.fields, sources, [{ source: 0, start: 0, length: 1 }], "used");
   return writeOfColumns(type, batchOfColumns(schema, columns), key);
+}
+
+/** Whether the key has this stored value in the column. */
+function isPartOfKey<R extends object>(
+  type: SomeRowType<R>,
+  key: unknown,
+  column: keyof R & string,
+  value: unknown,
+): boolean {
+  const { keyColumns } = type;
+  const stored = type.storedKey(key);
+  const changed =
+    keyColumns.length === 1 ? value : (stored as unknown[]).with(keyColumns.indexOf(column), value);
+  return type.keyOfStored(changed) === type.keyOfStored(stored);
 }
 
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have a value for the key column. @internal */

@@ -1,5 +1,7 @@
 /** The types of `tx.table`, of its indexes and of `tx.describeTable`, for every kind of store. */
+
 import type { DataType } from "apache-arrow";
+import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 
 /** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
@@ -15,16 +17,16 @@ export type NewRow<R extends object> = {
 /**
  * A range of an index. Each array has values for a prefix of the indexed columns. All given conditions apply.
  */
-export interface RangeOptions {
+export interface RangeOptions<B extends readonly unknown[] = Unchecked> {
   /** Rows that start with these values. */
-  readonly prefix?: readonly unknown[] | undefined;
+  readonly prefix?: B | undefined;
   /** The lower bound, inclusive. */
-  readonly from?: readonly unknown[] | undefined;
+  readonly from?: B | undefined;
   /** The upper bound, exclusive. */
-  readonly to?: readonly unknown[] | undefined;
+  readonly to?: B | undefined;
 }
 
-export interface PageOptions extends RangeOptions {
+export interface PageOptions<B extends readonly unknown[] = Unchecked> extends RangeOptions<B> {
   /** Returns the rows in descending order. Default: false. */
   readonly reverse?: boolean | undefined;
   /** The maximum number of rows. Default: no limit. */
@@ -40,20 +42,26 @@ export interface Page<R> {
 }
 
 /** The rows of a table in the order of one index. */
-export interface IndexContext<R extends object> {
+export interface IndexContext<R extends object, V extends IndexValues = Unchecked> {
   /** Returns the first row with this value. For an index on several columns, pass an array of values. */
-  get(value: unknown): MaybePromise<R | undefined>;
-  page(options?: PageOptions): MaybePromise<Page<R>>;
-  count(range?: RangeOptions): MaybePromise<number>;
+  get(value: V["value"]): MaybePromise<R | undefined>;
+  page(options?: PageOptions<BoundOf<V>>): MaybePromise<Page<R>>;
+  count(range?: RangeOptions<BoundOf<V>>): MaybePromise<number>;
   /** Deletes the rows in the range, and returns how many were deleted. */
-  delete(range: RangeOptions): MaybePromise<number>;
+  delete(range: RangeOptions<BoundOf<V>>): MaybePromise<number>;
 }
 
 /**
  * Row access to a table by primary key. A body that awaits the results it uses runs in every kind of store.
  * Operations take effect in call order, and the commit waits for those that were not awaited.
  */
-export interface RowTableContext<R extends object, K extends keyof R, Key = R[K], I extends string = string> {
+export interface RowTableContext<
+  R extends object,
+  K extends keyof R,
+  Key = R[K],
+  I extends string = string,
+  X extends TableValues = Unchecked,
+> {
   /** Returns the row with this key, or undefined if it does not exist. */
   get(key: Key): MaybePromise<R | undefined>;
   /** Returns all rows as of the call. */
@@ -67,13 +75,13 @@ export interface RowTableContext<R extends object, K extends keyof R, Key = R[K]
   /** Deletes the row with this key, if it exists. */
   delete(key: Key): MaybePromise<void>;
   /** Returns rows in primary key order. */
-  page(options?: PageOptions): MaybePromise<Page<R>>;
+  page(options?: PageOptions<BoundOf<X["key"]>>): MaybePromise<Page<R>>;
   /** Counts the rows in a key range. Default: all rows. */
-  count(range?: RangeOptions): MaybePromise<number>;
+  count(range?: RangeOptions<BoundOf<X["key"]>>): MaybePromise<number>;
   /** Deletes the rows in a key range, and returns how many were deleted. */
-  deleteRange(range: RangeOptions): MaybePromise<number>;
+  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): MaybePromise<number>;
   /** Returns a handle for a secondary index of the table. */
-  by(index: I): IndexContext<R>;
+  by<N extends I>(index: N): IndexContext<R, X["indexes"][N]>;
 }
 
 /** The result of `describeTable`. */

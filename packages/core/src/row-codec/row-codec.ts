@@ -4,13 +4,14 @@
  * reading a value creates a vector. A batch of a few rows holds plain copies of them until its columns are
  * needed.
  */
-import { type Data, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { type Data, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { assertChecked } from "../arrow/check-batch.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
+import { checkDigits, decimalColumns } from "./decimal-digits.ts";
 import { type KeptRow, keptBatch, keptRowsOf } from "./kept-rows.ts";
 import { columnsOf } from "./plain-columns.ts";
 import { RowFormat } from "./row-format.ts";
@@ -42,6 +43,8 @@ export type Row = Readonly<Record<string, unknown>>;
 export class RowCodec<R extends object = Row> {
   readonly schema: Schema;
   protected readonly format: RowFormat;
+  /** @internal */
+  protected readonly decimals: readonly Field[];
   readonly #struct: Struct;
   readonly #isFlat: boolean;
   /** The names of the columns with variable-size values. */
@@ -66,6 +69,7 @@ export class RowCodec<R extends object = Row> {
     this.schema = schema;
     this.#isFlat = nested === undefined;
     this.format = new RowFormat(schema);
+    this.decimals = decimalColumns(schema);
     this.#struct = new Struct(schema.fields);
     const { names, columns } = this.format;
     this.#variable = names.filter((_, i) => columns[i]!.isVariable);
@@ -79,6 +83,7 @@ export class RowCodec<R extends object = Row> {
    * non-nullable column
    */
   toBatch(rows: readonly R[]): RecordBatch {
+    if (this.decimals.length > 0) for (const row of rows) checkDigits(this.decimals, row as Row);
     if (!this.#isFlat) return batchOfColumns(this.schema, this.#makeColumns(rows as readonly Row[]));
     if (rows.length <= KEPT_ROWS_MAX) {
       const kept = rows.map((row) => this.format.keep(row as Row));

@@ -1,10 +1,12 @@
 /** The columns of a table, its key and its indexes, with the type of its rows inferred. */
-import { DataType, type RecordBatch, Schema } from "apache-arrow";
+
+import { DataType, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
 import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.ts";
 import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
 import { joinKey, keyNameOf } from "./composite-key.ts";
+import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
 import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { isFlat, type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
@@ -38,6 +40,13 @@ export interface RowTypeOptions<N extends string, K, I extends string> {
   readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
 }
 
+type IndexColumns = Readonly<Record<string, readonly string[]>>;
+
+/** Lets TypeScript infer the columns of each index. */
+interface IndexesOn<On extends IndexColumns> {
+  readonly indexes?: { readonly [N in keyof On]: { readonly on: On[N] } } | undefined;
+}
+
 /**
  * Describes the rows of a table for `tx.table` and `tx.defineTable`.
  *
@@ -52,18 +61,30 @@ export interface RowTypeOptions<N extends string, K, I extends string> {
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_BATCH`, `KHONSU_UNSUPPORTED_TYPE`,
  *   `KHONSU_INVALID_OPTION`
  */
-export function rowType<const C extends Columns, K extends keyof C & string, I extends string = string>(
+export function rowType<
+  const C extends Columns,
+  K extends keyof C & string,
+  I extends string = string,
+  const On extends IndexColumns = IndexColumns,
+>(
   columns: C,
-  options: RowTypeOptions<keyof C & string, K, I>,
-): RowType<RowOfColumns<C>, K, ValueOf<C[K]>, I>;
+  options: RowTypeOptions<keyof C & string, K, I> & IndexesOn<On>,
+): RowType<RowOfColumns<C>, K, ValueOf<C[K]>, I, TableValuesOf<RowOfColumns<C>, readonly [K], On>>;
 export function rowType<
   const C extends Columns,
   const K extends readonly (keyof C & string)[],
   I extends string = string,
+  const On extends IndexColumns = IndexColumns,
 >(
   columns: C,
-  options: RowTypeOptions<keyof C & string, K, I>,
-): RowType<RowOfColumns<C>, K[number], { readonly [P in keyof K]: ValueOf<C[K[P] & keyof C]> }, I>;
+  options: RowTypeOptions<keyof C & string, K, I> & IndexesOn<On>,
+): RowType<
+  RowOfColumns<C>,
+  K[number],
+  { readonly [P in keyof K]: ValueOf<C[K[P] & keyof C]> },
+  I,
+  TableValuesOf<RowOfColumns<C>, K, On>
+>;
 export function rowType(
   columns: Columns,
   options: RowTypeOptions<string, string | readonly string[], string>,
@@ -84,19 +105,21 @@ export function rowType(
  * @typeParam K the names of the key columns
  * @typeParam Key a key: a value, or an array of values for a key of several columns
  * @typeParam I the names of the indexes
+ * @typeParam X the values that select rows through the key and each index
  */
 export class RowType<
   R extends object,
   K extends keyof R & string = keyof R & string,
   Key = R[K],
   I extends string = string,
+  X extends TableValues = Unchecked,
 > extends RowCodec<R> {
   /** The key column. For a composite key it is an internal name that covers all key columns. */
   readonly keyColumn: K;
   readonly keyColumns: readonly K[];
   readonly indexes: Readonly<Record<string, Required<IndexOptions>>>;
   /** Carries the types of keys and of index names. It has no value. */
-  declare readonly types?: { readonly key: Key; readonly index: I };
+  declare readonly types?: { readonly key: Key; readonly index: I; readonly values?: X };
   /** @internal */
   declare readonly format: RowFormat;
   /**
@@ -105,6 +128,8 @@ export class RowType<
    * @internal
    */
   readonly isDeclaring: boolean;
+  /** @internal */
+  declare readonly decimals: readonly Field[];
   /** @internal */
   readonly isFlat: boolean;
   readonly #types: readonly (ColumnType | undefined)[];
@@ -163,6 +188,7 @@ export class RowType<
 
   /**
    * The rows of the batches, created lazily. Each loop over the result starts at the first row.
+   * As JSON it is an array.
    *
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; during the loop `KHONSU_UNSUPPORTED_TYPE` for a key that a
    *   number cannot hold exactly
@@ -170,7 +196,10 @@ export class RowType<
   each(batches: readonly RecordBatch[]): Iterable<R> {
     for (const { schema } of batches) this.bind(schema);
     // The result is an iterator too, for programs that call `next` or iterator helpers on it.
-    return Object.assign(this.#each(batches), { [Symbol.iterator]: () => this.#each(batches) });
+    return Object.assign(this.#each(batches), {
+      [Symbol.iterator]: () => this.#each(batches),
+      toJSON: () => [...this.#each(batches)],
+    });
   }
 
   /** @internal */

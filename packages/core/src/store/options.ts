@@ -4,7 +4,7 @@ import { KhonsuError } from "../errors.ts";
 import type { IsolationLevel } from "../isolation/active-transaction.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
 import type { VersionStore } from "../isolation/version-store.ts";
-import { toRange } from "../key.ts";
+import { refuseUnknownBounds, toRange } from "../key.ts";
 import type { LoadProgress, Storage } from "../storage/storage.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-policy.ts";
@@ -110,6 +110,7 @@ const SCAN_OPTIONS: readonly string[] = ["key", "prefix", "from", "to", "reverse
 /** @internal */
 export function scanPlan(options: ScanOptions): ScanPlan {
   const range = toRange(options);
+  refuseUnknownBounds(options, SCAN_OPTIONS);
   warnOfUnknownOptions("scan", options, SCAN_OPTIONS);
   const { limit = Number.POSITIVE_INFINITY, reverse = false } = options;
   if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);

@@ -2,10 +2,12 @@
  * The operations available to a transaction body, in an embedded store and in a cluster. A read returns the
  * value in an embedded store and a promise of it in a cluster. A body that awaits its reads runs in both.
  */
+
 import type { RecordBatch, Table } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { KeySelection } from "../key.ts";
 import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
+import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table-rules/table-change.ts";
@@ -80,11 +82,17 @@ export interface TransactionContext {
    * Returns a handle for access to the rows of `key` by the primary key of `type` (see `rowType`).
    * `onConflict` cannot be a resolver function.
    */
-  table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+  table<
+    R extends object,
+    K extends keyof R & string,
+    Key = R[K],
+    I extends string = string,
+    X extends TableValues = Unchecked,
+  >(
     key: string,
-    type: RowType<R, K, Key, I>,
+    type: RowType<R, K, Key, I, X>,
     options?: Pick<MergeOptions, "onConflict">,
-  ): RowTableContext<R, K, Key, I>;
+  ): RowTableContext<R, K, Key, I, X>;
   /** Returns a handle for row access to any table that has a key, using the table's own columns. */
   table(
     key: string,

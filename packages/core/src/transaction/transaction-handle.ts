@@ -9,6 +9,7 @@ import { AsyncTable } from "../row-api/async-table.ts";
 import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
 import { describeTable, headOf } from "../row-api/table-head.ts";
 import { keepsNoDefinitions, wholeTableAccess } from "../row-api/whole-table.ts";
+import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table-rules/table-change.ts";
@@ -54,11 +55,17 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    * const order = await tx.table("orders", Order).get(7);
    * ```
    */
-  table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+  table<
+    R extends object,
+    K extends keyof R & string,
+    Key = R[K],
+    I extends string = string,
+    X extends TableValues = Unchecked,
+  >(
     key: string,
-    type: RowType<R, K, Key, I>,
+    type: RowType<R, K, Key, I, X>,
     options?: Pick<MergeOptions, "onConflict">,
-  ): RowTableContext<R, K, Key, I>;
+  ): RowTableContext<R, K, Key, I, X>;
   table(
     key: string,
     type?: SomeRowType<Row>,

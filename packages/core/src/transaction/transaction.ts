@@ -15,6 +15,7 @@ import { definingValue } from "../row-api/row-writes.ts";
 import { RowsOperation } from "../row-api/rows-operation.ts";
 import type { TableDescription } from "../row-api/table-api.ts";
 import { describeTable, headOf, rowTypeOf } from "../row-api/table-head.ts";
+import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
@@ -251,11 +252,17 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * @throws KhonsuError `KHONSU_INVALID_KEY`; `KHONSU_INVALID_OPTION`, also for a resolver function, which
    * applies only to whole tables.
    */
-  override table<R extends object, K extends keyof R & string, Key = R[K], I extends string = string>(
+  override table<
+    R extends object,
+    K extends keyof R & string,
+    Key = R[K],
+    I extends string = string,
+    X extends TableValues = Unchecked,
+  >(
     key: string,
-    type: RowType<R, K, Key, I>,
+    type: RowType<R, K, Key, I, X>,
     options?: Pick<MergeOptions, "onConflict">,
-  ): KeyedTable<R, K, Key, I>;
+  ): KeyedTable<R, K, Key, I, X>;
   override table(
     key: string,
     type?: SomeRowType<Row>,

@@ -4,7 +4,8 @@
  */
 import {
   Binary,
-  type DataType,
+  type Data,
+  DataType,
   Dictionary,
   Field,
   FixedSizeBinary,
@@ -64,6 +65,15 @@ function isSettable(type: DataType, batch: RecordBatch): boolean {
   );
 }
 
+/** Random bits would give a decimal more digits than its type allows. */
+function withinPrecision(column: Data): Data {
+  const { type, stride } = column;
+  if (!DataType.isDecimal(type)) return column;
+  const words: Uint32Array = column.values;
+  words.set(words.map((word, i) => (i % stride === 0 ? word % 10 ** Math.min(type.precision, 9) : 0)));
+  return column;
+}
+
 test.each(flatCases)("$name is read as a vector reads it, whole and sliced", ({ make }) => {
   fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
@@ -86,7 +96,9 @@ test.each(flatCases)("$name is built from a vector's values and holds the same v
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const random = new Random(seed);
       const type = make();
-      const batch = batchOfColumns([buildData(type, randomModels(type, rows, random), random)]);
+      const batch = batchOfColumns([
+        withinPrecision(buildData(type, randomModels(type, rows, random), random)),
+      ]);
       if (!isSettable(type, batch)) return;
       made++;
       const again = new RowCodec(batch.schema).toBatch(byVectors(batch));
@@ -104,7 +116,7 @@ test.each(flatCases)("$name reads the same before and after its columns are made
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const type = make();
       const given = batchOfColumns([
-        buildData(type, randomModels(type, rows, new Random(seed)), new Random(1)),
+        withinPrecision(buildData(type, randomModels(type, rows, new Random(seed)), new Random(1))),
       ]);
       if (!isSettable(type, given)) return;
       const codec = new RowCodec(given.schema);

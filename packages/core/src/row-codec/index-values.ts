@@ -1,0 +1,47 @@
+/** The TypeScript types of the values that select rows through the key or an index of a row type. */
+
+/**
+ * The default of type arguments that describe those values. Unlike `unknown` it is assignable in both
+ * directions, so an annotation without such an argument fits every table.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: see above.
+export type Unchecked = any;
+
+export interface IndexValues {
+  /** The argument of `get`. */
+  readonly value: unknown;
+  /** The type of `prefix`, `from` and `to`. */
+  readonly bound: readonly unknown[];
+}
+
+export interface TableValues {
+  readonly key: IndexValues;
+  readonly indexes: Readonly<Record<string, IndexValues>>;
+}
+
+export type BoundOf<V extends IndexValues> = 0 extends 1 & V ? readonly unknown[] : V["bound"];
+
+type Names = readonly string[];
+
+/** @typeParam On the columns of each index, by its name */
+export interface TableValuesOf<R, Key extends Names, On extends Readonly<Record<string, Names>>> {
+  readonly key: IndexValuesOf<R, Key, never>;
+  readonly indexes: {
+    readonly [N in keyof On]: IndexValuesOf<R, On[N], Exclude<Key[number], On[N][number]>>;
+  };
+}
+
+/** @typeParam Ties the other key columns, which order equal entries and may follow in a bound */
+type IndexValuesOf<R, On extends Names, Ties> = number extends On["length"]
+  ? IndexValues
+  : Selecting<ValuesOf<R, On>, R[Ties & keyof R]>;
+
+type ValuesOf<R, On extends Names> = { readonly [P in keyof On]: R[On[P] & keyof R] };
+
+interface Selecting<Values extends readonly unknown[], Tie> {
+  readonly value: Values | AnyLength<Values[number]> | (Values["length"] extends 1 ? Values[0] : never);
+  readonly bound: readonly [...Partial<Values>, ...Tie[]] | AnyLength<Values[number] | Tie>;
+}
+
+/** An array that is not a tuple, as TypeScript infers for a variable. The order of its values is unknown. */
+type AnyLength<T> = readonly T[] & { readonly 0?: never };
