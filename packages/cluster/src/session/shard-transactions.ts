@@ -48,13 +48,21 @@ export async function shardTransactions(
   // A transaction that has read nothing can take its snapshot now.
   const snapshot =
     tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
-  const requests = new Map<number, ShardTransaction>();
+  const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
     const made = intents.map((intent) => toWrite(tx, intent, shard));
     const writes = made.some((write) => write instanceof Promise)
       ? await Promise.all(made)
       : (made as Write[]);
     if (writes.length > 1) writes.sort((a, b) => byCodeUnits(a.key, b.key));
+    writesByShard.set(shard, writes);
+  }
+  // Reads that were in flight, such as prefetches, may have been answered meanwhile. They raise `observed`
+  // and can bring a newer key map, so all parts are taken from the transaction in one synchronous step.
+  if (tx.followKeys() !== keys) return shardTransactions(tx, namesViolations);
+  const requests = new Map<number, ShardTransaction>();
+  for (const [shard, intents] of byShard) {
+    const writes = writesByShard.get(shard)!;
     // Other transactions keep the encoding that every release reads.
     const isPlain = !namesViolations && tx.reads.rowsOf(shard) === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
