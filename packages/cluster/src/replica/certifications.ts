@@ -14,6 +14,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
+import { ReaderPriority } from "./reader-priority.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -45,10 +46,12 @@ interface PendingCertification {
 
 export class Certifications {
   readonly #options: CertificationsOptions;
+  readonly #priority: ReaderPriority;
   #inProgress = new TransactionMap<PendingCertification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
+    this.#priority = new ReaderPriority(options.runtime);
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -57,7 +60,8 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const proposed = this.#propose(request);
+    const held = this.#priority.admit(request.request);
+    const proposed = held === undefined ? this.#propose(request) : held.then(() => this.#propose(request));
     const entry: PendingCertification = { since: now, status: undefined };
     this.#inProgress.set(id, entry);
     const end = () => {
@@ -70,7 +74,9 @@ export class Certifications {
       (applied) => {
         end();
         // A replica that received the command in another way has its result in the state.
-        return (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
+        const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
+        this.#priority.note(request.request, status);
+        return status;
       },
       (error) => {
         end();

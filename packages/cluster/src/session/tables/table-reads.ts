@@ -6,9 +6,7 @@ import {
   doRowsFit,
   encodeDefinition,
   encodeQuery,
-  FIRST,
   type IndexQuery,
-  LAST,
   type TableHead,
   type TableVersion,
   withDefinition,
@@ -18,6 +16,7 @@ import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundRows } from "../../shard/tables/table-queries.ts";
+import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { versionOfOwner } from "../row-rules.ts";
@@ -40,8 +39,6 @@ interface ReadingState {
   fetchRows(read: RowsRead): Promise<FoundRows>;
   followKeys(): unknown;
 }
-
-const ALL: IndexQuery = { index: "", low: FIRST, high: LAST, isReverse: false, limit: 0 };
 
 type OwnerQuery = Parameters<typeof versionOfOwner>;
 
@@ -155,15 +152,15 @@ export class TableReads {
   async count(key: string): Promise<number | undefined> {
     const head = await this.head(key);
     if (head?.definition === undefined) return undefined;
-    const found = await this.range(key, head.keyColumn!, ALL, true);
-    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(ALL));
+    const found = await this.range(key, head.keyColumn!, WHOLE_TABLE, true);
+    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(WHOLE_TABLE));
     return found?.count;
   }
 
   /** As `BatchTable.changesSince`, for a key that the transaction has not written. */
   async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
-    const query = encodeQuery(ALL);
+    const query = encodeQuery(WHOLE_TABLE);
     const { found, positions, version } = await this.#ask({
       key,
       keyColumn: "",
