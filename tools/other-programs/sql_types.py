@@ -51,6 +51,8 @@ with dbapi.connect("grpc://127.0.0.1:50052", autocommit=True) as node, node.curs
         try:
             assert cursor.adbc_ingest("typed", rows, mode="replace") == 3
             assert values_in("typed") == expected, "loaded"
+            if pa.types.is_time(arrow_type) or pa.types.is_timestamp(arrow_type):
+                assert cursor.execute("from typed").fetch_arrow_table()["v"].type == arrow_type, "unit"
             cursor.execute(f"create or replace table typed (i integer primary key, v {sql_type})")
             cursor.executemany("insert into typed values (?, ?)", rows)
             assert cursor.rowcount == 3

@@ -42,6 +42,13 @@ test("a script is one transaction between BEGIN and COMMIT, and undone without C
   expect(await sql(script)).toEqual({ status: 0, stdout: "n\n3\n", stderr: "1 row changed\ncommitted\n" });
 });
 
+test("comments in a script hide neither a condition nor the end of a transaction", async () => {
+  const script = `create table jobs as from range(3); -- now\r\nbegin; delete from jobs -- one\rwhere range = 0;
+    /* a /* b */ c */ commit; select count(*) as n from jobs`;
+  expect(await sql(script)).toMatchObject({ status: 0, stdout: "n\n2\n" });
+  expect((await sql("delete from jobs /* where range = 1")).stderr).toContain("unterminated");
+});
+
 test("an error shows its place in the statement", async () => {
   const { status, stderr } = await sql("", "select\n  nme from people.all");
   expect(status).toBe(1);

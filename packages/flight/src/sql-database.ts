@@ -5,8 +5,13 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 
 export interface SqlDatabase {
-  /** A session for one connection. `isolation` is the isolation level of its transactions. */
-  openSession(options?: { readonly isolation?: string | undefined }): SqlSession;
+  /** A session for one connection. */
+  openSession(options?: {
+    /** The isolation level of its transactions. */
+    readonly isolation?: string | undefined;
+    /** Asks for stored times in their stored units: Arrow clients expect the types that they ingested. */
+    readonly keepsTimeUnits?: boolean | undefined;
+  }): SqlSession;
 }
 
 /** The context in which a statement runs. */
@@ -38,6 +43,8 @@ export interface SqlTransaction {
    * after a failed commit, but not after a failed statement.
    */
   validate?(): Promise<void>;
+  /** Whether it has an uncommitted change of this table. An ingest of ADBC then becomes part of it. */
+  hasWritten?(table: Pick<IngestTarget, "schema" | "table">): boolean;
   commit(): Promise<void>;
   rollback(): Promise<void>;
 }

@@ -70,6 +70,7 @@ export class RecordedSql implements SqlDatabase, SqlSession {
       commit: step("commit"),
       rollback: step("rollback"),
       validate: step("validate"),
+      hasWritten: ({ table }) => this.log.includes(`${number}: delete from ${table}`),
     };
     return transaction;
   }

@@ -190,6 +190,20 @@ test("rows are stored with the client's options, and too many rows are rejected"
   expect(logged()).toEqual([]);
 });
 
+test("an ingest of ADBC joins the transaction of its connection only if that has changed the table", async () => {
+  const ingest = (by: SqlClient, table: string) =>
+    by.put(pb.CommandStatementIngestSchema, { table }, oneColumn(1), pb.DoPutUpdateResultSchema);
+  const transactionId = await adbc.begin();
+  await adbc.info(pb.CommandStatementQuerySchema, { query: "delete from t", transactionId });
+  await ingest(adbc, "t");
+  await ingest(adbc, "other");
+  await ingest(client, "t");
+  await adbc.end(transactionId, "COMMIT");
+  await ingest(adbc, "t");
+  const ingests = logged().filter((line) => line.includes("ingest"));
+  expect(ingests.map((line) => line[0])).toEqual(["1", "-", "-", "-"]);
+});
+
 test("a query that is cancelled or closed holds nothing", async () => {
   const query = { query: "select 1" };
   const info = await client.info(pb.CommandStatementQuerySchema, query);

@@ -8,6 +8,16 @@ import { Work } from "./work.ts";
 
 const LEVELS: readonly string[] = ["serializable", "repeatable-read", "read-committed"];
 
+export interface SessionOptions {
+  /** The isolation level of its transactions. Default: that of the store. */
+  readonly isolation?: string | undefined;
+  /**
+   * Whether a query on one table returns the times and zoned timestamps that it selects unchanged in their
+   * stored units. Default: in microseconds, as the engine does.
+   */
+  readonly keepsTimeUnits?: boolean | undefined;
+}
+
 /** Ends the engine of a store that has gone, where the program has not closed the database. */
 const abandoned = new FinalizationRegistry<EngineHost>((host) => void host.close());
 
@@ -25,11 +35,13 @@ export class SqlDatabase implements AsyncDisposable {
     abandoned.register(store, this.#host);
   }
 
-  /** @param options `isolation` is that of its transactions; default: that of the store */
-  openSession({ isolation }: { readonly isolation?: string | undefined } = {}): SqlSession {
+  openSession({ isolation, keepsTimeUnits = false }: SessionOptions = {}): SqlSession {
     if (isolation !== undefined && !LEVELS.includes(isolation))
       throw new SqlError("KHONSU_SQL_INVALID", `The isolation is ${LEVELS.join(", ")}: ${isolation}`);
-    return new SqlSession(this.#host, new Work(this.#store, isolation as IsolationLevel | undefined));
+    return new SqlSession(
+      this.#host,
+      new Work(this.#store, isolation as IsolationLevel | undefined, keepsTimeUnits),
+    );
   }
 
   /** Ends the engine. The store stays open. */

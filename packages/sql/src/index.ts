@@ -1,5 +1,5 @@
 /** `@khonsu/sql`: SQL over the tables of Khonsu. Start at `sql.ts`, and then at `database.ts`. */
-export { SqlDatabase } from "./database.ts";
+export { type SessionOptions, SqlDatabase } from "./database.ts";
 export type { EngineOptions } from "./engine/engine-host.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
@@ -13,6 +13,6 @@ export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";
 export type { Column } from "./tables/columns.ts";
 export type { TableRef } from "./tables/names.ts";
-export { type Statements, splitStatements } from "./text/statements.ts";
+export { type Statements, splitStatements, withoutComments } from "./text/statements.ts";
 export { SqlTransaction } from "./transaction.ts";
 export type { SqlCall } from "./work.ts";

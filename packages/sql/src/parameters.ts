@@ -1,38 +1,62 @@
 /** The values that a program passes for the parameters of a statement, as the row that statements take. */
-import { FileError } from "@khonsu/files";
-import { batchOf, CellError, inferRows, type Plain } from "@khonsu/files/values";
-import { type Field, Float64, type RecordBatch, Schema, Type } from "apache-arrow";
+import { batchOfColumns } from "@khonsu/core/tables";
+import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
+import {
+  Binary,
+  type Data,
+  DataType,
+  Decimal,
+  Field,
+  List,
+  type RecordBatch,
+  Schema,
+  Struct,
+  TimestampMicrosecond,
+} from "apache-arrow";
 import { SqlError } from "./sql-error.ts";
 import type { Constant } from "./text/constants.ts";
-import type { Scalar } from "./values/scalar.ts";
+import { isBytes, isText, type Scalar } from "./values/scalar.ts";
 import { scalarAt } from "./values/scalar-column.ts";
+import { logicalTypeOf } from "./values/sql-type.ts";
 
-export type Parameter = Plain | Date | Uint8Array | Float32Array | Float64Array;
+export type Parameter =
+  | Plain
+  | Date
+  | Uint8Array
+  | Float32Array
+  | Float64Array
+  | readonly Parameter[]
+  | { readonly [name: string]: Parameter };
 
 /** In the order of `?`, or by name for `$name`. */
 export type Parameters = readonly Parameter[] | { readonly [name: string]: Parameter };
 
+/** What a statement expects of its parameters. */
+export interface ParameterUse {
+  /** One field for each parameter, with the type that the engine has inferred. */
+  readonly parameters: Schema;
+  /** The names of those whose type the engine could not infer. */
+  readonly untyped: readonly string[];
+  /** The names of those that a change can store. */
+  readonly stored: readonly string[];
+}
+
 /**
- * @param schema the parameters of the statement
- * @param storesValues whether a fraction for a whole number is refused, since a column would round it
+ * A value gets the inferred type if that holds it exactly, and otherwise its own type, as a literal does.
+ *
  * @returns one row; undefined if the statement has no parameters
- * @throws SqlError `KHONSU_SQL_INVALID` if a value is missing or does not fit
+ * @throws SqlError `KHONSU_SQL_INVALID` if a value is missing, or if its column would round it
  */
-export function parameterRow(
-  schema: Schema,
-  given: Parameters = [],
-  storesValues = false,
-): RecordBatch | undefined {
-  const values = valuesOf(schema.fields, given);
+export function parameterRow(use: ParameterUse, given: Parameters = []): RecordBatch | undefined {
+  const { fields } = use.parameters;
+  const values = valuesOf(fields, given);
   if (values.length === 0) return undefined;
-  const fields = schema.fields.map((field, i) => fieldFor(field, values[i]!, storesValues));
   try {
-    return batchOf(
-      new Schema(fields),
-      values.map((value) => [value]),
-    );
+    const columns = fields.map((field, i) => columnFor(use, field, values[i]!));
+    const typed = fields.map(({ name }, i) => new Field(name, columns[i]!.type, true));
+    return batchOfColumns(new Schema(typed), columns);
   } catch (error) {
-    if (error instanceof CellError || error instanceof FileError) throw invalid(error.message);
+    if (error instanceof CellError) throw invalid(error.message);
     throw error;
   }
 }
@@ -52,7 +76,7 @@ export function resolveConstant(
   return data && scalarAt(data, row);
 }
 
-function valuesOf(fields: readonly Field[], given: Parameters): readonly Plain[] {
+function valuesOf(fields: readonly Field[], given: Parameters): readonly Parameter[] {
   const names = fields.map(({ name }) => name);
   const all: ReadonlyMap<string, Parameter> = new Map(
     isList(given) ? given.map((value, i) => [names[i] ?? `${i + 1}`, value] as const) : Object.entries(given),
@@ -60,26 +84,90 @@ function valuesOf(fields: readonly Field[], given: Parameters): readonly Plain[]
   const missing = names.filter((name) => !all.has(name));
   if (missing.length > 0 || all.size !== names.length)
     throw invalid(`The statement has ${names.length} parameters, and ${all.size} values are given`);
-  return names.map((name) => plain(all.get(name)!));
+  return names.map((name) => all.get(name)!);
 }
 
 function isList(given: Parameters): given is readonly Parameter[] {
   return Array.isArray(given);
 }
 
-function plain(value: Parameter): Plain {
-  if (value instanceof Date) return value.toISOString().slice(0, -1);
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
-  if (value instanceof Float32Array || value instanceof Float64Array) return [...value];
-  return value;
+function columnFor({ untyped, stored }: ParameterUse, field: Field, value: Parameter): Data {
+  const { name, type } = field;
+  const values = [plain(value)];
+  if (value === null || (!untyped.includes(name) && isConvertible(value, field))) {
+    try {
+      return buildColumn(field, values);
+    } catch (error) {
+      if (!(error instanceof CellError) || (stored.includes(name) && canRound(type, value))) throw error;
+    }
+  }
+  return buildColumn(new Field(name, ownType([value]), true), values);
 }
 
-/** Where the engine takes any type, the value tells it. */
-function fieldFor(field: Field, value: Plain, storesValues: boolean): Field {
-  const isFraction = field.type.typeId === Type.Int && typeof value === "number" && !Number.isInteger(value);
-  if (isFraction && !storesValues) return field.clone({ type: new Float64() });
-  const isOpen = field.type.typeId === Type.Utf8 && typeof value !== "string" && value !== null;
-  return isOpen ? inferRows([{ [field.name]: value }]).fields[0]! : field;
+/** Whether the plain form of a value means the same in the type of the field. */
+function isConvertible(value: Parameter, field: Field): boolean {
+  // Plain values have bytes in base64, which cannot be told from text.
+  if (hasBytes(value) || hasBytesType(field.type)) return false;
+  const logical = logicalTypeOf(field);
+  // As a decimal, an integer would be divided with a fraction.
+  if (logical === "HUGEINT") return false;
+  return !isText(field.type) || logical === "JSON" || typeof value === "string" || value instanceof Date;
+}
+
+/** Whether the engine's cast can change the value. It parses text for other types, or refuses it. */
+function canRound(type: DataType, value: Parameter): boolean {
+  const isParsed = DataType.isInterval(type) || DataType.isBool(type) || type.children?.length > 0;
+  return typeof value !== "string" || !isParsed;
+}
+
+function hasBytes(value: Parameter): boolean {
+  return (
+    value instanceof Uint8Array || (itemsOf(value) ?? Object.values(membersOf(value) ?? {})).some(hasBytes)
+  );
+}
+
+function hasBytesType(type: DataType): boolean {
+  return isBytes(type) || (type.children ?? []).some((child) => hasBytesType(child.type));
+}
+
+function itemsOf(value: Parameter): readonly Parameter[] | undefined {
+  if (value instanceof Float32Array || value instanceof Float64Array) return [...value];
+  return Array.isArray(value) ? value : undefined;
+}
+
+function membersOf(value: Parameter): { readonly [name: string]: Parameter } | undefined {
+  const isOther = Array.isArray(value) || ArrayBuffer.isView(value) || value instanceof Date;
+  return typeof value !== "object" || value === null || isOther ? undefined : (value as never);
+}
+
+function plain(value: Parameter): Plain {
+  if (value instanceof Date) {
+    if (Number.isNaN(value.getTime())) throw invalid("A parameter is an invalid Date");
+    return value.toISOString().slice(0, -1);
+  }
+  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  const members = membersOf(value);
+  if (members === undefined) return itemsOf(value)?.map(plain) ?? (value as Plain);
+  return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, plain(member)]));
+}
+
+/** The type of a value, or the common type of the items of a list. */
+function ownType(all: readonly Parameter[]): DataType {
+  const values = all.filter((value) => value !== null && value !== undefined);
+  const every = (test: (value: Parameter) => unknown) => values.length > 0 && values.every(test);
+  if (every((value) => value instanceof Uint8Array)) return new Binary();
+  if (every((value) => value instanceof Date)) return new TimestampMicrosecond();
+  if (every(itemsOf))
+    return new List(new Field("item", ownType(values.flatMap((each) => itemsOf(each)!)), true));
+  const objects = every(membersOf) ? values.map((value) => membersOf(value)!) : [];
+  const names = [...new Set(objects.flatMap(Object.keys))];
+  const memberOf = (name: string) =>
+    new Field(name, ownType(objects.map((each) => each[name] ?? null)), true);
+  if (names.length > 0) return new Struct(names.map(memberOf));
+  if (values.some(hasBytes)) throw invalid("A parameter has a list that mixes bytes with other values");
+  const isHuge = (value: Parameter) => typeof value === "bigint" && BigInt.asIntN(64, value) !== value;
+  if (values.some(isHuge) && every((value) => typeof value === "bigint")) return new Decimal(0, 38, 128);
+  return inferRows([null, ...values].map((value) => ({ value: plain(value) }))).fields[0]!.type;
 }
 
 function invalid(message: string): SqlError {

@@ -7,6 +7,7 @@ import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
 import { listTables } from "./tables/catalog.ts";
+import { withCatalog } from "./tables/listing.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
@@ -57,14 +58,14 @@ export class SqlSession {
     const { plan, result } = await openQuery(
       running,
       this.#work,
-      call,
+      { ...call, keepsTimeUnits: this.#work.keepsTimeUnits },
       (snapshot) => running.plans.get(snapshot, text, call.signal),
-      (plan) => parameterRow(plan.parameters, parameters),
+      (plan) => parameterRow(plan, parameters),
     );
     if (result !== undefined) return { rows: result };
     await call.beforeChange?.();
     const statement = new SqlStatement(this.#host, this.#work, plan);
-    const row = parameterRow(plan.parameters, parameters, plan.target?.kind !== "delete");
+    const row = parameterRow(plan, parameters);
     return statement.hasRows
       ? { rows: await statement.run(row, call) }
       : { changed: await statement.change(row, call) };
@@ -95,8 +96,8 @@ export class SqlSession {
     columns = false,
     ...call
   }: SqlCall & { readonly columns?: boolean } = {}): Promise<readonly SqlTable[]> {
-    return this.#work.read(call, async ({ tx }) =>
-      (await listTables(tx)).map(({ key, schema, primaryKey }) => ({
+    return this.#work.read(call, async (snapshot) =>
+      (await withCatalog(snapshot, listTables)).map(({ key, schema, primaryKey }) => ({
         ...nameOf(key),
         ...(columns && { columns: schema }),
         primaryKey,

@@ -3,7 +3,7 @@ import type { LiveOptions, TransactionContext } from "@khonsu/core";
 import { Field, Int64, makeData, RecordBatch, Schema, Struct, Table } from "apache-arrow";
 import { SqlDatabase } from "./database.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
-import { type Parameters, parameterRow } from "./parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import type { SqlSession } from "./session.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlStatement } from "./statement.ts";
@@ -64,7 +64,7 @@ export async function* live(
   const statement = await sessionOf(store).prepare(text, { signal });
   if (statement.kind === "change")
     throw new SqlError("KHONSU_SQL_INVALID", "A live query cannot be a change");
-  const row = parameterRow(statement.parameters, parameters);
+  const row = statement.parameterRow(parameters);
   if (store.live === undefined) return yield* liveByWatches(store, statement, row, signal);
   const run = async (tx: TransactionContext) =>
     tableOf(await statement.run(row, { snapshot: { tx, written: new Set() }, signal }));

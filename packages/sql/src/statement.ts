@@ -5,9 +5,11 @@ import { type Changed, runChange } from "./change/run-change.ts";
 import { runDefinition } from "./definition/run-definition.ts";
 import { aborted } from "./engine/engine.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
+import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { type Plan, planStatement } from "./query/plan.ts";
 import { resultOf } from "./query/run-query.ts";
+import { storedUnits } from "./query/time-units.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlCall, Work } from "./work.ts";
 
@@ -21,7 +23,7 @@ export class SqlStatement {
     this.#host = host;
     this.#work = work;
     this.#plan = plan;
-    this.schema = plan.schema;
+    this.schema = (work.keepsTimeUnits ? storedUnits(plan)?.schema : undefined) ?? plan.schema;
     this.parameters = plan.parameters;
   }
 
@@ -42,6 +44,11 @@ export class SqlStatement {
   /** What the statement reads. */
   get tables(): Plan["tables"] {
     return this.#plan.tables;
+  }
+
+  /** @internal */
+  parameterRow(values: Parameters | undefined): RecordBatch | undefined {
+    return parameterRow(this.#plan, values);
   }
 
   /**
@@ -68,7 +75,7 @@ export class SqlStatement {
     const { plan, result } = await openQuery(
       running,
       this.#work,
-      call,
+      { ...call, keepsTimeUnits: this.#work.keepsTimeUnits },
       async () => this.#plan,
       () => parameters,
     );

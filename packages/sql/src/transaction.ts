@@ -1,11 +1,14 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
+import { canMean } from "./query/similar-ref.ts";
 import type { SqlStore } from "./store.ts";
+import { keyOf } from "./tables/names.ts";
 
 /** What a statement works on, with the keys that the transaction has written. */
 export interface OpenSnapshot {
   readonly tx: OpenTransaction;
   readonly written: Set<string>;
+  readonly store: SqlStore;
 }
 
 export class SqlTransaction {
@@ -25,8 +28,18 @@ export class SqlTransaction {
    * @internal
    */
   get snapshot(): OpenSnapshot {
-    this.#open ??= { tx: this.#store.begin({ isolation: this.#isolation }), written: new Set() };
+    this.#open ??= {
+      tx: this.#store.begin({ isolation: this.#isolation }),
+      written: new Set(),
+      store: this.#store,
+    };
     return this.#open;
+  }
+
+  /** Whether a statement of the transaction has changed, created or dropped this table. */
+  hasWritten({ schema, table }: { readonly schema?: string | undefined; readonly table: string }): boolean {
+    const key = keyOf({ schema, name: table });
+    return [...(this.#open?.written ?? [])].some((each) => canMean(key, each));
   }
 
   /** @throws KhonsuError such as `KHONSU_SERIALIZATION_FAILURE` if the commit is bound to fail */

@@ -1,6 +1,7 @@
 /** Runs work of a session on a snapshot: that of the caller's transaction, or one of its own. */
 import type { IsolationLevel, TransactionContext } from "@khonsu/core";
 import type { SqlStore } from "./store.ts";
+import type { Snapshot } from "./tables/snapshot.ts";
 import type { SqlTransaction } from "./transaction.ts";
 
 /** With what a statement runs. */
@@ -18,8 +19,7 @@ export interface SqlCall {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface WorkSnapshot {
-  readonly tx: TransactionContext;
+export interface WorkSnapshot extends Snapshot {
   readonly written: Set<string>;
 }
 
@@ -42,8 +42,10 @@ export async function atomically<R>(tx: TransactionContext, body: () => Promise<
 export class Work {
   readonly store: SqlStore;
   readonly isolation: IsolationLevel | undefined;
+  readonly keepsTimeUnits: boolean;
 
-  constructor(store: SqlStore, isolation: IsolationLevel | undefined) {
+  constructor(store: SqlStore, isolation: IsolationLevel | undefined, keepsTimeUnits: boolean) {
+    this.keepsTimeUnits = keepsTimeUnits;
     this.store = store;
     this.isolation = isolation;
   }
@@ -61,7 +63,11 @@ export class Work {
     if (snapshot !== undefined) return body(snapshot);
     if (transaction !== undefined) return body(transaction.snapshot);
     if (tx !== undefined) return body({ tx, written: new Set() });
-    const { isolation } = this;
-    return this.store.transact((tx) => body({ tx, written: new Set() }), { isolation, readOnly, signal });
+    const { isolation, store } = this;
+    return store.transact((tx) => body({ tx, written: new Set(), store, isImplicit: true }), {
+      isolation,
+      readOnly,
+      signal,
+    });
   }
 }

@@ -2,11 +2,11 @@
  * Generated statements give the results of plain DuckDB on the same rows (SQ-1, SQ-2). `KHONSU_SEED` is
  * the first seed and `KHONSU_SQL_SEEDS` their number.
  */
-import { columnReaders, toJson } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { SqlCall } from "../src/index.ts";
+import { linesOf } from "./duckdb/lines.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";
 import { Random } from "./duckdb/random.ts";
 import { type Statement, StatementGenerator } from "./duckdb/statements.ts";
@@ -19,16 +19,6 @@ const STATEMENTS = 12;
 
 const { db, session } = await fixture();
 const plain = await PlainDuckDb.open();
-
-/** The rows as sorted lines. Whole numbers are equal whatever their width. */
-function linesOf(batches: readonly RecordBatch[]): readonly string[] {
-  return batches
-    .flatMap((batch) => {
-      const readers = columnReaders(batch);
-      return Array.from({ length: batch.numRows }, (_, row) => toJson(readers.map((read) => read(row))));
-    })
-    .sort();
-}
 
 async function ours(
   { text, values }: Pick<Statement, "text" | "values">,

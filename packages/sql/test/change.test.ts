@@ -1,4 +1,5 @@
 /** Changes, and the transactions that they are part of. */
+import { rowsOf } from "@khonsu/files/values";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { fixture, rows } from "./fixture.ts";
@@ -202,5 +203,31 @@ test.each([200, 1200])("changes widen and narrow a dictionary of a table with %i
   expect(await after(`insert into ${key} select 5000 + range, 'i' || range from range(300)`)).toEqual([
     "Int16",
     428,
+  ]);
+});
+
+test.for([
+  [
+    "a primary key and a unique index",
+    "alter table partial add primary key (id)",
+    "create unique index u on partial (name)",
+  ],
+  ["an inferred key", "update partial set name = name where id = 1"],
+  ["no key yet"],
+])("INSERT OR REPLACE keeps the columns that it does not list, in a table with %s", async ([, ...setup]) => {
+  const stored = { id: 1, name: "a", took: "PT1.000000001S" };
+  await db.transact((tx) => {
+    tx.delete("partial");
+    tx.write("partial", rows("id: int32, name: utf8, took: duration[ns]", stored));
+  });
+  for (const text of setup) await run(text);
+  expect(await run("insert or replace into partial (name, ID) values ('b', 1), ('c', 2)")).toBe(2);
+  const byName =
+    "with w as (select 'd' as name) insert or replace into partial by name select ? as id, * from w";
+  expect(await run(byName, rows("id: int32", { id: 1 }))).toBe(1);
+  const found = await db.transact((tx) => [...rowsOf(tx.read("partial")!)]);
+  expect(found).toEqual([
+    { ...stored, name: "d" },
+    { id: 2, name: "c", took: null },
   ]);
 });

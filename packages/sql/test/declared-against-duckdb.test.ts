@@ -2,11 +2,11 @@
  * Generated definitions and changes of a table with constraints give the results of plain DuckDB, and a
  * condition gives the same rows with and without access by key (SQ-4 to SQ-6).
  */
-import { columnReaders, toJson } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { SqlCall } from "../src/index.ts";
+import { linesOf } from "./duckdb/lines.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";
 import { Random } from "./duckdb/random.ts";
 import { fixture } from "./fixture.ts";
@@ -16,15 +16,6 @@ const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(3, 20));
 
 const { session } = await fixture();
 const plain = await PlainDuckDb.open();
-
-function linesOf(batches: readonly RecordBatch[]): readonly string[] {
-  return batches
-    .flatMap((batch) => {
-      const readers = columnReaders(batch);
-      return Array.from({ length: batch.numRows }, (_, row) => toJson(readers.map((read) => read(row))));
-    })
-    .sort();
-}
 
 async function ours(text: string, call: SqlCall): Promise<readonly string[]> {
   const { rows, changed } = await session.execute(text, [], call);

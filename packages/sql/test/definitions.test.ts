@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import type { Parameters, SqlCall } from "../src/index.ts";
 import { fixture, rows } from "./fixture.ts";
 
-const { db, session } = await fixture();
+const { run, db, session } = await fixture();
 
 /** The rows as "1,a; 2,b", or the number of changed rows. */
 async function ask(text: string, values?: Parameters, call?: SqlCall): Promise<string> {
@@ -139,4 +139,22 @@ test("a change sees only the columns of its table in * and in a whole row", asyn
     '1,{"id":1,"note":"a"}',
   );
   expect(await ask("delete from rates where (id, note) in (select * from rates where id = 2)")).toBe("1");
+});
+
+test("a default may call functions, unless their result can change", async () => {
+  await run(
+    "create table leases (id int, term interval default interval 1 day, tag text default upper('a'))",
+  );
+  await run("insert into leases (id) values (1)");
+  expect(await run("select term::text || tag as line from leases")).toEqual([{ line: "1 dayA" }]);
+  for (const call of [
+    "today()",
+    "abs(random())",
+    "age(date '2020-01-01')",
+    "ago(interval 1 day)",
+    "uuidv7()",
+  ])
+    await expect(run(`create table changing (v text default ${call})`), call).rejects.toMatchObject({
+      code: "KHONSU_SQL_UNSUPPORTED",
+    });
 });

@@ -1,5 +1,6 @@
 /** Whole tables, the list of tables, and the interface that the Flight SQL service asks for. */
 import { createRequire } from "node:module";
+import { columnReaders, rowsOf, schemaText } from "@khonsu/files/values";
 import type { SqlDatabase as FlightDatabase } from "@khonsu/flight";
 import { DataType, type RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -68,4 +69,90 @@ test("rows of another copy of apache-arrow are stored as others are", async () =
   expect(two().schema.fields[0]!.type).not.toBeInstanceOf(DataType);
   expect(await ingest("foreign", {}, two(), two())).toBe(4);
   expect(await ingest("foreign", { ifPresent: "append" }, rows("id: int64", { id: 3n }))).toBe(1);
+});
+
+test("the names of tables and columns ignore case, also those that the transaction has created", async () => {
+  await run("create table checks.Orders (Id bigint primary key)");
+  await expect(ingest("orders", {}, rows("id: int64"))).rejects.toMatchObject({
+    code: "KHONSU_TABLE_PRESENT",
+  });
+  await ingest("ORDERS", { ifPresent: "append" }, rows("id: int64", { id: 1 }));
+  expect(await run("from checks.Orders")).toEqual([{ Id: 1n }]);
+
+  const call = { transaction: await session.begin() };
+  await run("create table Fresh (id bigint)", undefined, call);
+  expect(["fresh", "other"].map((table) => call.transaction.hasWritten({ table }))).toEqual([true, false]);
+  const one = rows("id: int64", { id: 1 });
+  await session.ingest(
+    { table: "fresh", ifAbsent: "fail", ifPresent: "append" },
+    one.schema,
+    stream(one),
+    call,
+  );
+  expect(await run("from Fresh", undefined, call)).toEqual([{ id: 1n }]);
+  await call.transaction.rollback();
+});
+
+test("UUID and JSON columns check the text that is added to them", async () => {
+  await run("create table checks.events (id uuid primary key, body json)");
+  const id = "0a1b2c3d-0000-4000-8000-00000000abcd";
+  const add = (id: string, body: string) =>
+    ingest("events", { ifPresent: "append" }, rows("id: utf8, body: utf8", { id, body }));
+  await expect(add("pump", "1")).rejects.toThrow(/"pump" is not valid UUID/);
+  await expect(add(id, "{")).rejects.toThrow(/"{" is not valid JSON/);
+  await add(id.toUpperCase(), "1");
+  expect(await run(`select body from checks.events where id = '${id}'`)).toEqual([{ body: "1" }]);
+});
+
+test("a session can return times in the units in which they were ingested", async () => {
+  const columns = "s: time[s], ms: time[ms], zs: timestamp[s, UTC], zns: timestamp[ns, UTC]";
+  const row = {
+    s: "23:59:59",
+    ms: "00:00:00.001",
+    zs: "1969-12-31T23:59:59Z",
+    zns: "1969-12-31T23:59:59.999999999Z",
+  };
+  await ingest("times", {}, rows(columns, row, {}));
+  const keeping = sql.openSession({ keepsTimeUnits: true });
+  const select = async (list: string, end = "") => {
+    const statement = await keeping.prepare(`select ${list} from checks.times ${end}`);
+    const found: unknown[] = [];
+    // `query` fails if the result has other types than the statement.
+    for await (const batch of await statement.query(undefined))
+      found.push(...columnReaders(batch).map((read) => read(0)));
+    return [schemaText(statement.schema), ...found];
+  };
+  expect(await select("*", "order by zns limit 1")).toEqual([columns, ...Object.values(row)]);
+  expect(await select("1 as n, t.zns as z, s", "t where s is not null")).toEqual([
+    "n: int32, z: timestamp[ns, UTC], s: time[s]",
+    1,
+    row.zns,
+    row.s,
+  ]);
+  // The engine computes in microseconds.
+  const rounded = ["z: timestamp[us, UTC]", "1969-12-31T23:59:59.999999Z"];
+  expect(await select("zns z", "where z < now()")).toEqual(rounded);
+  expect(await select("zs + interval 999999 microseconds as z")).toEqual(rounded);
+  expect(await select("zns as z", "union all select now() where false")).toEqual(rounded);
+  expect(await run("select zns as z from checks.times limit 1")).toEqual([{ z: rounded[1] }]);
+});
+
+test("units follow a table that is replaced, and keys with different units are read as one table", async () => {
+  const keeping = sql.openSession({ keepsTimeUnits: true });
+  const select = async (text: string) => {
+    const found: unknown[] = [];
+    for await (const batch of (await keeping.execute(text)).rows!) found.push(...rowsOf(batch));
+    return found;
+  };
+  const [whole, exact] = [{ z: "2026-01-01T00:00:00Z" }, { z: "2026-01-01T00:00:00.001Z" }];
+  for (const [unit, row] of [
+    ["s", whole],
+    ["ms", exact],
+    ["ns", exact],
+  ] as const) {
+    await ingest("units1", { ifPresent: "replace" }, rows(`z: timestamp[${unit}, UTC]`, row));
+    expect(await select("from checks.units1")).toEqual([row]);
+  }
+  await ingest("units2", {}, rows("z: timestamp[s, UTC]", whole));
+  expect(await select('select z from "checks/units*"')).toEqual([exact, whole]);
 });

@@ -109,3 +109,19 @@ test("writing a union column is refused by name", async () => {
   await store(makeData({ type, length: 2, typeIds: Int8Array.of(0, 0), children: [numbers] }));
   await expect(run("update odd set x = '1'")).rejects.toMatchObject({ code: "KHONSU_SQL_UNSUPPORTED" });
 });
+
+test("CREATE TABLE AS and ALTER TABLE keep the types that are stored as text or as a decimal", async () => {
+  await run("create table kept as select sum(i) as h, [uuid()] as l, '1'::json as j from range(3) as r(i)");
+  await run("alter table kept add column u uuid");
+  await run("alter table kept rename h to total");
+  expect(
+    await run("select concat_ws(' ', *columns(*)) as types from (select typeof(columns(*)) from kept)"),
+  ).toEqual([{ types: "HUGEINT UUID[] JSON UUID" }]);
+});
+
+test("text that a program has written into a UUID column is named if it is no UUID", async () => {
+  await run("create table devices (id int primary key, u uuid)");
+  await db.transact((tx) => tx.table("devices").upsert({ id: 1, u: "pump" }));
+  await expect(run("from devices")).rejects.toThrow(/holds "pump", which is not a UUID/);
+  expect(await run("delete from devices where id = 1")).toBe(1);
+});

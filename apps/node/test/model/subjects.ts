@@ -161,7 +161,9 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
 /**
  * A client of one node. With `hasOutside`, tables are also written and read by Flight and the command line.
  */
-export async function oneNode(hasOutside: boolean): Promise<Subject> {
+export async function oneNode(
+  hasOutside: boolean,
+): Promise<Subject & { connect(): ReturnType<typeof connectCluster> }> {
   const cluster = await LocalCluster.open(1, { ...CALM, placement: { shards: 2, delimiter: "/" } });
   const directory = new TemporaryDirectory("khonsu-model-");
   const [address, file] = [cluster.node(1).address, join(directory.path, "rows.arrows")];
@@ -201,6 +203,7 @@ export async function oneNode(hasOutside: boolean): Promise<Subject> {
   };
   const subject = {
     store: await connect(),
+    connect,
     settle,
     ...(hasOutside ? outside : {}),
     async restart() {

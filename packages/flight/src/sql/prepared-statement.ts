@@ -5,7 +5,7 @@ import type { FlightCall } from "../flight-source.ts";
 import type { SqlStatement } from "../sql-database.ts";
 import type { FlightConnection, Held } from "./handle-registry.ts";
 import type { OpenResult } from "./open-result.ts";
-import { OpenTransaction } from "./open-transaction.ts";
+import { isAdbc, type OpenTransaction, openTransactionsOf } from "./open-transaction.ts";
 
 /** Longer statements of disconnected clients are not kept. */
 const LEFT_CHARACTERS_MAX = 10_000;
@@ -30,22 +30,22 @@ export class PreparedStatement implements Held {
   /**
    * The message that runs a statement names no transaction. By the specification, it runs in the one in which
    * it was prepared. ADBC prepares a text once and runs it in one transaction after another, and also in one
-   * that began later. It has its own connection, which has at most one open transaction.
+   * that began later.
    *
    * @param holder the connection that holds the statement
    * @returns undefined if it runs in its own transaction
    * @throws FlightError `KHONSU_FLIGHT_UNKNOWN` if its transaction has ended
    */
-  transactionFor({ request }: FlightCall, holder: FlightConnection): OpenTransaction | undefined {
+  transactionFor(call: FlightCall, holder: FlightConnection): OpenTransaction | undefined {
     if (this.#transaction?.isOpen) return this.#transaction;
-    if (!/^ADBC\b/.test(request.headers["user-agent"] ?? "")) {
+    if (!isAdbc(call)) {
       this.#transaction?.checkOpen();
       return undefined;
     }
-    const open = [...holder.held.values()].filter((item) => item instanceof OpenTransaction && item.isOpen);
+    const open = openTransactionsOf(holder);
     if (open.length > 1)
       throw invalid("its connection has several transactions: prepare the statement again");
-    const [current] = open as OpenTransaction[];
+    const [current] = open;
     if (current === undefined && this.#transaction?.isLost) this.#transaction.checkOpen();
     this.#transaction = current;
     return current;

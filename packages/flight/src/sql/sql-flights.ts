@@ -16,7 +16,7 @@ import { commandOf, isSqlCommand, packed } from "./commands.ts";
 import { HandleRegistry, type OnConnection } from "./handle-registry.ts";
 import { ingestTarget } from "./ingest-target.ts";
 import { OpenResult } from "./open-result.ts";
-import { OpenTransaction } from "./open-transaction.ts";
+import { isAdbc, OpenTransaction, openTransactionsOf } from "./open-transaction.ts";
 import { NO_COLUMNS, parametersOf, withinBytes } from "./parameters.ts";
 import { PreparedStatement } from "./prepared-statement.ts";
 import { SqlSessions } from "./sql-sessions.ts";
@@ -176,8 +176,16 @@ export class SqlFlights implements CommandFlights {
     await call.authorizeWrite?.();
     const batches = withinBytes(rows, this.#bytesMax);
     const session = await this.#sessions.for(call);
-    return this.#within(command.transactionId, call, (sqlCall) =>
-      session.ingest(target, rows.schema, batches, sqlCall),
+    const work: Work<number> = (sqlCall) => session.ingest(target, rows.schema, batches, sqlCall);
+    if (command.transactionId?.length || !isAdbc(call))
+      return this.#within(command.transactionId, call, work);
+    // ADBC names no transaction here, and its users expect an ingest to commit. But one that committed before
+    // an earlier change of the same table would be applied out of order, and make that change fail.
+    const open = openTransactionsOf(this.#handles.connectionOf(call));
+    return runIn(
+      open.find((transaction) => transaction.hasWritten(target)),
+      call,
+      work,
     );
   }
 

@@ -18,7 +18,7 @@ export class SqlSessions {
     let session = this.#sessions.get(isolation);
     if (session === undefined) {
       // An unknown level is rejected here, and not cached.
-      session = database.openSession(isolation === "" ? {} : { isolation });
+      session = database.openSession({ ...(isolation !== "" && { isolation }), keepsTimeUnits: true });
       this.#sessions.set(isolation, session);
     }
     return session;

@@ -12,7 +12,7 @@ export function columnsAt(
   positions: readonly number[],
   names: readonly string[] = positions.map((i) => schema.fields[i]!.name),
 ): RecordBatch {
-  const fields = positions.map((i, at) => new Field(names[at]!, schema.fields[i]!.type, true));
+  const fields = positions.map((i, at) => schema.fields[i]!.clone({ name: names[at]!, nullable: true }));
   return batchFromColumns(
     fields,
     positions.map((i) => data.children[i]!),

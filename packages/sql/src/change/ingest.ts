@@ -1,12 +1,19 @@
 /** Stores a stream of rows as a table, in one transaction. */
-import type { TransactionContext } from "@khonsu/core";
-import { stageRows, transferOf } from "@khonsu/core/tables";
-import { ownSchema, toRecordBatch } from "@khonsu/core/values";
+import { stageRows } from "@khonsu/core/tables";
+import { toRecordBatch } from "@khonsu/core/values";
+import { buildColumn, columnReaders } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
+import { keyInOtherCase } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
+import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
+import { readShape } from "../tables/table-shape.ts";
+import { isSameName } from "../text/clauses.ts";
+import { logicalTypeOf } from "../values/sql-type.ts";
+import { canonicalUuid, isJson } from "../values/text-types.ts";
 import type { SqlCall, Work } from "../work.ts";
-import { fitted } from "./fitted.ts";
+import { batchFromColumns, columnsAt, fitted } from "./fitted.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
@@ -24,31 +31,35 @@ export async function ingest(
   batches: AsyncIterable<RecordBatch>,
   call: SqlCall,
 ): Promise<number> {
-  const key = keyOf({ schema: target.schema, name: target.table });
+  const key = await work.read(call, (snapshot) => keyFor(snapshot, target));
   const isShared = call.transaction !== undefined || call.tx !== undefined;
-  const check = async (tx: TransactionContext): Promise<Schema | undefined> => {
-    // `listTables` avoids fetching the rows, but would miss earlier writes of the caller's transaction.
-    const table = isShared ? await tx.readTable(key) : (await transferOf(tx).listTables({ key }))[0];
+  const check = async (snapshot: Snapshot): Promise<Schema | undefined> => {
+    // The rows are not read, so that writers of other rows do not conflict with the ingest.
+    const table = await readShape(snapshot, { key });
+    // Without this read, rows for a table without a key would create it again after a concurrent DROP TABLE.
+    if (table?.head?.keyColumn === undefined) await snapshot.tx.has(key);
     if (table === undefined && target.ifAbsent === "fail") {
       throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${JSON.stringify(key)}`);
     }
     if (table !== undefined && target.ifPresent === "fail") {
       throw new SqlError("KHONSU_TABLE_PRESENT", `There is a table ${JSON.stringify(key)} already`);
     }
-    return table && ownSchema(table.schema);
+    return table?.schemaOfRows;
   };
-  const before = await work.read(call, ({ tx }) => check(tx));
+  const before = await work.read(call, check);
   async function* converted(): AsyncGenerator<RecordBatch, void, undefined> {
     for await (const batch of batches) {
       const rows = toRecordBatch(batch);
-      yield before !== undefined && target.ifPresent === "append" ? fitted(rows, before) : rows;
+      const isAdded = before !== undefined && target.ifPresent === "append";
+      yield isAdded ? withCheckedText(fitted(withNamesOf(before, rows), before)) : withCheckedText(rows);
     }
   }
   // Later statements of a transaction have to see the rows, so they stay in memory until its commit.
   const rows = await stageRows(isShared ? {} : work.store, key, converted(), call.signal);
   try {
-    await work.write(call, async ({ tx, written }) => {
-      const isAbsent = (await check(tx)) === undefined;
+    await work.write(call, async (snapshot) => {
+      const { tx, written } = snapshot;
+      const isAbsent = (await check(snapshot)) === undefined;
       rows.writeIn(tx, { mode: isAbsent ? "write" : target.ifPresent === "append" ? "append" : "replace" });
       written.add(key);
     });
@@ -56,4 +67,47 @@ export async function ingest(
   } finally {
     await rows.drop();
   }
+}
+
+/** The key of the table that a statement would mean by this name, or else the key of a new one. */
+async function keyFor(snapshot: Snapshot, { schema, table }: IngestTarget): Promise<string> {
+  const key = keyOf({ schema, name: table });
+  if ((await readShape(snapshot, { key })) !== undefined) return key;
+  return (await keyInOtherCase(snapshot, key, await tableKeys(snapshot))) ?? key;
+}
+
+/** The rows with their columns spelled as in the table. */
+function withNamesOf({ fields }: Schema, rows: RecordBatch): RecordBatch {
+  const stored = fields.map(({ name }) => name);
+  const given = rows.schema.fields.map(({ name }) => name);
+  if (given.every((name) => stored.includes(name))) return rows;
+  const names = given.map((name) =>
+    stored.includes(name) ? name : (stored.find((each) => isSameName(each, name)) ?? name),
+  );
+  return columnsAt(rows, [...names.keys()], names);
+}
+
+/** The rows with their UUIDs in the stored form. @throws SqlError for text that is no UUID or no JSON */
+function withCheckedText(rows: RecordBatch): RecordBatch {
+  const { schema, data, numRows } = rows;
+  const types = schema.fields.map(logicalTypeOf);
+  if (!types.includes("UUID") && !types.includes("JSON")) return rows;
+  const readers = columnReaders(rows);
+  const children = schema.fields.map((field, i) => {
+    const type = types[i];
+    if (type !== "UUID" && type !== "JSON") return data.children[i]!;
+    const texts = Array.from({ length: numRows }, (_, row) => {
+      const text = readers[i]!(row) as string | null;
+      const checked =
+        text === null ? null : type === "UUID" ? canonicalUuid(text) : isJson(text) ? text : undefined;
+      if (checked !== undefined) return checked;
+      const value = JSON.stringify(text!.slice(0, 60));
+      throw new SqlError(
+        "KHONSU_SQL_INVALID",
+        `Column ${JSON.stringify(field.name)}: ${value} is not valid ${type}`,
+      );
+    });
+    return type === "UUID" ? buildColumn(field, texts) : data.children[i]!;
+  });
+  return batchFromColumns(schema.fields, children, numRows, schema.metadata);
 }

@@ -1,6 +1,7 @@
 /**
- * INSERT with ON CONFLICT or OR IGNORE. The statement runs on the stored rows that are known to collide with
- * its own. If it then returns a row that collides with another one, it runs again with that one too (SQ-6).
+ * INSERT with ON CONFLICT, OR IGNORE, or OR REPLACE of some columns. The statement runs on the stored rows
+ * that are known to collide with its own. If it then returns a row that collides with another one, it runs
+ * again with that one too (SQ-6).
  */
 import { concatBatches } from "@khonsu/core";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
@@ -8,8 +9,9 @@ import { type RecordBatch, Schema } from "apache-arrow";
 import { valueOfRows } from "../query/inputs.ts";
 import { type PlannedTarget, positionsOf } from "../query/plan.ts";
 import { SqlError } from "../sql-error.ts";
-import { positionsIn } from "../tables/table-shape.ts";
+import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
+import { quotedName } from "../text/quote.ts";
 import { columnsAt, fitted, fittedFrom } from "./fitted.ts";
 import { changedRows, takeRows } from "./merge-rows.ts";
 import type { TableWriter } from "./table-writer.ts";
@@ -18,6 +20,35 @@ import type { TableWriter } from "./table-writer.ts";
 const ROUNDS_MAX = 3;
 
 type Run = (value: TableValue | undefined) => Promise<RecordBatch>;
+
+/** Whether the statement is an INSERT OR REPLACE that leaves some columns of a stored row as they are. */
+export function replacesSomeColumns({ table: { columns }, listed }: PlannedTarget): boolean {
+  return listed !== undefined && positionsOf(columns, listed).length < columns.length;
+}
+
+/**
+ * Such a statement as one with ON CONFLICT. The engine's own OR REPLACE refuses a table with a unique index.
+ *
+ * @param shape has the key
+ */
+export function asOnConflict(target: PlannedTarget, shape: TableShape): PlannedTarget {
+  const { columns, constraints, schemaOfRows } = shape;
+  const namesAt = (positions: readonly number[]) => positions.map((i) => quotedName(columns[i]!.name));
+  const key = namesAt(positionsIn(schemaOfRows, constraints[0]!.on));
+  const updates = namesAt(positionsOf(columns, target.listed!)).map((name) => `${name} = excluded.${name}`);
+  const { table } = target;
+  return {
+    ...target,
+    text: `${target.text} ON CONFLICT (${key.join(", ")}) DO UPDATE SET ${updates.join(", ")}`,
+    resolves: true,
+    assigned: target.listed!,
+    table: {
+      ...table,
+      // An inferred key allows null, as UNIQUE does.
+      constraints: table.constraints.length > 0 ? constraints : [{ ...constraints[0]!, name: "inferred" }],
+    },
+  };
+}
 
 /** @returns the rows that the statement has returned */
 export async function insertResolving(
@@ -29,7 +60,7 @@ export async function insertResolving(
   const { constraints, schemaOfRows: schema, columns } = writer.shape;
   const assigned = positionsOf(columns, target.assigned);
   const key = constraints[0]!;
-  if (positionsIn(schema, key.on).some((i) => assigned.includes(i)))
+  if (target.kind !== "upsert" && positionsIn(schema, key.on).some((i) => assigned.includes(i)))
     throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
   let found = target.table.isRead ? undefined : await runOnColliding(writer, run);
   if (found === undefined) {

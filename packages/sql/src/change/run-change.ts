@@ -20,8 +20,8 @@ import { KEY_COLUMN, type TableValue } from "../tables/table-value.ts";
 import { atomically, type WorkSnapshot } from "../work.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
 import { takeRows } from "./merge-rows.ts";
-import { insertResolving } from "./on-conflict.ts";
-import { isInsert, ROW, scratchFor } from "./scratch-table.ts";
+import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
+import { isInsert, scratchFor } from "./scratch-table.ts";
 import { TableWriter } from "./table-writer.ts";
 
 export interface ChangeContext {
@@ -77,7 +77,7 @@ async function attempt(
   const target = changeable(plan);
   const { table } = target;
   const shape = planned(await currentShape(snapshot, table));
-  const run: RunOn = (value) => runOn(context, plan, value, parameters);
+  const run: RunOn = (value) => runOn(context, plan, target, value, parameters);
   const readAll = async () => {
     // This brings the engine's copy up to date, so that it need not be loaded again.
     if (table.ref.key !== undefined)
@@ -89,7 +89,14 @@ async function attempt(
   if (isInsert(target)) {
     const writer = new TableWriter(snapshot, table.ref.key!, shape);
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
-    else {
+    else if (replacesSomeColumns(target)) {
+      const keyed = writer.withKey();
+      // Rows cannot be looked up by a key that the table does not have yet.
+      const isRead = table.isRead || shape.head!.keyColumn === undefined;
+      const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
+      const runResolving: RunOn = (value) => runOn(context, plan, resolving, value, parameters);
+      rows = await insertResolving(keyed, resolving, runResolving, readAll);
+    } else {
       rows =
         runDirect(plan, shape, undefined, parameters) ??
         (await run(table.isRead ? await readAll() : undefined));
@@ -112,20 +119,28 @@ async function attempt(
     if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }
   if (target.returning === undefined) return { count: rows.numRows };
-  const own = rows.schema.fields.flatMap(({ name }, i) => (i < ownStart || name.startsWith(ROW) ? [] : [i]));
-  const names = plan.schema.fields.map(({ name }) => name);
-  return { count: rows.numRows, rows: columnsAt(rows, own, names.length === own.length ? names : undefined) };
+  const own = [...rows.schema.fields.keys()].slice(ownStart);
+  if (!plan.isSchemaKnown) return { count: rows.numRows, rows: columnsAt(rows, own) };
+  // The direct path returns bare columns, and the engine may name an expression after its rewritten text.
+  const fields = plan.schema.fields.map((field, i) => {
+    const actual = rows.schema.fields[own[i]!]!;
+    return actual.type === field.type ? field : actual.clone({ name: field.name });
+  });
+  return {
+    count: rows.numRows,
+    rows: batchFromColumns(fields, rows.data.children.slice(ownStart), rows.numRows),
+  };
 }
 
 async function runOn(
   { engine, cache, snapshot, signal }: ChangeContext,
   plan: Plan,
+  target: PlannedTarget,
   value: TableValue | undefined,
   parameters: RecordBatch | undefined,
 ): Promise<RecordBatch> {
-  const target = plan.target!;
   const { table } = target;
-  const others = plan.tables.filter((each) => each !== table);
+  const others = plan.tables.filter((each) => each !== plan.target!.table);
   const inputs = planned(await openInputs(cache, snapshot, others));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
   const lease = await (value && cache.leaseOnce(value, table.columns, needed))?.catch((error: unknown) => {

@@ -1,6 +1,7 @@
 /** The table of the engine that a change runs on, and the statement that reports what it did there. */
 import { type PlannedTarget, pathOf, positionsOf, schemaFor } from "../query/plan.ts";
 import { definitionOf } from "../tables/columns.ts";
+import { copiedValue } from "../tables/engine-rows.ts";
 import type { Lease } from "../tables/table-cache.ts";
 import { constraintsOf } from "../tables/table-shape.ts";
 import { isName, isSameName, tableAt } from "../text/clauses.ts";
@@ -8,7 +9,8 @@ import { quotedName } from "../text/quote.ts";
 import { isSymbol, isWord, nameAt, tokensOf } from "../text/tokens.ts";
 
 /** The column of the engine's table that has the position of each row. */
-export const ROW = "_khonsu_row";
+const ROW = "_khonsu_row";
+const CHANGED = quotedName("khonsu:changed");
 const SCRATCH = quotedName("khonsu:target");
 
 export interface Scratch {
@@ -35,23 +37,45 @@ export function scratchFor(target: PlannedTarget, lease: Lease | undefined): Scr
   };
   const path = pathOf(table);
   const own = returning === undefined ? "" : `, ${returning}`;
+  // The aliases leave the names of the columns to the statement's own RETURNING.
+  const reported = (positions: readonly number[]) =>
+    positions.map((i) => `${quotedName(table.columns[i]!.name)} AS ${ROW}_${i}`);
   if (isInsert(target)) {
     const parts = [...table.columns.map(definitionOf), ...(target.resolves ? constraintsOf(table) : [])];
-    const values = table.columns.map((_, i) => `c${i}`);
-    return { ...create(path, parts, values), text: `${target.text} RETURNING *${own}` };
+    const values = table.columns.map(copiedValue);
+    const all = reported([...table.columns.keys()]).join(", ");
+    return { ...create(path, parts, values), text: `${target.text} RETURNING ${all}${own}` };
   }
   // Only the needed columns exist, so that any other one is an error and not null (SQ-2).
   const parts = [...table.needed.map((i) => definitionOf(table.columns[i]!)), `${ROW} BIGINT`];
-  const values = [...table.needed.map((i) => `c${i}`), lease?.position ?? ""];
+  const values = [...table.needed.map((i) => copiedValue(table.columns[i]!, i)), lease?.position ?? ""];
   if (target.kind === "truncate")
     return { ...create(path, parts, values), text: `DELETE FROM ${path} RETURNING ${ROW}` };
-  const assigned = positionsOf(table.columns, target.assigned).map((i) => quotedName(table.columns[i]!.name));
-  const text = `${target.text} RETURNING ${[ROW, ...assigned].join(", ")}${own}`;
-  const hidden = withoutRowColumn(target, text);
+  const report = [ROW, ...reported(positionsOf(table.columns, target.assigned))].join(", ");
+  const hidden =
+    returning !== undefined && expandsColumns(returning)
+      ? withSeparateReturning(target, report, returning)
+      : withoutRowColumn(target, `${target.text} RETURNING ${report}${own}`);
   if (!hidden.isRenamed) return { ...create(path, parts, values), text: hidden.text };
   const view = `CREATE VIEW ${path} AS SELECT * EXCLUDE (${ROW}) FROM ${SCRATCH};`;
   const { setup, fill } = create(SCRATCH, parts, values);
   return { setup: setup + view, fill, text: hidden.text };
+}
+
+function expandsColumns(list: string): boolean {
+  return tokensOf(list).some((token) => isSymbol(token, "*") || isWord(token, "columns"));
+}
+
+/** Evaluates the statement's own RETURNING on the changed rows without the column of positions. */
+function withSeparateReturning(target: PlannedTarget, report: string, returning: string) {
+  const { text, isRenamed } = withoutRowColumn(target, target.text);
+  const { parts, alias } = tableAt(tokensOf(target.text), target.nameIndex);
+  const rows = `(SELECT * EXCLUDE (${ROW}) FROM ${CHANGED}) AS ${quotedName(alias ?? parts.at(-1)!)}`;
+  return {
+    text: `WITH ${CHANGED} AS MATERIALIZED (${text} RETURNING *)
+      FROM (SELECT ${report} FROM ${CHANGED}) POSITIONAL JOIN (SELECT ${returning} FROM ${rows})`,
+    isRenamed,
+  };
 }
 
 const IN_FROM = ["from", "join", "using"];

@@ -7,6 +7,7 @@ import {
   type BatchTable,
   batchTableOf,
   type IndexDefinition,
+  keyIndexOf,
   keyNameOf,
   plainKeyName,
   tableBy,
@@ -21,7 +22,7 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { NO_KEY } from "../tables/catalog.ts";
-import type { TableShape } from "../tables/table-shape.ts";
+import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
 import type { WorkSnapshot } from "../work.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
@@ -74,7 +75,18 @@ export class TableWriter {
     }
   }
 
-  /** INSERT OR REPLACE. Of several rows with one key the last one counts. */
+  /** A writer for which the table has a key: its own, or else the one that INSERT OR REPLACE infers. */
+  withKey(): TableWriter {
+    const { head, constraints, schemaOfRows: schema } = this.shape;
+    if (constraints.length > 0) return this;
+    const keyColumn = this.#inferredKey();
+    if (keyColumn === undefined || positionsIn(schema, keyIndexOf(keyColumn).on).includes(-1))
+      throw needsKey("INSERT OR REPLACE");
+    const shape = { ...this.shape, head: { ...head!, keyColumn }, constraints: [keyIndexOf(keyColumn)] };
+    return new TableWriter(this.#snapshot, this.#key, shape);
+  }
+
+  /** INSERT OR REPLACE of whole rows. Of several rows with one key the last one counts. */
   async upsert(rows: RecordBatch): Promise<void> {
     const [key] = this.shape.constraints;
     if (key === undefined) {

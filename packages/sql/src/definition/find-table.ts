@@ -2,8 +2,8 @@
 import { similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { refOf } from "../tables/names.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
-import type { Snapshot } from "../tables/table-value.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { isSameName } from "../text/clauses.ts";
 

@@ -4,7 +4,8 @@ import type { ChangeContext } from "../change/run-change.ts";
 import { runQuery } from "../query/run-query.ts";
 import { DEFAULT } from "../tables/columns.ts";
 import { unsupported } from "../text/check-statement.ts";
-import { quotedName } from "../text/quote.ts";
+import { isName } from "../text/clauses.ts";
+import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
 
 export interface Columns {
@@ -32,9 +33,11 @@ export async function interpretColumns(context: ChangeContext, text: string): Pr
   const { columns, constraints } = JSON.parse(row.getChildAt(0)!.get(0) as string) as Catalog;
   const fields: Field[] = [];
   for (const [i, { nullable, fallback }] of columns.entries()) {
-    const { name, type } = row.schema.fields[i + 1]!;
+    const { name, type, metadata } = row.schema.fields[i + 1]!;
     const value = fallback === null ? null : await defaultOf(context, text, name, fallback);
-    fields.push(new Field(name, type, nullable, new Map(value === null ? [] : [[DEFAULT, value]])));
+    fields.push(
+      new Field(name, type, nullable, value === null ? metadata : new Map([...metadata, [DEFAULT, value]])),
+    );
   }
   const named = (type: string) =>
     (constraints ?? []).filter((each) => each.type === type).map(({ names }) => names);
@@ -43,17 +46,29 @@ export async function interpretColumns(context: ChangeContext, text: string): Pr
 
 /** The value of a default as text, after the cast to the type of its column. */
 async function defaultOf(context: ChangeContext, text: string, name: string, expression: string) {
-  const tokens = tokensOf(expression);
-  const isConstant = tokens.every((token, i) => {
-    if (token.kind !== "word" && token.kind !== "name") return true;
-    if (/^(current_|localtime|session_user$|user$)/i.test(token.text)) return false;
-    const isType = isWord(tokens[i - 1], "as") || isSymbol(tokens[i - 1], ":");
-    return isType || !isSymbol(tokens[i + 1], "(") || /^(cast|list_value|struct_pack)$/i.test(token.text);
-  });
-  if (!isConstant) throw unsupported(`DEFAULT ${expression}`, "Use a constant, or give the value in INSERT.");
+  if (!(await isConstant(context, expression)))
+    throw unsupported(`DEFAULT ${expression}`, "Use a constant, or give the value in INSERT.");
   const query = `SELECT cast_to_type(${expression}, ${quotedName(name)})::VARCHAR FROM (SELECT 1) LEFT JOIN definition ON false`;
   const row = await firstRow(context, query, `CREATE TABLE definition (${text})`);
   return row.getChildAt(0)!.get(0) as string | null;
+}
+
+/** Whether the expression has the same value for every row, so that the value can be stored in its place. */
+async function isConstant(context: ChangeContext, expression: string): Promise<boolean> {
+  const tokens = tokensOf(expression);
+  const names = [...tokens.entries()].filter(([, token]) => isName(token));
+  if (names.some(([, { text }]) => /^(current_|localtime|session_user$|user$)/i.test(text))) return false;
+  const isType = (at: number) => isWord(tokens[at - 1], "as") || isSymbol(tokens[at - 1], ":");
+  const calls = names
+    .filter(([at, token]) => isSymbol(tokens[at + 1], "(") && !isType(at) && !isWord(token, "cast"))
+    .map(([, { text }]) => quotedText(text.toLowerCase()));
+  if (calls.length === 0) return true;
+  // Some overloads of a pure function count as less stable since they use the time zone, which is fixed here.
+  // With one argument, age reads the clock.
+  const query = `SELECT count(*) = 0 FROM (
+    SELECT function_name FROM duckdb_functions() WHERE function_name IN (${calls.join()}) GROUP BY ALL
+    HAVING function_name = 'age' OR count(*) FILTER (stability = 'CONSISTENT') = 0)`;
+  return (await firstRow(context, query)).getChildAt(0)!.get(0) as boolean;
 }
 
 /** @param definition runs before the query, and is undone after it */

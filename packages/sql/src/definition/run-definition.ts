@@ -1,7 +1,7 @@
 /** Runs CREATE and DROP as writes of the transaction. */
 import { concatBatches } from "@khonsu/core";
 import { emptyBatchOf } from "@khonsu/core/tables";
-import { Field, type RecordBatch, Schema } from "apache-arrow";
+import { type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns } from "../change/fitted.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { openQuery } from "../query/open-query.ts";
@@ -9,6 +9,7 @@ import { planStatement } from "../query/plan.ts";
 import { SqlError } from "../sql-error.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
+import { withCatalog } from "../tables/listing.ts";
 import { nameOf } from "../tables/names.ts";
 import { needsKey, unsupported } from "../text/check-statement.ts";
 import { isSameName } from "../text/clauses.ts";
@@ -98,8 +99,8 @@ async function rowsOfQuery(
   if (names.length > result.schema.fields.length)
     throw new SqlError("KHONSU_SQL_INVALID", "The table has more column names than the query has columns");
   const rows = batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
-  const given = result.schema.fields.map(({ name, type }, i) => new Field(names[i] ?? name, type, true));
-  const fields = columnsOf(new Schema(given)).map(({ name }, i) => new Field(name, given[i]!.type, true));
+  const given = result.schema.fields.map((field, i) => field.clone({ name: names[i] ?? field.name }));
+  const fields = columnsOf(new Schema(given)).map(({ name }, i) => given[i]!.clone({ name, nullable: true }));
   return batchFromColumns(fields, rows.data.children, rows.numRows);
 }
 
@@ -125,7 +126,7 @@ async function dropIndex(
   ifExists: boolean,
 ): Promise<void> {
   const [name, owner] = [parts.at(-1)!, parts.slice(0, -1).join("/")];
-  const found = (await listTables(snapshot.tx))
+  const found = (await withCatalog(snapshot, listTables))
     .filter(({ key }) => owner === "" || isSameName(key, owner) || isSameName(nameOf(key).schema, owner))
     .flatMap(({ key, indexes }) =>
       indexes.filter((index) => isSameName(index.name, name)).map((index) => ({ key, index })),

@@ -114,11 +114,14 @@ class Parser {
   }
 
   #insert(): readonly Assignments[] {
-    if (this.#take("or")) this.#expect("replace");
+    const replaces = this.#take("or");
+    if (replaces) this.#expect("replace");
     this.#expect("into");
     this.#readTable();
     const hasNames = isSymbol(this.#tokens[this.#at], "(");
     const positions = hasNames ? this.#tuple(() => this.#column()) : [...this.#columns.keys()];
+    // The other columns keep their stored values.
+    if (replaces && positions.length < this.#columns.length) throw NOT_DIRECT;
     this.#expect("values");
     return this.#list(",", () => {
       const values = this.#tuple(() => this.#constant());

@@ -10,9 +10,10 @@ import { resolveConstant } from "../parameters.ts";
 import type { Plan } from "../query/plan.ts";
 import type { TableShape } from "../tables/table-shape.ts";
 import type { Constant } from "../text/constants.ts";
+import { columnValue } from "../values/column-value.ts";
 import { compareScalars, converted, type Scalar, valueTypeOf } from "../values/scalar.ts";
 import { columnOf, scalarAt } from "../values/scalar-column.ts";
-import { sqlTypeOf } from "../values/sql-type.ts";
+import { logicalTypeOf, sqlTypeOf } from "../values/sql-type.ts";
 import type { Assignments, DirectStatement, Expression } from "./parse-direct.ts";
 
 /** The engine is faster for more comparisons or values than this. */
@@ -156,11 +157,12 @@ class Evaluation {
    * @param row undefined for a row of nulls
    */
   #evaluate(expression: Expression, row: Row | undefined): Computed {
-    if ("column" in expression)
-      return {
-        cell: row ? this.#cell(row, expression.column) : null,
-        types: [this.#typeOf(expression.column)],
-      };
+    if ("column" in expression) {
+      const { column } = expression;
+      // The casts from these types differ from those of the types that store them.
+      if (logicalTypeOf(this.#shape.schemaOfRows.fields[column]!) !== undefined) throw NEEDS_ENGINE;
+      return { cell: row ? this.#cell(row, column) : null, types: [this.#typeOf(column)] };
+    }
     if (!("operator" in expression)) return { cell: this.#constant(expression), types: [] };
     const [left, right] = [this.#evaluate(expression.left, row), this.#evaluate(expression.right, row)];
     const types = [...left.types, ...right.types];
@@ -181,9 +183,9 @@ class Evaluation {
 
   #output(rows: readonly Row[], { fields }: Schema): readonly Data[] {
     const { output } = this.#statement;
-    if (fields.length !== output.length) throw NEEDS_ENGINE;
+    const isUnknown = output.length > 0 && !this.#plan.isSchemaKnown;
+    if (isUnknown || fields.length !== output.length) throw NEEDS_ENGINE;
     return output.map((column, i) => {
-      // The types of a plan are provisional while that of a parameter is unknown.
       if (sqlTypeOf(fields[i]!) !== this.#shape.columns[column]!.type) throw NEEDS_ENGINE;
       return this.#column(rows, column, fields[i]!.type);
     });
@@ -208,7 +210,7 @@ class Evaluation {
   }
 
   #convert(cell: Cell, column: number): Cell {
-    return cell && certain(converted(cell, this.#typeOf(column)));
+    return cell && certain(columnValue(cell, this.#shape.schemaOfRows.fields[column]!));
   }
 
   #typeOf(column: number): DataType {

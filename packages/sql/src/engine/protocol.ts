@@ -81,7 +81,11 @@ export type PlanAnswer =
   | {
       readonly kind: StatementKind;
       readonly schema: Uint8Array;
+      /** False if the columns of the result show only when the statement runs. */
+      readonly isSchemaKnown: boolean;
       readonly parameters: Uint8Array;
+      /** The parameters whose type the statement does not determine. `parameters` lists them as text. */
+      readonly untyped: readonly string[];
       /** The tables that the statement reads, with the columns that it needs; undefined if unknown. */
       readonly scans: readonly Scan[] | undefined;
     };

@@ -2,10 +2,12 @@
 
 import type { RecordBatch } from "apache-arrow";
 import { NOT_LOADED } from "../engine/column-not-loaded.ts";
-import { type Column, columnsOf, sameColumns } from "../tables/columns.ts";
+import { columnsOf, sameColumns } from "../tables/columns.ts";
+import { copiedValue } from "../tables/engine-rows.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import type { Lease, TableCache } from "../tables/table-cache.ts";
 import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
-import { readValue, type Snapshot, type TableValue } from "../tables/table-value.ts";
+import { readValue, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
 import { type PlannedTable, pathOf, schemaFor } from "./plan.ts";
 
@@ -67,7 +69,7 @@ export async function openInputs(
       }
       leases.push(lease);
       setup.push(
-        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS SELECT ${selectList(table.columns, lease)} FROM ${lease.source};`,
+        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS SELECT ${selectList(table, lease)} FROM ${lease.source};`,
       );
     }
     return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, release };
@@ -90,10 +92,12 @@ async function leaseAll(
 }
 
 /** All columns under their names. Reading one that the engine does not have fails the statement (SQ-1). */
-function selectList(columns: readonly Column[], lease: Lease): string {
+function selectList({ columns, raw }: PlannedTable, lease: Lease): string {
   return columns
-    .map(({ name, type }, i) => {
-      const value = lease.columns.has(i) ? `c${i}` : `error('${NOT_LOADED}')::${type}`;
+    .map((column, i) => {
+      const { name, type } = column;
+      const copied = raw?.includes(i) ? `c${i}` : copiedValue(column, i);
+      const value = lease.columns.has(i) ? copied : `error('${NOT_LOADED}')::${type}`;
       return `${value} AS ${quotedName(name)}`;
     })
     .join(", ");

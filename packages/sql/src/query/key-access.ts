@@ -5,12 +5,13 @@ import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchFromTyped, fittedFrom } from "../change/fitted.ts";
 import { resolveConstant } from "../parameters.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
-import type { Snapshot } from "../tables/table-value.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { Condition } from "../text/conditions.ts";
 import type { Constant } from "../text/constants.ts";
-import { converted, type Scalar } from "../values/scalar.ts";
+import { columnValue } from "../values/column-value.ts";
+import type { Scalar } from "../values/scalar.ts";
 import { columnOf } from "../values/scalar-column.ts";
 import type { Plan } from "./plan.ts";
 
@@ -71,10 +72,10 @@ function valuesOf(plan: Plan, shape: TableShape, parameters: RecordBatch | undef
     const position = positionsIn(shape.schemaOfRows, [name])[0]!;
     const column = shape.columns[position]!;
     if (column.isText) return undefined;
-    const { type } = shape.schemaOfRows.fields[position]!;
+    const field = shape.schemaOfRows.fields[position]!;
     const exactly = (constant: Constant) => {
       const scalar = resolveConstant(constant, plan.parameters, parameters, row);
-      return scalar ? converted(scalar, type) : undefined;
+      return scalar ? columnValue(scalar, field) : undefined;
     };
     return plan.conditions
       .filter((each) => each.kind === kind && isSameName(each.column, column.name))

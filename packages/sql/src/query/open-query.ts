@@ -5,17 +5,23 @@ import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted } from "../engine/engine.ts";
 import type { Running } from "../engine/engine-host.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import type { TableCache } from "../tables/table-cache.ts";
-import type { Snapshot } from "../tables/table-value.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { currentShape, type Inputs, openInputs, valueOfRows } from "./inputs.ts";
 import { fetchByKey } from "./key-access.ts";
 import { type Plan, planStatement, withAllColumns } from "./plan.ts";
 import { type QueryResult, resultOf, runQuery } from "./run-query.ts";
+import { type StoredUnits, storedUnits } from "./time-units.ts";
 
 export interface SnapshotResult extends QueryResult {
   /** The snapshot that the rows come from; undefined within a transaction of the caller. */
   readonly readAt: CommitTimestamp | undefined;
+}
+
+export interface QueryCall extends SqlCall {
+  /** As the option of a session. */
+  readonly keepsTimeUnits?: boolean | undefined;
 }
 
 export interface OpenQuery {
@@ -31,7 +37,7 @@ export interface OpenQuery {
 export async function openQuery(
   running: Pick<Running, "engine" | "cache">,
   work: Work,
-  call: SqlCall,
+  call: QueryCall,
   planned: (snapshot: Snapshot) => Promise<Plan>,
   rowFor: (plan: Plan) => RecordBatch | undefined,
 ): Promise<OpenQuery> {
@@ -46,7 +52,7 @@ export async function openQuery(
 async function attempt(
   { engine, cache }: Pick<Running, "engine" | "cache">,
   work: Work,
-  call: SqlCall,
+  call: QueryCall,
   planned: (snapshot: Snapshot) => Promise<Plan>,
   rowFor: (plan: Plan) => RecordBatch | undefined,
   widen: (plan: Plan) => Plan,
@@ -57,6 +63,7 @@ async function attempt(
   let inputs: Inputs | Answer | undefined;
   let readAt: CommitTimestamp | undefined;
   let row: RecordBatch | undefined;
+  let units: StoredUnits | undefined;
   try {
     await work.read(call, async (snapshot) => {
       inputs?.release();
@@ -68,7 +75,8 @@ async function attempt(
       plan = widen(await planned(snapshot));
       while (plan.kind === "query") {
         row = rowFor(plan);
-        inputs = await openQueryInputs(cache, snapshot, plan, row);
+        units = call.keepsTimeUnits ? storedUnits(plan) : undefined;
+        inputs = await openQueryInputs(cache, snapshot, units?.plan ?? plan, row);
         if (inputs !== undefined) return;
         // A table has other columns than when the statement was planned.
         plan = widen(await planStatement(engine, snapshot, plan.text, signal));
@@ -81,7 +89,7 @@ async function attempt(
   }
   const result =
     "answer" in inputs ? resultOf(inputs.answer) : await runQuery(engine, plan.text, inputs, row, signal);
-  return { plan, result: Object.assign(result, { readAt }) };
+  return { plan, result: Object.assign(units?.convert(result) ?? result, { readAt }) };
 }
 
 /** The result of a query that has run without the engine. */

@@ -1,7 +1,7 @@
 /** The plans of recent statements, so that a statement which is not prepared is planned only once. */
 import type { Engine } from "../engine/engine.ts";
 import { keyOf } from "../tables/names.ts";
-import type { Snapshot } from "../tables/table-value.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import { withoutLiterals } from "../text/constants.ts";
 import { tokensOf } from "../text/tokens.ts";
 import { currentShape } from "./inputs.ts";

@@ -8,15 +8,17 @@ import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
+import type { ParameterUse } from "../parameters.ts";
 import { SqlError } from "../sql-error.ts";
 import { type Column, definitionOf } from "../tables/columns.ts";
 import { INFORMATION, LIST, MAIN, refOf, type TableName, type TableRef } from "../tables/names.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
 import { constraintsOf, readShape, type TableShape } from "../tables/table-shape.ts";
-import type { Snapshot } from "../tables/table-value.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
 import { checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
 import { type Condition, conditionsOf } from "../text/conditions.ts";
 import { quotedName } from "../text/quote.ts";
+import { storedParameters } from "../text/stored-parameters.ts";
 import { readsUnnamedColumns } from "../text/target-use.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
 import { similarRef } from "./similar-ref.ts";
@@ -28,13 +30,16 @@ export interface PlannedTable extends TableName, TableShape {
   readonly needed: readonly number[];
   /** Whether the statement can read rows of the table. */
   readonly isRead: boolean;
+  /** The positions of columns that the statement gets as the engine's copy holds them. */
+  readonly raw?: readonly number[] | undefined;
 }
 
-export interface Plan {
+export interface Plan extends ParameterUse {
   readonly text: string;
   readonly kind: StatementKind;
   readonly schema: Schema;
-  readonly parameters: Schema;
+  /** False if the columns of the result show only when the statement runs. */
+  readonly isSchemaKnown: boolean;
   readonly tables: readonly PlannedTable[];
   /** The table that a change is for. */
   readonly target: PlannedTarget | undefined;
@@ -72,7 +77,10 @@ export async function planStatement(
       text,
       kind: "other",
       schema,
+      isSchemaKnown: true,
       parameters,
+      untyped: inner?.untyped ?? [],
+      stored: [],
       tables: [],
       target: undefined,
       conditions: [],
@@ -93,7 +101,7 @@ export async function planStatement(
       signal,
     );
     if (!("missing" in answer)) {
-      const { kind, scans } = answer;
+      const { kind, scans, isSchemaKnown, untyped } = answer;
       const parameters = schemaFrom(answer.parameters);
       // The plan is made with null for each parameter, which removes the expressions around them.
       const isPlanComplete = target === undefined && parameters.fields.length === 0;
@@ -106,15 +114,22 @@ export async function planStatement(
             : withScans(table, scans, names),
       );
       const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
+      const listed =
+        target?.namingQuery === undefined
+          ? target?.listed
+          : (await planStatement(engine, snapshot, target.namingQuery, signal)).schema.names.map(String);
       return {
         text,
         kind: kind === "query" && target !== undefined ? "other" : kind,
         schema: schemaFrom(answer.schema),
+        isSchemaKnown,
         parameters,
+        untyped,
+        stored: target === undefined || target.kind === "delete" ? [] : storedParameters(tokens),
         tables,
         conditions: tables.length === 1 ? conditionsOf(text, tokens) : [],
         direct: tables.length === 1 ? parseDirect(text, tokens, tables[0]!.columns) : undefined,
-        target: targetTable && { ...target!, table: targetTable },
+        target: targetTable && { ...target!, listed, table: targetTable },
       };
     }
     const parts = missingName(tokens, answer.missing) ?? target?.parts;

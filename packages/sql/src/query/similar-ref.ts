@@ -1,25 +1,45 @@
 /** Finds a table whose name is written in another case, and else names those that look most like it. */
 import { editDistance } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
+import { tableKeys } from "../tables/listing.ts";
 import { nameOf, type TableRef } from "../tables/names.ts";
-import type { Snapshot } from "../tables/table-value.ts";
+import type { Snapshot } from "../tables/snapshot.ts";
+import { readShape } from "../tables/table-shape.ts";
 import { quotedName } from "../text/quote.ts";
 
 const SUGGESTIONS_MAX = 3;
 
 /** @throws SqlError `KHONSU_TABLE_ABSENT` unless one key, and only one, differs in nothing but its case */
-export async function similarRef({ tx }: Snapshot, { key, prefix }: TableRef): Promise<TableRef> {
+export async function similarRef(snapshot: Snapshot, { key, prefix }: TableRef): Promise<TableRef> {
   if (prefix !== undefined)
     throw new SqlError("KHONSU_TABLE_ABSENT", `No key begins with ${JSON.stringify(prefix)}`);
-  const keys: string[] = [];
-  for await (const [each] of tx.scan()) keys.push(each);
-  // Without quotation marks the key prices.csv looks like a schema and a table.
-  const written = [key, key.replaceAll("/", ".")].map((each) => each.toLowerCase());
-  const [same, ...others] = keys.filter((each) => written.includes(each.toLowerCase()));
-  if (same !== undefined && others.length === 0) return { key: same };
-  const near = nearest(key, keys).map(nameText);
+  const keys = await tableKeys(snapshot);
+  const same = await keyInOtherCase(snapshot, key, keys);
+  if (same !== undefined) return { key: same };
+  const near = nearest(
+    key,
+    keys.filter((each) => each !== key),
+  ).map(nameText);
   const hint = near.length === 0 ? "" : `; there is ${near.join(", ")}`;
   throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${nameText(key)}${hint}`);
+}
+
+/** The one of `keys` that a name means; undefined if there is none, or more than one. */
+export async function keyInOtherCase(
+  snapshot: Snapshot,
+  key: string,
+  keys: readonly string[],
+): Promise<string | undefined> {
+  const present: string[] = [];
+  for (const each of keys)
+    if (canMean(key, each) && (await readShape(snapshot, { key: each })) !== undefined) present.push(each);
+  return present.length === 1 ? present[0] : undefined;
+}
+
+/** Whether a statement that names the first key can mean the second. */
+export function canMean(named: string, key: string): boolean {
+  // Without quotation marks the key prices.csv looks like a schema and a table.
+  return [named, named.replaceAll("/", ".")].some((each) => each.toLowerCase() === key.toLowerCase());
 }
 
 function nameText(key: string): string {

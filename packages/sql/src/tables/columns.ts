@@ -1,5 +1,5 @@
 /** The columns of a table as statements name them. */
-import type { Schema } from "apache-arrow";
+import { DataType, type Schema, TimeUnit } from "apache-arrow";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 
@@ -12,6 +12,8 @@ export interface Column {
   readonly isNullable: boolean;
   /** The engine has no type for the values, so it gets them as text. */
   readonly isText: boolean;
+  /** The stored unit of a time or a zoned timestamp, which its SQL type does not tell. */
+  readonly unit: TimeUnit | undefined;
   readonly default?: string | undefined;
 }
 
@@ -25,20 +27,40 @@ export function columnsOf(schema: Schema): readonly Column[] {
     for (let i = 1; taken.has(name.toLowerCase()); i++) name = `${own}_${i}`;
     taken.add(name.toLowerCase());
     const type = sqlTypeOf(field);
-    const column = { name, type: type ?? "VARCHAR", isNullable: field.nullable, isText: type === undefined };
+    const column = {
+      name,
+      type: type ?? "VARCHAR",
+      isNullable: field.nullable,
+      isText: type === undefined,
+      unit: unitOf(field.type),
+    };
     const value = field.metadata.get(DEFAULT);
     return value === undefined || value.includes("\0") ? column : { ...column, default: value };
   });
 }
 
+function unitOf(type: DataType): TimeUnit | undefined {
+  return DataType.isTime(type) || (DataType.isTimestamp(type) && type.timezone) ? type.unit : undefined;
+}
+
+/** The engine's type for such a column has microseconds, so its copy holds the number of nanoseconds. */
+export function isZonedNanos({ type, unit }: Column): boolean {
+  return unit === TimeUnit.NANOSECOND && type !== "TIME_NS";
+}
+
 /** Whether statements see the same names and types. The Arrow encodings may differ. */
-export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
+export function sameSqlColumns(a: readonly Column[], b: readonly Column[]): boolean {
   return (
     a.length === b.length &&
     a.every(
       ({ name, type, isText }, i) => name === b[i]!.name && type === b[i]!.type && isText === b[i]!.isText,
     )
   );
+}
+
+/** Whether a plan for the one also holds for the other. */
+export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
+  return sameSqlColumns(a, b) && a.every(({ unit }, i) => unit === b[i]!.unit);
 }
 
 export function definitionOf({ name, type, isNullable, default: value }: Column): string {

@@ -1,14 +1,20 @@
 /** Rows in the form in which the engine takes them. */
 import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
 import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
-import type { Column } from "./columns.ts";
+import { type Column, isZonedNanos } from "./columns.ts";
 
 /** Rows are handed over in pieces of about this size. */
 export const PIECE_BYTES = 2 ** 24;
 
 /** The columns of a table of the engine, as CREATE TABLE lists them. */
 export function engineColumns(columns: readonly Column[], positions: readonly number[]): string {
-  return positions.map((i) => `c${i} ${columns[i]!.type}`).join(", ");
+  return positions.map((i) => `c${i} ${isZonedNanos(columns[i]!) ? "BIGINT" : columns[i]!.type}`).join(", ");
+}
+
+/** The value of such a column in its SQL type. Nanoseconds are rounded down. */
+export function copiedValue(column: Column, position: number): string {
+  const name = `c${position}`;
+  return isZonedNanos(column) ? `make_timestamptz(${name} // 1000 - (${name} % 1000 < 0)::INTEGER)` : name;
 }
 
 /** The columns at these positions, under the names that the engine's tables have. */

@@ -10,8 +10,9 @@ import type { Engine } from "../engine/engine.ts";
 import { INLINE_TABLE } from "../engine/protocol.ts";
 import { type Column, columnsOf, sameColumns } from "./columns.ts";
 import { engineColumns, selected } from "./engine-rows.ts";
+import type { Snapshot } from "./snapshot.ts";
 import { TableCopy } from "./table-copy.ts";
-import { identityOf, type Snapshot, type TableValue } from "./table-value.ts";
+import { identityOf, type TableValue } from "./table-value.ts";
 
 /** Rows up to this size that are not kept travel with their statement, which saves three requests. */
 const INLINE_BYTES_MAX = 2 ** 20;

@@ -11,7 +11,8 @@ import type { Schema } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
 import { type Column, columnsOf } from "./columns.ts";
 import type { TableRef } from "./names.ts";
-import { readValue, type Snapshot } from "./table-value.ts";
+import type { Snapshot } from "./snapshot.ts";
+import { readValue } from "./table-value.ts";
 
 export interface TableShape {
   readonly schemaOfRows: Schema;

@@ -1,8 +1,9 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
-import type { CommitTimestamp, MaybePromise, TransactionContext } from "@khonsu/core";
+import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
 import { batchTableOf } from "@khonsu/core/tables";
 import { sameSchema, toRecordBatch } from "@khonsu/core/values";
 import {
+  DataType,
   Dictionary,
   Field,
   Int32,
@@ -10,13 +11,18 @@ import {
   RecordBatch,
   Schema,
   Struct,
+  TimeMicrosecond,
+  TimestampMicrosecond,
+  TimeUnit,
   Utf8,
   vectorFromArray,
 } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { readCatalog } from "./catalog.ts";
-import { columnsOf, sameColumns } from "./columns.ts";
+import { columnsOf, sameSqlColumns } from "./columns.ts";
+import { withCatalog } from "./listing.ts";
 import type { TableRef } from "./names.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 /** The column that holds the key of each row in a table of several keys. */
 export const KEY_COLUMN = "_key";
@@ -34,15 +40,9 @@ export function identityOf(key: string, version: number): string {
   return JSON.stringify([key, version]);
 }
 
-/** A transaction, with the keys that it has written so far. */
-export interface Snapshot {
-  readonly tx: TransactionContext;
-  readonly written: ReadonlySet<string>;
-}
-
 export async function readValue(snapshot: Snapshot, ref: TableRef): Promise<TableValue | undefined> {
   if (ref.isList) {
-    const rows = await readCatalog(snapshot.tx, ref.view);
+    const rows = await withCatalog(snapshot, (tx) => readCatalog(tx, ref.view));
     return { schema: rows.schema, batches: [rows], identity: undefined };
   }
   return ref.prefix === undefined ? readKey(snapshot, ref.key) : readPrefix(snapshot, ref.prefix);
@@ -88,7 +88,7 @@ async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValu
   if (first === undefined) return undefined;
   const columns = columnsOf(first[1].schema);
   const other = found.find(
-    ([, { schema }]) => !sameSchema(first[1].schema, schema) && !sameColumns(columns, columnsOf(schema)),
+    ([, { schema }]) => !sameSchema(first[1].schema, schema) && !sameSqlColumns(columns, columnsOf(schema)),
   );
   if (other !== undefined) {
     const why = `${JSON.stringify(first[0])} and ${JSON.stringify(other[0])} have different columns`;
@@ -100,7 +100,20 @@ async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValu
   const isCommitted = found.every(([, , version]) => version !== undefined);
   const versions = isCommitted ? found.map(([key, , version]) => [key, version]) : undefined;
   const batches = found.map(([key, batch]) => withKey(key, batch));
-  return { schema: batches[0]!.schema, batches, identity: versions && JSON.stringify(versions) };
+  return { schema: commonSchema(batches), batches, identity: versions && JSON.stringify(versions) };
+}
+
+/** Times whose unit differs between the batches count as microseconds, to which the engine converts them. */
+function commonSchema(batches: readonly RecordBatch[]): Schema {
+  const fields = batches[0]!.schema.fields.map((field, i) => {
+    const { type } = field;
+    if (!DataType.isTime(type) && !DataType.isTimestamp(type)) return field;
+    if (batches.every(({ schema }) => schema.fields[i]!.type.unit === type.unit)) return field;
+    if (DataType.isTime(type))
+      return type.unit === TimeUnit.NANOSECOND ? field : field.clone({ type: new TimeMicrosecond() });
+    return type.timezone ? field.clone({ type: new TimestampMicrosecond(type.timezone) }) : field;
+  });
+  return new Schema(fields);
 }
 
 /** A schema refuses two dictionaries with one id, and those of stored batches are numbered from 0. */

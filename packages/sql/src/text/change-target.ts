@@ -3,7 +3,7 @@
  * afterwards.
  */
 import { assignedNames } from "./assigned-names.ts";
-import { outermost, withoutEnd } from "./clauses.ts";
+import { itemsOf, outermost, tableAt, withoutEnd } from "./clauses.ts";
 import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
 
 export interface ChangeTarget {
@@ -20,6 +20,10 @@ export interface ChangeTarget {
   readonly returning: string | undefined;
   /** Whether it has ON CONFLICT or OR IGNORE. */
   readonly resolves: boolean;
+  /** The columns that INSERT OR REPLACE lists; undefined if it has no list. */
+  readonly listed?: readonly string[] | undefined;
+  /** For INSERT OR REPLACE … BY NAME: a query whose column names take the place of the list. */
+  readonly namingQuery?: string | undefined;
 }
 
 const BEFORE_NAME = ["into", "from", "table", "only"];
@@ -50,7 +54,40 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
     returning: clause && text.slice(clause.end, own.at(-1)!.end),
     resolves: kind === "insert" && (conflict >= 0 || (isResolved && !isUpsert)),
+    ...(isUpsert && listedColumns(text, tokens.slice(0, tokens.indexOf(before) + 1), start - 1, at)),
   };
+}
+
+/**
+ * @param tokens those of an INSERT without RETURNING
+ * @param verbIndex the index of INSERT, which WITH may precede
+ */
+function listedColumns(
+  text: string,
+  tokens: readonly Token[],
+  verbIndex: number,
+  nameIndex: number,
+): Pick<ChangeTarget, "listed" | "namingQuery"> {
+  let at = tableAt(tokens, nameIndex).next;
+  if (isWord(tokens[at], "by") && isWord(tokens[at + 1], "name")) {
+    // Parameters do not affect the names, but can keep the engine from reporting them.
+    const spelled = (part: readonly Token[]) => withNullParameters(text, part);
+    return { namingQuery: `${spelled(tokens.slice(0, verbIndex))} FROM (${spelled(tokens.slice(at + 2))})` };
+  }
+  if (isWord(tokens[at], "by")) at += 2;
+  const isQuery = isSymbol(tokens[at + 1], "(") || isWord(tokens[at + 1], "select", "from", "with", "table");
+  if (!isSymbol(tokens[at], "(") || isQuery) return {};
+  const end = tokens.findIndex((token, i) => i > at && isSymbol(token, ")"));
+  const items = itemsOf(tokens.slice(at + 1, end));
+  return items.some((item) => item.length > 1) ? {} : { listed: items.flat().map((token) => token.text) };
+}
+
+function withNullParameters(text: string, tokens: readonly Token[]): string {
+  const parts = tokens.map(({ kind, start, end }, i) => {
+    const gap = text.slice(tokens[i - 1]?.end ?? start, start);
+    return gap + (kind === "parameter" ? " NULL " : text.slice(start, end));
+  });
+  return parts.join("");
 }
 
 function afterSet(tokens: readonly Token[], top: readonly Token[], first: number): number {

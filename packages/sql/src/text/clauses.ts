@@ -17,6 +17,17 @@ export function withoutEnd(tokens: readonly Token[]): readonly Token[] {
   return tokens.slice(0, tokens.findLastIndex((token) => !isSymbol(token, ";")) + 1);
 }
 
+/** The items of a list, without the commas between them. */
+export function itemsOf(tokens: readonly Token[]): readonly (readonly Token[])[] {
+  const commas = new Set(outermost(tokens).filter((token) => isSymbol(token, ",")));
+  const items: Token[][] = [[]];
+  for (const token of tokens) {
+    if (commas.has(token)) items.push([]);
+    else items.at(-1)!.push(token);
+  }
+  return items;
+}
+
 /** Words that can follow the name of a table, and are not its alias. */
 const CLAUSES = "set where using values select from with by default table returning on".split(" ");
 

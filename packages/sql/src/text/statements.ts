@@ -23,3 +23,12 @@ export function splitStatements(text: string): Statements {
   }
   return { complete, rest: isEmpty ? "" : text.slice(from).trim() };
 }
+
+/** The statement with one space in place of the comments and blanks between its tokens. */
+export function withoutComments(text: string): string {
+  const tokens = tokensOf(text);
+  const spaced = tokens.map(
+    ({ start, end }, i) => (start > (tokens[i - 1]?.end ?? start) ? " " : "") + text.slice(start, end),
+  );
+  return spaced.join("");
+}

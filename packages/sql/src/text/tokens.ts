@@ -12,22 +12,31 @@ export interface Token {
   readonly end: number;
 }
 
-/** The engine also skips the spaces of Unicode, which text copied from a page often contains. */
-const BLANK = /[\s\u200b-\u200f\u2060]/;
-const WORD_START = /[\p{L}_\u0080-\uffff]/u;
-const WORD = /[\p{L}\p{N}_$\u0080-\uffff]/u;
+/** The engine also skips these spaces of Unicode, which text copied from a page often contains. */
+const BLANK = /[\t-\r \u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/;
+const WORD_START = /[A-Za-z_\u0080-\uffff]/;
+const WORD = /[\w$\u0080-\uffff]/;
 const DIGIT = /[0-9]/;
+/** A word may follow without a space, as in `1where`. */
+const NUMBER = /\d(?:_?\d)*(?:e[+-]?\d+)?/iy;
+const IN_LINE = /[^\n\r]/;
 
-/** The tokens of a statement; comments and blanks are left out. */
+/**
+ * The tokens of a statement; comments and blanks are left out. A comment that is not closed is a symbol, so
+ * that it stays part of the statement and the engine refuses it.
+ */
 export function tokensOf(sql: string): readonly Token[] {
   const tokens: Token[] = [];
   let at = 0;
   while (at < sql.length) {
     const char = sql[at]!;
     if (BLANK.test(char)) at++;
-    else if (sql.startsWith("--", at)) at = endOf(sql, "\n", at);
-    else if (sql.startsWith("/*", at)) at = endOfComment(sql, at);
-    else {
+    else if (sql.startsWith("--", at)) while (at < sql.length && IN_LINE.test(sql[at]!)) at++;
+    else if (sql.startsWith("/*", at)) {
+      const end = endOfComment(sql, at);
+      if (end === undefined) tokens.push(token("symbol", sql, at, sql.length));
+      at = end ?? sql.length;
+    } else {
       const token = tokenAt(sql, at, char);
       tokens.push(token);
       at = token.end;
@@ -42,7 +51,8 @@ function tokenAt(sql: string, start: number, char: string): Token {
   if ((char === "e" || char === "E") && sql[start + 1] === "'") return escaped(sql, start);
   if (char === "$") return dollar(sql, start);
   if (char === "?") return token("parameter", sql, start, endOfRun(sql, start + 1, DIGIT));
-  if (DIGIT.test(char)) return token("number", sql, start, endOfRun(sql, start, WORD));
+  NUMBER.lastIndex = start;
+  if (NUMBER.test(sql)) return token("number", sql, start, NUMBER.lastIndex);
   if (WORD_START.test(char)) return token("word", sql, start, endOfRun(sql, start, WORD));
   return token("symbol", sql, start, start + 1);
 }
@@ -70,8 +80,9 @@ function escaped(sql: string, start: number): Token {
 
 /** $1, $name, or text between $tag$ and $tag$. */
 function dollar(sql: string, start: number): Token {
-  let end = endOfRun(sql, start + 1, /[\p{L}\p{N}_]/u);
-  if (sql[end] !== "$") return token("parameter", sql, start, end);
+  const isNumbered = DIGIT.test(sql[start + 1] ?? "");
+  let end = endOfRun(sql, start + 1, isNumbered ? DIGIT : /[\w\u0080-\uffff]/);
+  if (isNumbered || sql[end] !== "$") return token("parameter", sql, start, end);
   const tag = sql.slice(start, ++end);
   return token("string", sql, start, endOf(sql, tag, end));
 }
@@ -87,8 +98,8 @@ function endOf(sql: string, mark: string, from: number): number {
   return found < 0 ? sql.length : found + mark.length;
 }
 
-/** Comments nest. */
-function endOfComment(sql: string, start: number): number {
+/** Comments nest. Undefined if the comment is not closed. */
+function endOfComment(sql: string, start: number): number | undefined {
   let depth = 1;
   let at = start + 2;
   while (at < sql.length && depth > 0) {
@@ -100,7 +111,7 @@ function endOfComment(sql: string, start: number): number {
     }
     at += 2;
   }
-  return at;
+  return depth === 0 ? at : undefined;
 }
 
 /** Whether the token is this word without quotation marks, in any case. */

@@ -1,6 +1,6 @@
-/** The types of the engine for the types of Arrow. `engine/process/read-vector.ts` has the way back. */
+/** Maps Arrow types to the types of the engine. `engine/process/result-type.ts` is the inverse. */
 import {
-  type DataType,
+  DataType,
   type Decimal,
   type Dictionary,
   type Field,
@@ -15,6 +15,12 @@ import {
   Type,
 } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
+import { isText, valueTypeOf } from "./scalar.ts";
+
+/** Field metadata with an SQL type that the Arrow type alone does not imply. */
+export const LOGICAL_TYPE = "khonsu:type";
+
+export type LogicalTypeName = "UUID" | "JSON" | "HUGEINT";
 
 const TIMESTAMPS = {
   [TimeUnit.SECOND]: "_S",
@@ -26,9 +32,19 @@ const TIMESTAMPS = {
 /** The largest precision of the engine's decimal numbers. */
 const DECIMAL_DIGITS_MAX = 38;
 
+/** Metadata can come from any client, so it counts only where it matches the Arrow type. */
+export function logicalTypeOf({ type: stored, metadata }: Field): LogicalTypeName | undefined {
+  if (metadata.size === 0) return undefined;
+  const type = valueTypeOf(stored);
+  const name = metadata.get("ARROW:extension:name") === "arrow.json" ? "JSON" : metadata.get(LOGICAL_TYPE);
+  if (name === "UUID" || name === "JSON") return isText(type) ? name : undefined;
+  const isInteger = DataType.isDecimal(type) && type.scale === 0 && type.bitWidth === 128;
+  return name === "HUGEINT" && isInteger ? name : undefined;
+}
+
 /** @returns undefined if the engine has no such type */
-export function sqlTypeOf({ type }: Field): string | undefined {
-  return typeText(type);
+export function sqlTypeOf(field: Field): string | undefined {
+  return logicalTypeOf(field) ?? typeText(field.type);
 }
 
 function typeText(type: DataType): string | undefined {
@@ -67,17 +83,15 @@ function typeText(type: DataType): string | undefined {
       return typeText((type as Dictionary).dictionary);
     case Type.List:
     case Type.LargeList:
-      return suffixed(type.children[0]!.type, "[]");
+      return suffixed(type.children[0]!, "[]");
     case Type.FixedSizeList:
-      return suffixed(type.children[0]!.type, `[${(type as FixedSizeList).listSize}]`);
+      return suffixed(type.children[0]!, `[${(type as FixedSizeList).listSize}]`);
     case Type.Map: {
-      const [key, value] = (type as Map_).children[0]!.type.children.map((child: Field) =>
-        typeText(child.type),
-      );
+      const [key, value] = (type as Map_).children[0]!.type.children.map(sqlTypeOf);
       return key === undefined || value === undefined ? undefined : `MAP(${key}, ${value})`;
     }
     case Type.Struct: {
-      const members = type.children.map((child: Field) => [child.name, typeText(child.type)] as const);
+      const members = type.children.map((child: Field) => [child.name, sqlTypeOf(child)] as const);
       const names = new Set(members.map(([name]) => name.toLowerCase()));
       // The engine has no empty names, and does not tell upper from lower case.
       if (names.size < members.length || names.has("")) return undefined;
@@ -99,7 +113,7 @@ function decimalText({ precision, scale }: Decimal): string | undefined {
   return isKnown ? `DECIMAL(${precision}, ${scale})` : undefined;
 }
 
-function suffixed(type: DataType, suffix: string): string | undefined {
-  const inner = typeText(type);
+function suffixed(item: Field, suffix: string): string | undefined {
+  const inner = sqlTypeOf(item);
   return inner === undefined ? undefined : `${inner}${suffix}`;
 }

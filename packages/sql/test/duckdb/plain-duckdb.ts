@@ -1,9 +1,10 @@
 /** DuckDB without Khonsu: the reference for the results of statements. */
 import duckdb, { type Connection } from "@duckdb/node-bindings";
-import { Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { readVector } from "../../src/engine/process/read-vector.ts";
-import { arrowTypeOf } from "../../src/engine/process/result-type.ts";
-import type { Value } from "./statements.ts";
+import { arrowFieldOf, distinctNames } from "../../src/engine/process/result-type.ts";
+
+export type Bound = number | string | Date | Uint8Array | null;
 
 export class PlainDuckDb {
   readonly #connection: Connection;
@@ -26,11 +27,14 @@ export class PlainDuckDb {
   }
 
   /** A change has one row, with the number of rows that it changed. */
-  async run(text: string, values: readonly Value[]): Promise<readonly RecordBatch[]> {
+  async run(text: string, values: readonly Bound[]): Promise<readonly RecordBatch[]> {
     const prepared = await duckdb.prepare(this.#connection, text);
     for (const [i, value] of values.entries()) {
       if (value === null) duckdb.bind_null(prepared, i + 1);
       else if (typeof value === "string") duckdb.bind_varchar(prepared, i + 1, value);
+      else if (value instanceof Uint8Array) duckdb.bind_blob(prepared, i + 1, value);
+      else if (value instanceof Date)
+        duckdb.bind_timestamp(prepared, i + 1, { micros: BigInt(value.getTime()) * 1000n });
       else if (Number.isInteger(value)) duckdb.bind_int64(prepared, i + 1, BigInt(value));
       else duckdb.bind_double(prepared, i + 1, value);
     }
@@ -38,7 +42,8 @@ export class PlainDuckDb {
     const types = Array.from({ length: duckdb.column_count(result) }, (_, i) =>
       duckdb.column_logical_type(result, i),
     );
-    const fields = types.map((type, i) => new Field(`c${i}`, arrowTypeOf(type), true));
+    const names = distinctNames(types.map((_, i) => duckdb.column_name(result, i)));
+    const fields = types.map((type, i) => arrowFieldOf(names[i]!, type));
     const batches: RecordBatch[] = [];
     for (;;) {
       const chunk = await duckdb.fetch_chunk(result);

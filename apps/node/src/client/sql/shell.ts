@@ -20,7 +20,6 @@ export interface SqlFlags extends ConnectionFlags, OutputFlags {
 const BEGIN = /^(begin|start\s+transaction)\b/i;
 const COMMIT = /^(commit|end)\b/i;
 const ROLLBACK = /^(rollback|abort)\b(?!.*\bto\b)/is;
-const LEADING_COMMENTS = /^(\s*(--.*\n|\/\*[\s\S]*?\*\/))*\s*/;
 
 const DESCRIBE = `SELECT column_name AS "column", data_type AS type, is_nullable AS nullable,
   column_default AS "default", (SELECT string_agg(constraint_name, ', ' ORDER BY constraint_name)
@@ -35,15 +34,16 @@ export async function openShell(
   flags: SqlFlags,
   connection?: Connection,
 ): Promise<Shell> {
-  const { SqlDatabase, splitStatements } = await import("@khonsu/sql");
-  return new Shell(new SqlDatabase(store), splitStatements, flags, store, connection);
+  const { SqlDatabase, splitStatements, withoutComments } = await import("@khonsu/sql");
+  return new Shell(new SqlDatabase(store), { splitStatements, withoutComments }, flags, store, connection);
 }
 
 type Transaction = SqlTransaction | NodeTransaction;
-type Split = typeof import("@khonsu/sql").splitStatements;
+type Lexer = Pick<typeof import("@khonsu/sql"), "splitStatements" | "withoutComments">;
 
 export class Shell implements AsyncDisposable {
-  readonly split: Split;
+  readonly split: Lexer["splitStatements"];
+  readonly #withoutComments: Lexer["withoutComments"];
   readonly #database: SqlDatabase;
   readonly #session: SqlSession;
   readonly #flags: SqlFlags;
@@ -55,14 +55,15 @@ export class Shell implements AsyncDisposable {
 
   constructor(
     database: SqlDatabase,
-    split: Split,
+    lexer: Lexer,
     flags: SqlFlags,
     store: StoreClient,
     connection?: Connection,
   ) {
     this.#store = store;
     this.#connection = connection;
-    this.split = split;
+    this.split = lexer.splitStatements;
+    this.#withoutComments = lexer.withoutComments;
     this.#database = database;
     this.#session = database.openSession(flags);
     this.#flags = flags;
@@ -86,7 +87,7 @@ export class Shell implements AsyncDisposable {
 
   /** @throws CommandError */
   async run(statement: string, values?: readonly string[], signal?: AbortSignal): Promise<void> {
-    const words = statement.replace(LEADING_COMMENTS, "");
+    const words = this.#withoutComments(statement);
     try {
       if (BEGIN.test(words)) await this.#begin();
       else if (COMMIT.test(words)) await this.#end((transaction) => transaction.commit(), "committed");

@@ -16,6 +16,8 @@ import {
   Type,
   Vector,
 } from "apache-arrow";
+import { canonicalUuid } from "../../values/text-types.ts";
+import { EngineFault } from "./fault.ts";
 import { microsOf } from "./micros.ts";
 
 const WIDTH_MAX = 16;
@@ -46,7 +48,7 @@ export function fixedValues(
       return micros(data, (type as Time).unit, start, length);
     case Type.Timestamp:
       // Without a time zone the engine has a type for each unit.
-      if (!(type as Timestamp).timezone) return plain();
+      if (duckdb.get_type_id(logical) !== duckdb.Type.TIMESTAMP_TZ) return plain();
       return micros(data, (type as Timestamp).unit, start, length);
     case Type.Interval:
       return intervals(data, start, length);
@@ -61,6 +63,27 @@ export function fixedValues(
 export function valuesOf(data: Data, start: number, length: number): readonly unknown[] {
   const vector = new Vector([data]);
   return Array.from({ length }, (_, row) => vector.get(start + row));
+}
+
+/**
+ * A UUID of the engine is a number of 128 bits whose highest bit is inverted.
+ *
+ * @throws EngineFault for other text, which a program can have written
+ */
+export function uuids(data: Data, start: number, length: number): BigUint64Array {
+  const words = new BigUint64Array(length * 2);
+  for (const [row, text] of (valuesOf(data, start, length) as readonly (string | null)[]).entries()) {
+    if (text === null) continue;
+    const uuid = canonicalUuid(text);
+    if (uuid === undefined) {
+      const message = `A UUID column holds ${JSON.stringify(text.slice(0, 60))}, which is not a UUID`;
+      throw new EngineFault({ type: "Conversion", message });
+    }
+    const number = BigInt(`0x${uuid.replaceAll("-", "")}`);
+    words[row * 2] = number;
+    words[row * 2 + 1] = (number >> 64n) ^ (1n << 63n);
+  }
+  return words;
 }
 
 function bytesOfBits(data: Data, start: number, length: number): Uint8Array {

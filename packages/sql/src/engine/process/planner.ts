@@ -3,13 +3,13 @@
  * parameters, and which columns of which tables the statement needs.
  */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
-import { Field, Schema } from "apache-arrow";
+import { type Field, Schema } from "apache-arrow";
 import { schemaBytes } from "../arrow-stream.ts";
 import type { Fault, MissingTable, PlanAnswer, PlanRequest, StatementKind } from "../protocol.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
 import { readText } from "./read-text.ts";
-import { arrowTypeOf, distinctNames } from "./result-type.ts";
+import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
 import { type Workplace, Workplaces } from "./workplaces.ts";
 
@@ -65,9 +65,22 @@ async function planned(place: Workplace, text: string, returns: boolean): Promis
   if (duckdb.prepared_statement_type(prepared) === StatementType.MULTI) return plannedPivot(place, text);
   const kind = KINDS.get(duckdb.prepared_statement_type(prepared)) ?? "other";
   const parameters = parametersOf(prepared);
+  const untyped = parameters.names
+    .map(String)
+    .filter((_, i) => duckdb.param_type(prepared, i + 1) === Type.INVALID);
   const schema = kind === "query" || returns ? columnsOf(prepared) : new Schema([]);
+  const isSchemaKnown = schema.fields.every(
+    (_, i) => duckdb.prepared_statement_column_type(prepared, i) !== Type.INVALID,
+  );
   const scans = kind === "other" ? [] : await scansOf(place, text, parameters.fields.length);
-  return { kind, schema: schemaBytes(schema), parameters: schemaBytes(parameters), scans };
+  return {
+    kind,
+    schema: schemaBytes(schema),
+    isSchemaKnown,
+    parameters: schemaBytes(parameters),
+    untyped,
+    scans,
+  };
 }
 
 /** PIVOT without a list of values is bound only when it runs, and its columns depend on the rows. */
@@ -77,7 +90,14 @@ async function plannedPivot(place: Workplace, text: string): Promise<PlanAnswer>
     if (missingTable(faultOf(error, text)) !== undefined) throw error;
   });
   const none = schemaBytes(new Schema([]));
-  return { kind: "query", schema: none, parameters: none, scans: undefined };
+  return {
+    kind: "query",
+    schema: none,
+    isSchemaKnown: false,
+    parameters: none,
+    untyped: [],
+    scans: undefined,
+  };
 }
 
 function columnsOf(prepared: PreparedStatement): Schema {
@@ -110,7 +130,7 @@ function parameterType(prepared: PreparedStatement, index: number): LogicalType 
 /** A type that depends on the values of parameters is not known yet, and becomes text. */
 function field(name: string, type: LogicalType): Field {
   const isKnown = duckdb.get_type_id(type) !== Type.INVALID;
-  return new Field(name, arrowTypeOf(isKnown ? type : duckdb.create_logical_type(Type.VARCHAR)), true);
+  return arrowFieldOf(name, isKnown ? type : duckdb.create_logical_type(Type.VARCHAR));
 }
 
 function missingTable({ type, message, position }: Fault): MissingTable | undefined {

@@ -12,6 +12,7 @@ import {
   makeData,
   type Struct,
 } from "apache-arrow";
+import { uuidOfDigits } from "../../values/text-types.ts";
 import { gatherRows } from "./gather-rows.ts";
 import { readBytes } from "./read-bytes.ts";
 import { ENTRY_BYTES } from "./text-entry.ts";
@@ -138,8 +139,7 @@ function readUuids(vector: Vector, length: number): readonly string[] {
   const words = new BigUint64Array(copyOf(duckdb.vector_get_data(vector, length * ENTRY_BYTES)).buffer);
   return Array.from({ length }, (_, row) => {
     const high = (words[row * 2 + 1]! ^ (1n << 63n)).toString(16).padStart(16, "0");
-    const hex = high + words[row * 2]!.toString(16).padStart(16, "0");
-    return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+    return uuidOfDigits(high + words[row * 2]!.toString(16).padStart(16, "0"));
   });
 }
 

@@ -1,4 +1,4 @@
-/** The types of Arrow for the types of the engine. `values/sql-type.ts` has the way back. */
+/** Maps the types of the engine to Arrow types. `values/sql-type.ts` is the inverse. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
 import {
   Binary,
@@ -33,7 +33,7 @@ import {
   Uint64,
   Utf8,
 } from "apache-arrow";
-
+import { LOGICAL_TYPE, type LogicalTypeName } from "../../values/sql-type.ts";
 import { TypeUnsupported } from "./type-unsupported.ts";
 
 const { Type } = duckdb;
@@ -71,7 +71,19 @@ const SIMPLE: ReadonlyMap<number, () => DataType> = new Map<number, () => DataTy
 ]);
 
 /** @throws TypeUnsupported */
-export function arrowTypeOf(type: LogicalType): DataType {
+export function arrowFieldOf(name: string, type: LogicalType, isNullable = true): Field {
+  const logical = logicalNameOf(type);
+  return new Field(name, arrowTypeOf(type), isNullable, new Map(logical && [[LOGICAL_TYPE, logical]]));
+}
+
+function logicalNameOf(type: LogicalType): LogicalTypeName | undefined {
+  const id = duckdb.get_type_id(type);
+  if (id === Type.UUID) return "UUID";
+  if (id === Type.HUGEINT) return "HUGEINT";
+  return id === Type.VARCHAR && duckdb.logical_type_get_alias(type) === "JSON" ? "JSON" : undefined;
+}
+
+function arrowTypeOf(type: LogicalType): DataType {
   const id = duckdb.get_type_id(type);
   const simple = SIMPLE.get(id);
   if (simple !== undefined) return simple();
@@ -79,22 +91,21 @@ export function arrowTypeOf(type: LogicalType): DataType {
     case Type.DECIMAL:
       return new Decimal(duckdb.decimal_scale(type), duckdb.decimal_width(type), 128);
     case Type.LIST:
-      return new List(new Field("item", arrowTypeOf(duckdb.list_type_child_type(type)), true));
+      return new List(arrowFieldOf("item", duckdb.list_type_child_type(type)));
     case Type.ARRAY: {
-      const item = new Field("item", arrowTypeOf(duckdb.array_type_child_type(type)), true);
+      const item = arrowFieldOf("item", duckdb.array_type_child_type(type));
       return new FixedSizeList(duckdb.array_type_array_size(type), item);
     }
     case Type.MAP: {
-      const key = new Field("key", arrowTypeOf(duckdb.map_type_key_type(type)), false);
-      const value = new Field("value", arrowTypeOf(duckdb.map_type_value_type(type)), true);
+      const key = arrowFieldOf("key", duckdb.map_type_key_type(type), false);
+      const value = arrowFieldOf("value", duckdb.map_type_value_type(type));
       return new Map_(new Field("entries", new Struct([key, value]), false) as never, false);
     }
     case Type.STRUCT:
       return new Struct(
-        Array.from({ length: duckdb.struct_type_child_count(type) }, (_, i) => {
-          const child = arrowTypeOf(duckdb.struct_type_child_type(type, i));
-          return new Field(duckdb.struct_type_child_name(type, i), child, true);
-        }),
+        Array.from({ length: duckdb.struct_type_child_count(type) }, (_, i) =>
+          arrowFieldOf(duckdb.struct_type_child_name(type, i), duckdb.struct_type_child_type(type, i)),
+        ),
       );
     default:
       throw new TypeUnsupported(`A result cannot have the type ${Type[id]}: cast it to VARCHAR`);

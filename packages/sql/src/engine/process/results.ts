@@ -1,7 +1,7 @@
 /** Runs statements and hands out their results piece by piece, as fast as they are asked for. */
 import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@duckdb/node-bindings";
 import { concatBatches } from "@khonsu/core";
-import { Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
 import { type Answers, INLINE_TABLE, type Piece, type Requests } from "../protocol.ts";
 import { bindParameters } from "./bind-parameters.ts";
@@ -9,7 +9,7 @@ import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
 import { KeptQueries } from "./kept-queries.ts";
 import { readVector } from "./read-vector.ts";
-import { arrowTypeOf, distinctNames } from "./result-type.ts";
+import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { append } from "./tables.ts";
 import { type Workplace, Workplaces } from "./workplaces.ts";
 
@@ -118,7 +118,7 @@ async function start(
   const count = duckdb.column_count(result);
   const types = Array.from({ length: count }, (_, i) => duckdb.column_logical_type(result, i));
   const names = distinctNames(types.map((_, i) => duckdb.column_name(result, i)));
-  const fields = types.map((type, i) => new Field(names[i]!, arrowTypeOf(type), true));
+  const fields = types.map((type, i) => arrowFieldOf(names[i]!, type));
   return { result, again, schema: new Schema(fields), types };
 }
 

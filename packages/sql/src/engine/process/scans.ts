@@ -16,15 +16,19 @@ interface PlanNode {
   };
 }
 
-/** @param parameters their number. Each is null here, so the scans can lack columns used beside one. */
+/**
+ * @param parameters their number. Each is null here, so the scans can lack columns used beside one.
+ * @returns undefined if the statement cannot be bound before the types of its parameters are known
+ */
 export async function scansOf(
   { connection, catalog }: Workplace,
   text: string,
   parameters: number,
-): Promise<readonly Scan[]> {
+): Promise<readonly Scan[] | undefined> {
   // It needs no column, and the engine does not explain it.
   if (isWord(tokensOf(text)[0], "truncate")) return [];
   const plans = await explain(connection, text, parameters);
+  if (plans === undefined) return undefined;
   const scans: Scan[] = [];
   const visit = ({ children, extra_info: { Table: table, Projections: columns } }: PlanNode) => {
     const [database, schema, name] = nameAt(tokensOf(listOf(table).join("\n")), 0).parts;
@@ -36,7 +40,11 @@ export async function scansOf(
 }
 
 /** The engine stops binding at a parameter whose type is unknown, so some faults only show here. */
-async function explain(connection: Connection, text: string, parameters: number): Promise<readonly string[]> {
+async function explain(
+  connection: Connection,
+  text: string,
+  parameters: number,
+): Promise<readonly string[] | undefined> {
   const query = `EXPLAIN (FORMAT json) ${explained(text)}`;
   try {
     const prepared = await duckdb.prepare(connection, query);
@@ -44,6 +52,8 @@ async function explain(connection: Connection, text: string, parameters: number)
     return await readText(await duckdb.execute_prepared(prepared), 1);
   } catch (error) {
     const fault = faultOf(error, query);
+    // Null fits several overloads, as in `? - INTERVAL 1 DAY`.
+    if (parameters > 0 && /^Could not choose a best candidate.*"NULL"/.test(fault.message)) return undefined;
     if (fault.position === undefined) throw error;
     // Both texts have the same end.
     const before = text.slice(0, Math.max(0, fault.position - query.length + text.length));

@@ -1,7 +1,7 @@
 /** Copies Arrow columns into vectors of the engine. */
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
 import { type Data, type FixedSizeList, type Map_, Type } from "apache-arrow";
-import { fixedValues } from "./fixed-values.ts";
+import { fixedValues, uuids } from "./fixed-values.ts";
 import { gatherRows } from "./gather-rows.ts";
 import { writeBytes, writeChosenBytes } from "./write-bytes.ts";
 
@@ -18,6 +18,10 @@ export function writeVector(
 ): void {
   if (length === 0) return;
   writeValidity(vector, data, start, length);
+  if (duckdb.get_type_id(logical) === duckdb.Type.UUID) {
+    copyInto(vector, uuids(data, start, length));
+    return;
+  }
   const { type } = data;
   switch (type.typeId) {
     case Type.Null:

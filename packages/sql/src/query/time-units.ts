@@ -1,0 +1,73 @@
+/**
+ * Returns stored times and zoned timestamps in the units of their columns. The engine has only microseconds
+ * for them, so this applies to the columns that a query selects unchanged.
+ */
+import { batchOfColumns } from "@khonsu/core/tables";
+import { type Data, DataType, makeData, Schema, type Time, Timestamp, TimeUnit } from "apache-arrow";
+import { isZonedNanos } from "../tables/columns.ts";
+import { selectedColumns } from "../text/selected-columns.ts";
+import { tokensOf } from "../text/tokens.ts";
+import type { Plan } from "./plan.ts";
+import type { QueryResult } from "./run-query.ts";
+
+export interface StoredUnits {
+  /** The plan to run, in which the engine passes nanoseconds through as numbers. */
+  readonly plan: Plan;
+  readonly schema: Schema;
+  convert(result: QueryResult): QueryResult;
+}
+
+type Target = Time | Timestamp | undefined;
+
+const MICROS = { [TimeUnit.SECOND]: 1_000_000n, [TimeUnit.MILLISECOND]: 1000n };
+
+/** @returns undefined if the result has no column to convert */
+export function storedUnits(plan: Plan): StoredUnits | undefined {
+  const [table, other] = plan.tables;
+  if (plan.kind !== "query" || table === undefined || other !== undefined) return undefined;
+  const types = table.schemaOfRows.fields.map(({ type }) => targetOf(type));
+  if (types.every((type) => type === undefined)) return undefined;
+  const names = table.columns.map(({ name }) => name);
+  const selected = selectedColumns(tokensOf(plan.text), names).map((each) =>
+    each && isZonedNanos(table.columns[each.position]!) && !each.isOnlyReturned ? undefined : each?.position,
+  );
+  const targets = selected.map((position) => (position === undefined ? undefined : types[position]));
+  if (targets.every((type) => type === undefined)) return undefined;
+  const raw = selected.flatMap((position) => position ?? []);
+  const schemaOf = ({ fields }: Schema) =>
+    new Schema(fields.map((field, i) => field.clone({ type: targets[i] ?? field.type })));
+  return {
+    plan: { ...plan, tables: [{ ...table, raw }] },
+    schema: plan.isSchemaKnown ? schemaOf(plan.schema) : plan.schema,
+    convert: (result) => {
+      const schema = schemaOf(result.schema);
+      return {
+        schema,
+        close: () => result.close(),
+        async *[Symbol.asyncIterator]() {
+          for await (const { data } of result)
+            yield batchOfColumns(
+              schema,
+              data.children.map((column, i) => inUnit(column, targets[i])),
+            );
+        },
+      };
+    },
+  };
+}
+
+function targetOf(type: DataType): Target {
+  if (DataType.isTime(type)) return type.unit in MICROS ? type : undefined;
+  const isZoned = DataType.isTimestamp(type) && Boolean(type.timezone);
+  return isZoned && type.unit !== TimeUnit.MICROSECOND ? new Timestamp(type.unit, "UTC") : undefined;
+}
+
+function inUnit(column: Data, type: Target): Data {
+  if (type === undefined) return column;
+  const { length, offset, nullCount, nullBitmap } = column;
+  const counts = (column.values as BigInt64Array).subarray(0, length);
+  const divisor = MICROS[type.unit as keyof typeof MICROS];
+  const values = divisor === undefined ? counts : counts.map((micros) => micros / divisor);
+  const data = DataType.isTime(type) ? Int32Array.from(values, Number) : values;
+  return makeData({ type, length, offset, nullCount, nullBitmap, data } as never);
+}

@@ -1,0 +1,36 @@
+/**
+ * Lists tables without conflicts. A listing reads every key, so each write to the store outdates it, and a
+ * transaction with one may never commit in a busy cluster. It runs outside the transaction if it can.
+ */
+import type { TransactionContext } from "@khonsu/core";
+import { transferOf } from "@khonsu/core/tables";
+import type { SqlStore } from "../store.ts";
+import type { Snapshot } from "./snapshot.ts";
+
+type Body<R> = (tx: TransactionContext) => Promise<R>;
+
+/** The keys of all tables. They can include some that the transaction has dropped, or does not see yet. */
+export async function tableKeys({ tx, written, store }: Snapshot): Promise<readonly string[]> {
+  if (store !== undefined) {
+    const stored = await unvalidated(store, async (own) => transferOf(own).listTables());
+    return [...new Set([...stored.map(({ key }) => key), ...written])];
+  }
+  const keys: string[] = [];
+  for await (const [key] of tx.scan()) keys.push(key);
+  return keys;
+}
+
+/** Runs a read of the catalog, which has to show the earlier changes of an explicit transaction. */
+export function withCatalog<R>({ tx, store, isImplicit }: Snapshot, body: Body<R>): Promise<R> {
+  return store !== undefined && isImplicit ? unvalidated(store, body) : body(tx);
+}
+
+async function unvalidated<R>(store: SqlStore, body: Body<R>): Promise<R> {
+  // At this level each shard returns its newest state. A snapshot that is not validated could be old.
+  const tx = store.begin({ isolation: "read-committed" });
+  try {
+    return await body(tx);
+  } finally {
+    tx.rollback();
+  }
+}

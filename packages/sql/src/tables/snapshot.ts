@@ -1,0 +1,13 @@
+/** What a statement reads from. */
+import type { TransactionContext } from "@khonsu/core";
+import type { SqlStore } from "../store.ts";
+
+/** A transaction, with the keys that it has written so far. */
+export interface Snapshot {
+  readonly tx: TransactionContext;
+  readonly written: ReadonlySet<string>;
+  /** Set if only SQL writes in the transaction, so that `written` is complete. */
+  readonly store?: SqlStore | undefined;
+  /** Whether the transaction has only this statement. */
+  readonly isImplicit?: boolean | undefined;
+}

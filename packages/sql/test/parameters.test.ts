@@ -1,0 +1,48 @@
+/** The types that the values of a program get as parameters. */
+import { rowsOf } from "@khonsu/files/values";
+import { expect, test } from "vitest";
+import type { Parameter } from "../src/index.ts";
+import { fixture } from "./fixture.ts";
+
+const { session, run } = await fixture();
+
+async function first(text: string, ...values: readonly Parameter[]): Promise<unknown> {
+  for await (const batch of (await session.execute(text, values)).rows!)
+    return Object.values([...rowsOf(batch)][0]!)[0];
+  return undefined;
+}
+
+test("an empty first list does not round the numbers of the lists after it", async () => {
+  expect(await first("select flatten(?)[1]::double", [[], [1.5]])).toBe(1.5);
+});
+
+test("bytes, dates and large integers keep their types at any depth", async () => {
+  const bytes = Uint8Array.of(1, 255);
+  expect(await first("select hex(x) from (values (?)) as v(x)", bytes)).toBe("01FF");
+  expect(await first("select hex((?).a[2])", { a: [null, bytes] })).toBe("01FF");
+  expect(await first("select hex((?::blob[])[1])", ["test"])).toBe("74657374");
+  expect(await first("select (? - interval 1 day)::text", new Date(0))).toBe("1969-12-31 00:00:00");
+  expect(await first("select (? + 1)::text", 2n ** 70n)).toBe(String(2n ** 70n + 1n));
+  await expect(first("select ?", [bytes, "text"])).rejects.toThrow(/mixes bytes/);
+  await expect(first("select ?", new Date(Number.NaN))).rejects.toMatchObject({ code: "KHONSU_SQL_INVALID" });
+});
+
+test("a value that its column would round is refused where it is stored, but not where it is compared", async () => {
+  await run("create table t (id int primary key, n int, due timestamptz, j json)");
+  await session.execute("insert into t values (1, 1, ?, ?)", [new Date(0), { a: [1, "b"] }]);
+  expect(await first("select due::text || j from t")).toBe('1970-01-01 00:00:00+00{"a":[1,"b"]}');
+  const stored = [
+    "update t set n = ?",
+    "update t set n = case when id = 1 then ? else n end",
+    "insert into t (id) values (1) on conflict do update set n = ?",
+    "update t set n = $1 where id < $1",
+  ];
+  for (const text of stored)
+    await expect(session.execute(text, [2.5]), text).rejects.toThrow(/not an integer/);
+  const compared = [
+    "update t set n = 2 where id < ?",
+    "update t set n = case when id < ? then 2 end",
+    "update t set n = 2 where id in (select id from t where case when true then id < ? end)",
+  ];
+  for (const text of compared) expect(await first(`${text} returning n`, 2.5), text).toBe(2);
+});
